@@ -35,11 +35,11 @@ final class ActivityResponder {
 
   void handle(QueryActivity question) {
     if (permits.tryAcquire()) {
-      TaskSupervisor.spawn("inspect", () -> answer(question));
+      TaskSupervisor.spawn("inspect", () -> inspectAndAnswer(question));
     }
   }
 
-  private void answer(QueryActivity question) {
+  private void inspectAndAnswer(QueryActivity question) {
     try {
       ActivityFound.Builder answer = ActivityFound.newBuilder().setQuestion(question.getQuestion());
       switch (inspector.get()) {

@@ -96,7 +96,7 @@ public final class Agent implements AutoCloseable {
   private final ManagerLinks links;
   private final PeerProber peerProber;
   private final ActivityResponder activityResponder;
-  private final ConfigurationResponder configurationResponder;
+  private final HostRequestResponder configurationResponder;
   private final TaskReport taskReport = new TaskReport(tasks);
   private final HealthChecks checks = new HealthChecks(this::requestCommit);
   private final AcknowledgedCommitProbe commits;
@@ -125,34 +125,34 @@ public final class Agent implements AutoCloseable {
     role = new RoleWatch(settings.cluster(), settings.node(), settings.onRoleChange());
     Metrics metrics = Metrics.ofAgent(settings.cluster().name(), settings.node().name());
     LocalServerSettings postgres = settings.postgres();
-    commits = new AcknowledgedCommitProbe(postgres, checks::committed);
+    commits = new AcknowledgedCommitProbe(postgres, checks::onCommit);
     otherTools = new OtherToolsWatch(postgres.dataDir(), checks::isManaged);
     activityResponder =
         new ActivityResponder(
             new ActivityInspector(postgres)::inspect,
-            inspected -> sendToAll(link -> link.answer(inspected)));
+            inspected -> sendToAll(link -> link.sendActivity(inspected)));
     stateFile = AgentStateFile.open(postgres.stateDir(), settings.cluster(), settings.node());
     server =
         new LocalPostgres(
             postgres,
             this::wakeLoop,
             settings.settings().acknowledge(),
-            took -> metrics.time(AgentMetric.COMMIT, took));
+            took -> metrics.recordDuration(AgentMetric.COMMIT, took));
     serverWatch = new ServerWatch(postgres, settings.cluster().name());
     peerProber =
         new PeerProber(
-            answered -> sendToAll(link -> link.answer(answered)),
+            answered -> sendToAll(link -> link.sendProbeResult(answered)),
             server::refusesCertificateOf,
             metrics);
     configurationResponder =
-        new ConfigurationResponder(
-            server, readHostFile, answer -> sendToAll(link -> link.answer(answer)));
+        new HostRequestResponder(
+            server, readHostFile, answer -> sendToAll(link -> link.send(answer)));
     server.setOwnNode(settings.node());
     server.prepareTls();
     InstrumentedLocalServer measured = new InstrumentedLocalServer(server, metrics);
     long instance = new SecureRandom().nextLong();
     LeaseFile file = new LeaseFile(postgres.stateDir());
-    Optional<Lease> lease = file.takeOver();
+    Optional<Lease> lease = file.inherit();
     NodeController controller =
         new NodeController(
             settings.node(), settings.settings(), loadMemory(postgres.stateDir()), lease, instance);
@@ -160,13 +160,13 @@ public final class Agent implements AutoCloseable {
         new BackupVerifier(
             new BackupVerifier.Host(
                 server::settings,
-                BackupVerifier.directoryIn(
-                    settings.scratchDir().orElse(ReplacementPaths.of(postgres).spareRoom()),
+                BackupVerifier.resolveCopyDirectory(
+                    settings.scratchDir().orElse(ReplacementPaths.of(postgres).spareDirectory()),
                     settings.cluster(),
                     settings.node()),
                 () -> primary,
                 path -> path.toFile().getUsableSpace()));
-    leases = new LeaseTimer(file, server::quit);
+    leases = new LeaseTimer(file, server::requestImmediateShutdown);
 
     watchdog = settings.watchdog().map(given -> new HostWatchdog(given, controller.lease()));
     loop =
@@ -177,7 +177,7 @@ public final class Agent implements AutoCloseable {
             leases,
             watchdog,
             this::publish,
-            new FollowerCheck(server::settings, this::post)::ask,
+            new FollowerCheck(server::settings, this::post)::startRound,
             () -> ended.complete(new End("its state file has appeared", true)),
             onIteration);
     Hello hello =
@@ -188,7 +188,7 @@ public final class Agent implements AutoCloseable {
             .setFeatureLevel(FEATURE_LEVEL)
             .setSettings(ValueMapper.write(settings.settings()))
             .build();
-    ChannelCredentials credentials = ConnectionSecurity.toManager(settings.tls());
+    ChannelCredentials credentials = ConnectionSecurity.createChannelCredentials(settings.tls());
     links =
         new ManagerLinks(
             settings.managers(),
@@ -203,7 +203,7 @@ public final class Agent implements AutoCloseable {
                     this::onReportsReceived,
                     refusal -> onRefusal(manager, refusal)));
     refusals = new RefusalsByManagers(() -> links.all().size());
-    metrics.gauges(
+    metrics.setGaugeSource(
         new AgentGauges(() -> lastReport, measured::running, loop::hasGivenUpClone, links::all)
             .andThen(this::setCertificateGauge)
             .andThen(taskReport::setGauges));
@@ -225,15 +225,19 @@ public final class Agent implements AutoCloseable {
 
   /** Repeats the report, because a renewed certificate does not show on an open connection. */
   private void reportCertificate(TlsFiles own) {
-    BackgroundTask.named("certificate-report")
+    BackgroundTask.create("certificate-report")
         .repeat(
             Duration.ofSeconds(1),
             Duration.ofSeconds(CERTIFICATE_SECONDS),
-            () -> sendToAll(link -> link.answer(ConnectionSecurity.status(own))));
+            () ->
+                sendToAll(link ->
+                    link.sendCertificateStatus(ConnectionSecurity.readCertificateStatus(own))));
   }
 
   private void setCertificateGauge(GaugeReadings page) {
-    settings.tls().ifPresent(own -> page.set(AgentMetric.CERTIFICATE, own.remaining().toSeconds()));
+    settings
+        .tls()
+        .ifPresent(own -> page.set(AgentMetric.CERTIFICATE, own.remainingValidity().toSeconds()));
   }
 
   /**
@@ -248,7 +252,7 @@ public final class Agent implements AutoCloseable {
           "no state file in {}: this is a new node, or a volume is mounted late; if the file"
               + " appears, the agent uses it",
           directory);
-      List<String> missing = PostgresPrerequisites.missing(settings.postgres());
+      List<String> missing = PostgresPrerequisites.listMissing(settings.postgres());
       if (!missing.isEmpty()) {
         throw new IOException(String.join("\n", missing));
       }
@@ -347,22 +351,22 @@ public final class Agent implements AutoCloseable {
    * Moves the primary to another host if it is here, and stops PostgreSQL cleanly. Call it before
    * {@link #close} if this host shuts down.
    */
-  public void leaveHost() throws Exception {
+  public void prepareHostShutdown() throws Exception {
     if (!server.gate().allows(ChangeKind.SHUTDOWN)) {
       return;
     }
     LOGGER.info(
         "the host of {} shuts down, so its agent hands over any primary role and stops PostgreSQL",
         settings.node());
-    HostShutdown.handOver(
+    HostShutdown.handOverPrimaryRole(
         () -> lastReport.map(AgentGauges.TimedReport::report),
-        () -> ManagerLink.handOver(links.all(), settings.cluster(), settings.node()));
+        () -> ManagerLink.requestSwitchover(links.all(), settings.cluster(), settings.node()));
     announceHostShutdown();
     disarmWatchdog(FOR_MANAGERS);
     loop.stop();
     control.join();
     HostShutdown.stop(server, leases);
-    role.hostShutsDown();
+    role.onHostShutdown();
   }
 
   /** Tells the managers, so that commits do not wait their whole fallback time for this node. */
@@ -380,14 +384,14 @@ public final class Agent implements AutoCloseable {
    * no longer backs the lease. Without their answer, only the end of PostgreSQL makes that safe.
    */
   private void disarmWatchdog(Duration limit) throws IOException {
-    watchdog.ifPresent(HostWatchdog::leave);
+    watchdog.ifPresent(HostWatchdog::beginShutdown);
     if (await(limit, this::isDisarmed)) {
       return;
     }
     LOGGER.error(
         "the managers have not confirmed that the agent may disarm the watchdog, so PostgreSQL is"
             + " stopped and writes fail until a primary is chosen again");
-    server.quit();
+    server.requestImmediateShutdown();
     if (!await(FOR_SERVER_END, this::isDisarmed)) {
       LOGGER.error("PostgreSQL does not exit, so the watchdog will reset this host");
     }
@@ -398,15 +402,17 @@ public final class Agent implements AutoCloseable {
    * start, which must not let a primary go on that is already cut off.
    */
   private void awaitRenewal() throws IOException {
-    Optional<Lease> overdue = leases.overdue();
+    Optional<Lease> overdue = leases.findOverdueLease();
     if (overdue.isPresent()) {
-      var _ = await(FOR_MANAGERS, () -> !control.isAlive() || !leases.overdue().equals(overdue));
+      var _ =
+          await(
+              FOR_MANAGERS, () -> !control.isAlive() || !leases.findOverdueLease().equals(overdue));
     }
   }
 
   private static boolean await(Duration limit, BooleanSupplier condition) throws IOException {
     try {
-      return Deadline.in(limit).await(INTERVAL, condition::getAsBoolean);
+      return Deadline.after(limit).await(INTERVAL, condition::getAsBoolean);
     } catch (SQLException e) {
       throw new IOException(e);
     }
@@ -423,7 +429,7 @@ public final class Agent implements AutoCloseable {
   }
 
   private void requestCommit() {
-    server.gate().runUnchecked(ChangeKind.TEST_COMMITS, commits::request);
+    server.gate().runUnchecked(ChangeKind.TEST_COMMITS, commits::requestCommit);
   }
 
   private void post(AgentEvent event) {
@@ -444,9 +450,9 @@ public final class Agent implements AutoCloseable {
 
   private void onReportsReceived(ReportsReceived confirmation) {
     loop.post(new AgentEvent.ManagerHeard());
-    checks.confirmed(confirmation.getStanding());
-    role.heard(confirmation.getStanding());
-    verifier.learn(confirmation.getVerifications());
+    checks.onConfirmation(confirmation.getStanding());
+    role.onConfirmation(confirmation.getStanding());
+    verifier.mergeResults(confirmation.getVerifications());
     primary =
         Address.parse(
             confirmation.getReplicationAddressesOrDefault(
@@ -456,7 +462,7 @@ public final class Agent implements AutoCloseable {
         .map(latest -> latest.report().memory().accepted().generation())
         .ifPresent(obeyed ->
             KnownManagers.read(confirmation.getManagers())
-                .ifPresent(latest -> links.learn(latest, obeyed)));
+                .ifPresent(latest -> links.updateManagers(latest, obeyed)));
   }
 
   private void onQuery(ManagerMessage message) {
@@ -509,7 +515,7 @@ public final class Agent implements AutoCloseable {
         lastReport
             .filter(latest -> latest.report().server() instanceof ObservedServer.Standby)
             .isPresent();
-    if (isStandby && server.endCleanly(incarnation)) {
+    if (isStandby && server.requestFastShutdown(incarnation)) {
       LOGGER.info("{} restarts PostgreSQL, as an operator has requested", settings.node());
     }
   }
@@ -518,7 +524,7 @@ public final class Agent implements AutoCloseable {
   private void sendRecord(TellRecord question) {
     KeptRecord.Builder answer = KeptRecord.newBuilder().setQuestion(question.getQuestion());
     lastReport.ifPresent(latest -> answer.setRecord(latest.report().memory().record().text()));
-    sendToAll(link -> link.answer(answer.build()));
+    sendToAll(link -> link.sendRecord(answer.build()));
   }
 
   private void onRefusal(Address manager, Refusal refusal) {
@@ -526,7 +532,7 @@ public final class Agent implements AutoCloseable {
         .add(manager, refusal, System.nanoTime())
         .map(reason ->
             refusal.reason() == Refusal.Reason.FOREIGN_DATA
-                ? reason + DebianCluster.howToDelete(settings.postgres().dataDir())
+                ? reason + DebianCluster.describeHowToDelete(settings.postgres().dataDir())
                 : reason)
         .ifPresent(reason -> ended.complete(new End(reason, false)));
   }
@@ -538,7 +544,7 @@ public final class Agent implements AutoCloseable {
     if (!server.gate().allows(ChangeKind.TEST_COMMITS)) {
       verifier.cancel(verifier.known().getOwn().getId()); // it would commit on the primary
     }
-    server.remoteApply(made.memory().goal().asPrimary().map(Goal.BePrimary::remoteApply));
+    server.setRemoteApply(made.memory().goal().asPrimary().map(Goal.BePrimary::remoteApply));
     AgentReport report =
         made.with(nodeSettings) // a reload may have changed the tags
             .with(serverWatch.addCrashCause(made.facts(), FOR_CRASH_CAUSE));
@@ -550,17 +556,18 @@ public final class Agent implements AutoCloseable {
         observed
             .addAllFindings(role.failure().stream().toList())
             .addAllFindings(ports.findings())
-            .addAllFindings(taskReport.findings(report.server(), System.nanoTime()))
+            .addAllFindings(taskReport.collectFindings(report.server(), System.nanoTime()))
             .addAllFindings(otherTools.findings())
             .setVerifications(verifier.known())
-            .addAllVirtualIps(new VirtualIpNotes(settings.postgres().stateDir()).held())
+            .addAllVirtualIps(
+                new VirtualIpNotes(settings.postgres().stateDir()).listHeldAddresses())
             .build();
-    checks.reported(report);
+    checks.onReport(report);
     lastReport = Optional.of(new AgentGauges.TimedReport(report, details, System.nanoTime()));
     AgentMessage message =
         AgentMessage.newBuilder().setReport(ReportMapper.write(report, details)).build();
-    sendToAll(link -> link.report(message));
-    role.reported(report);
+    sendToAll(link -> link.sendReport(message));
+    role.onReport(report);
   }
 
   /**

@@ -52,7 +52,7 @@ final class AgentGauges implements Consumer<GaugeReadings> {
     last.get().ifPresent(latest -> setGauges(page, latest));
     running
         .get()
-        .ifPresent(r -> page.set(AgentMetric.EFFECT_RUNNING, since(r.since()), r.effect()));
+        .ifPresent(r -> page.set(AgentMetric.EFFECT_RUNNING, secondsSince(r.since()), r.effect()));
     page.set(AgentMetric.CLONE_GIVEN_UP, cloneGivenUp.getAsBoolean());
     links
         .get()
@@ -61,8 +61,8 @@ final class AgentGauges implements Consumer<GaugeReadings> {
   }
 
   private static void setGauges(GaugeReadings page, TimedReport latest) {
-    page.set(AgentMetric.REPORT_AGE, since(latest.at()));
-    page.set(AgentMetric.EPOCH, latest.report().promised().number());
+    page.set(AgentMetric.REPORT_AGE, secondsSince(latest.at()));
+    page.set(AgentMetric.EPOCH, latest.report().promisedEpoch().number());
     LocalFacts facts = latest.report().facts();
     page.set(AgentMetric.SERVER_STATE, true, AgentPages.stateName(facts.server()));
     ServerDetails details = latest.details();
@@ -98,7 +98,7 @@ final class AgentGauges implements Consumer<GaugeReadings> {
   private static void setGauges(GaugeReadings page, ObservedServer server) {
     switch (server) {
       case ObservedServer.Primary primary -> {
-        setGauges(page, primary.end());
+        setGauges(page, primary.walEnd());
         page.set(AgentMetric.COMMIT_WAIT, primary.commitWaitMillis() / MILLIS);
       }
       case ObservedServer.Standby standby -> {
@@ -133,7 +133,7 @@ final class AgentGauges implements Consumer<GaugeReadings> {
     }
   }
 
-  private static double since(long nanos) {
+  private static double secondsSince(long nanos) {
     return (System.nanoTime() - nanos) / NANOS;
   }
 }

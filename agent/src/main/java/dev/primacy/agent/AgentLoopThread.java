@@ -126,19 +126,19 @@ final class AgentLoopThread implements Runnable {
       AgentEvent event = new AgentEvent.TimePassed();
       while (running || lengthyEffect.isPresent()) {
         if (!running) {
-          server.giveUp();
+          server.cancelEffect();
         }
         if (!loop.memory().enrolled() && isStateFileFound()) {
           onStateFileFound.run();
           return;
         }
-        loop.on(event, now()).forEach(this::carryOut);
+        loop.handle(event, now()).forEach(this::execute);
         cloneGivenUp = loop.hasGivenUpClone();
         if (event instanceof AgentEvent.ObservationFinished) {
           logStep();
         }
         onIteration.run();
-        event = next();
+        event = takeNextEvent();
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -154,31 +154,31 @@ final class AgentLoopThread implements Runnable {
     }
   }
 
-  private void carryOut(AgentAction action) {
+  private void execute(AgentAction action) {
     switch (action) {
       case AgentAction.Observe _ -> {
-        noteGoal();
+        passGoalToServer();
         pendingResult = Optional.of(new AgentEvent.ObservationFinished(observe()));
       }
       case AgentAction.Save(AgentMemory memory) -> {
         save(memory);
-        watchdog.ifPresent(device -> device.accepted(memory));
+        watchdog.ifPresent(device -> device.onGoalAccepted(memory));
         pendingResult = Optional.of(new AgentEvent.MemorySaved());
       }
-      case AgentAction.Perform(LocalEffect effect) when LongRunningEffects.is(effect) ->
-          begin(effect);
+      case AgentAction.Perform(LocalEffect effect) when LongRunningEffects.includes(effect) ->
+          startEffect(effect);
       case AgentAction.Perform(LocalEffect effect) -> {
-        noteGoal();
+        passGoalToServer();
         pendingResult = Optional.of(new AgentEvent.EffectFinished(server.perform(effect)));
       }
-      case AgentAction.GiveUp _ -> server.giveUp();
+      case AgentAction.GiveUp _ -> server.cancelEffect();
       case AgentAction.Publish(AgentReport report) -> {
         published = Optional.of(report);
         publish.accept(report);
       }
       case AgentAction.KeepLease(var lease) -> {
-        leases.keep(lease);
-        watchdog.ifPresent(device -> device.keep(lease));
+        leases.setLease(lease);
+        watchdog.ifPresent(device -> device.setLease(lease));
       }
       case AgentAction.AskNodes round -> askNodes.accept(round);
       case AgentAction.WakeAt(MonoTime time) -> wakeAt = time;
@@ -189,12 +189,12 @@ final class AgentLoopThread implements Runnable {
   LocalFacts observe() {
     LocalFacts facts = server.observeAndMaintain();
     return watchdog
-        .map(device -> facts.withWatchdog(device.follow(loop.memory(), facts.server())))
+        .map(device -> facts.withWatchdog(device.armOrDisarm(loop.memory(), facts.server())))
         .orElse(facts);
   }
 
-  private void noteGoal() {
-    server.noteGoal(loop.memory().enrolled() ? loop.memory().goal() : new Goal.Enrol(0));
+  private void passGoalToServer() {
+    server.setGoal(loop.memory().enrolled() ? loop.memory().goal() : new Goal.Enrol(0));
   }
 
   private void save(AgentMemory memory) {
@@ -206,7 +206,7 @@ final class AgentLoopThread implements Runnable {
     }
   }
 
-  private void begin(LocalEffect effect) {
+  private void startEffect(LocalEffect effect) {
     CompletableFuture<Boolean> done = new CompletableFuture<>();
     lengthyEffect = Optional.of(done);
     TaskSupervisor.spawn(
@@ -222,7 +222,7 @@ final class AgentLoopThread implements Runnable {
   }
 
   /** Returns the next event. Events that arrived while this thread was busy come first. */
-  private AgentEvent next() throws InterruptedException {
+  private AgentEvent takeNextEvent() throws InterruptedException {
     AgentEvent waiting = inbox.poll();
     if (waiting != null) {
       return waiting;
@@ -233,7 +233,7 @@ final class AgentLoopThread implements Runnable {
       return given;
     }
     if (lengthyEffect.filter(CompletableFuture::isDone).isPresent()) {
-      boolean done = result(lengthyEffect.get());
+      boolean done = awaitResult(lengthyEffect.get());
       lengthyEffect = Optional.empty();
       return new AgentEvent.EffectFinished(done);
     }
@@ -242,7 +242,8 @@ final class AgentLoopThread implements Runnable {
     return event == null ? new AgentEvent.TimePassed() : event;
   }
 
-  private static boolean result(CompletableFuture<Boolean> effect) throws InterruptedException {
+  private static boolean awaitResult(CompletableFuture<Boolean> effect)
+      throws InterruptedException {
     try {
       return effect.get();
     } catch (ExecutionException e) {
@@ -256,7 +257,7 @@ final class AgentLoopThread implements Runnable {
 
   // Logs only changes, not every round.
   private void logStep() {
-    published.ifPresent(report -> events.see(report, loop.step(), now()));
+    published.ifPresent(report -> events.logReport(report, loop.step(), now()));
     if (!loop.step().equals(lastLogged)) {
       lastLogged = loop.step();
       LOGGER.debug("epoch={} step={}", loop.memory().accepted().epoch(), lastLogged);

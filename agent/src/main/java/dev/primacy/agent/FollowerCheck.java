@@ -38,10 +38,10 @@ final class FollowerCheck {
   }
 
   /** Begins one round, and returns at once. */
-  void ask(AgentAction.AskNodes round) {
+  void startRound(AgentAction.AskNodes round) {
     List<CompletableFuture<Boolean>> answers =
         round.nodes().stream()
-            .map(node -> TaskSupervisor.supplyAsync("follower-check", () -> follows(node)))
+            .map(node -> TaskSupervisor.supplyAsync("follower-check", () -> isFollowing(node)))
             .toList();
     TaskSupervisor.spawn(
         "follower-check",
@@ -52,7 +52,7 @@ final class FollowerCheck {
         });
   }
 
-  private boolean follows(NodeToAsk node) {
+  private boolean isFollowing(NodeToAsk node) {
     Optional<String> doubt = findDoubt(node);
     if (doubt.isEmpty()) {
       logged.remove(node.node());
@@ -72,13 +72,13 @@ final class FollowerCheck {
     }
     try {
       return new CopySource(settings.get(), address.get())
-              .upstream()
+              .readUpstream()
               .filter(upstream -> node.followsAs(upstream.applicationName()))
               .isPresent()
           ? Optional.empty()
           : Optional.of("it is detached, or has another primary");
     } catch (SQLException | IOException e) {
-      return Optional.of(FailureText.of(e));
+      return Optional.of(FailureText.describe(e));
     }
   }
 }

@@ -52,10 +52,10 @@ public final class HostShutdown {
    * @param report the agent's last report
    * @param managers asks them once, and returns what prevents the switchover
    */
-  static void handOver(Supplier<Optional<AgentReport>> report, Supplier<List<String>> managers)
-      throws Exception {
-    Deadline deadline = Deadline.in(FOR_HANDOVER);
-    Deadline forStandby = Deadline.in(FOR_STANDBY);
+  static void handOverPrimaryRole(
+      Supplier<Optional<AgentReport>> report, Supplier<List<String>> managers) throws Exception {
+    Deadline deadline = Deadline.after(FOR_HANDOVER);
+    Deadline forStandby = Deadline.after(FOR_STANDBY);
     boolean _ =
         deadline.await(
             INTERVAL,
@@ -100,11 +100,11 @@ public final class HostShutdown {
     if (begun) {
       // A fast shutdown ends all sessions first. Nobody renews the lease any more, and its end
       // would turn the shutdown checkpoint into a crash.
-      leases.keep(Optional.empty());
+      leases.setLease(Optional.empty());
     }
     boolean ended =
         begun
-            && Deadline.in(FOR_STOP)
+            && Deadline.after(FOR_STOP)
                 .await(INTERVAL, () -> hasEnded(server.observeAndMaintain().server()));
     LOGGER.info("PostgreSQL {}", ended ? "has stopped" : "still runs; systemd will terminate it");
   }

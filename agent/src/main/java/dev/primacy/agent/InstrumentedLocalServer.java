@@ -37,7 +37,7 @@ final class InstrumentedLocalServer implements LocalServer {
   public LocalFacts observeAndMaintain() {
     long since = System.nanoTime();
     LocalFacts facts = server.observeAndMaintain();
-    metrics.time(AgentMetric.LOOK, Duration.ofNanos(System.nanoTime() - since));
+    metrics.recordDuration(AgentMetric.LOOK, Duration.ofNanos(System.nanoTime() - since));
     return facts;
   }
 
@@ -52,7 +52,7 @@ final class InstrumentedLocalServer implements LocalServer {
       return done;
     } finally {
       running = Optional.empty();
-      metrics.time(
+      metrics.recordDuration(
           AgentMetric.EFFECT,
           Duration.ofNanos(System.nanoTime() - since),
           effectName,
@@ -61,13 +61,13 @@ final class InstrumentedLocalServer implements LocalServer {
   }
 
   @Override
-  public void giveUp() {
-    server.giveUp();
+  public void cancelEffect() {
+    server.cancelEffect();
   }
 
   @Override
-  public void noteGoal(Goal goal) {
-    server.noteGoal(goal);
+  public void setGoal(Goal goal) {
+    server.setGoal(goal);
   }
 
   Optional<Running> running() {

@@ -29,21 +29,21 @@ final class KnownManagersFile {
   private final Path file;
 
   KnownManagersFile(Path directory) {
-    file = AgentFile.MANAGERS.in(directory);
+    file = AgentFile.MANAGERS.pathIn(directory);
   }
 
   KnownManagers load() {
     try {
       List<String> lines =
           DurableFiles.read(file).map(text -> text.lines().toList()).orElse(List.of());
-      return lines.isEmpty() ? KnownManagers.NONE : read(lines);
+      return lines.isEmpty() ? KnownManagers.NONE : parse(lines);
     } catch (IOException | RuntimeException e) {
-      LOGGER.warn("{} is damaged and will be replaced: {}", file, FailureText.of(e));
+      LOGGER.warn("{} is damaged and will be replaced: {}", file, FailureText.describe(e));
       return KnownManagers.NONE;
     }
   }
 
-  private static KnownManagers read(List<String> lines) {
+  private static KnownManagers parse(List<String> lines) {
     if (!lines.getFirst().equals(VERSION)) {
       throw new IllegalArgumentException("unknown format");
     }
@@ -73,7 +73,8 @@ final class KnownManagersFile {
     try {
       DurableFiles.write(file, text.toString());
     } catch (IOException e) {
-      LOGGER.warn("the agent cannot save the list of managers, and goes on: {}", FailureText.of(e));
+      LOGGER.warn(
+          "the agent cannot save the list of managers, and goes on: {}", FailureText.describe(e));
     }
   }
 }

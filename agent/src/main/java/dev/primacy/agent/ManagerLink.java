@@ -46,9 +46,9 @@ final class ManagerLink implements AutoCloseable {
 
   private static final Duration KEEP_ALIVE = Duration.ofSeconds(10);
   private static final long HANDOVER_SECONDS = 3;
-  private static final long SHORTEST_PAUSE_MILLIS = 50;
-  private static final long LONGEST_PAUSE_MILLIS = 500;
-  private static final long REVOKED_PAUSE_MILLIS = 3000;
+  private static final long SHORTEST_BACKOFF_MILLIS = 50;
+  private static final long LONGEST_BACKOFF_MILLIS = 500;
+  private static final long REVOKED_BACKOFF_MILLIS = 3000;
   private static final long SETTLED_MILLIS = 1000;
 
   private static final Logger LOGGER = LoggerFactory.getLogger(ManagerLink.class);
@@ -59,7 +59,7 @@ final class ManagerLink implements AutoCloseable {
   private final Consumer<ManagerMessage> questions;
   private final Consumer<ReportsReceived> onReportsReceived;
   private final Consumer<Refusal> refused;
-  private final BackgroundTask redial = BackgroundTask.named("redial");
+  private final BackgroundTask redial = BackgroundTask.create("redial");
   private final ChannelCredentials credentials;
   private volatile ManagedChannel channel;
 
@@ -107,7 +107,7 @@ final class ManagerLink implements AutoCloseable {
         .build();
   }
 
-  synchronized void dial() {
+  synchronized void connect() {
     if (!closed) {
       // Otherwise gRPC would wait longer before it tries a refused connection again.
       channel.resetConnectBackoff();
@@ -134,7 +134,7 @@ final class ManagerLink implements AutoCloseable {
   /**
    * Sends a report. If the manager cannot take it now, it is kept until a newer one replaces it.
    */
-  synchronized void report(AgentMessage report) {
+  synchronized void sendReport(AgentMessage report) {
     latest = report;
     if (stream != null) {
       stream.unsent = true;
@@ -143,28 +143,28 @@ final class ManagerLink implements AutoCloseable {
   }
 
   /** Sends the result of a peer probe. If the manager cannot take it now, it will ask again. */
-  synchronized void answer(PeerProbed answered) {
-    answer(AgentMessage.newBuilder().setAnswered(answered));
+  synchronized void sendProbeResult(PeerProbed answered) {
+    send(AgentMessage.newBuilder().setAnswered(answered));
   }
 
   /** Sends the activity found on this server. Only the manager that asked for it uses it. */
-  synchronized void answer(ActivityFound inspected) {
-    answer(AgentMessage.newBuilder().setInspected(inspected));
+  synchronized void sendActivity(ActivityFound inspected) {
+    send(AgentMessage.newBuilder().setInspected(inspected));
   }
 
   /** Sends the agent's copy of the cluster's record. Only the manager that asked for it uses it. */
-  synchronized void answer(KeptRecord record) {
-    answer(AgentMessage.newBuilder().setRecord(record));
+  synchronized void sendRecord(KeptRecord record) {
+    send(AgentMessage.newBuilder().setRecord(record));
   }
 
   /** Tells the manager how long the certificate of this agent is still valid. */
-  synchronized void answer(CertificateStatus certificate) {
-    answer(AgentMessage.newBuilder().setCertificate(certificate));
+  synchronized void sendCertificateStatus(CertificateStatus certificate) {
+    send(AgentMessage.newBuilder().setCertificate(certificate));
   }
 
-  synchronized void answer(AgentMessage.Builder message) {
+  synchronized void send(AgentMessage.Builder message) {
     if (stream != null) {
-      stream.answer(message.build());
+      stream.sendIfReady(message.build());
     }
   }
 
@@ -172,7 +172,7 @@ final class ManagerLink implements AutoCloseable {
    * Asks the managers to move the primary away from this node, until one of them answers. Returns
    * what prevents it.
    */
-  static List<String> handOver(List<ManagerLink> links, ClusterId cluster, NodeId node) {
+  static List<String> requestSwitchover(List<ManagerLink> links, ClusterId cluster, NodeId node) {
     HandOverRequest request =
         HandOverRequest.newBuilder().setCluster(cluster.name()).setNode(node.name()).build();
     // Those that have accepted this agent come first: each of the others may cost a time limit.
@@ -197,7 +197,7 @@ final class ManagerLink implements AutoCloseable {
     channel.shutdownNow();
   }
 
-  private synchronized void ended(Stream which, @Nullable Throwable failure) {
+  private synchronized void onStreamClosed(Stream which, @Nullable Throwable failure) {
     if (stream != which || closed) {
       return;
     }
@@ -205,38 +205,41 @@ final class ManagerLink implements AutoCloseable {
     isAccepted = false;
     name = Optional.empty();
     if (failure != null) {
-      Refusal.in(failure).ifPresentOrElse(this::refused, () -> lost(failure));
-      if (Refusal.in(failure).filter(why -> why.reason() == Refusal.Reason.REVOKED).isPresent()) {
+      Refusal.fromFailure(failure)
+          .ifPresentOrElse(this::onRefusal, () -> logLostConnection(failure));
+      if (Refusal.fromFailure(failure)
+          .filter(why -> why.reason() == Refusal.Reason.REVOKED)
+          .isPresent()) {
         // The old channel would resume its TLS session, and so never present a new certificate.
         channel.shutdown();
         channel = newChannel(manager, credentials);
-        redial.schedule(Duration.ofMillis(REVOKED_PAUSE_MILLIS), this::dial);
+        redial.schedule(Duration.ofMillis(REVOKED_BACKOFF_MILLIS), this::connect);
         return;
       }
     }
     failures++;
-    long most = Math.min(LONGEST_PAUSE_MILLIS, SHORTEST_PAUSE_MILLIS << Math.min(failures, 8));
-    long pause = ThreadLocalRandom.current().nextLong(SHORTEST_PAUSE_MILLIS, most + 1);
-    redial.schedule(Duration.ofMillis(pause), this::dial);
+    long most = Math.min(LONGEST_BACKOFF_MILLIS, SHORTEST_BACKOFF_MILLIS << Math.min(failures, 8));
+    long backoff = ThreadLocalRandom.current().nextLong(SHORTEST_BACKOFF_MILLIS, most + 1);
+    redial.schedule(Duration.ofMillis(backoff), this::connect);
   }
 
   // One outage shows as many different errors. Only one of TLS is news, because it needs another
   // remedy.
-  private void lost(Throwable failure) {
+  private void logLostConnection(Throwable failure) {
     warnOnce(
         failure.getCause() instanceof SSLException
             ? "has no secure connection to this agent"
             : "does not answer",
-        ": " + FailureText.of(failure));
+        ": " + FailureText.describe(failure));
   }
 
   // The agents of one host share gRPC's threads.
-  private void nameThisAgentInTheLog() {
+  private void setLogContext() {
     MDC.put("cluster", hello.getCluster());
     MDC.put("node", hello.getNode());
   }
 
-  private void refused(Refusal refusal) {
+  private void onRefusal(Refusal refusal) {
     warnOnce("refuses this agent: " + refusal.message(), "");
     refused.accept(refusal);
   }
@@ -245,14 +248,14 @@ final class ManagerLink implements AutoCloseable {
   private void warnOnce(String what, String detail) {
     if (!lastWarning.equals(what)) {
       lastWarning = what;
-      nameThisAgentInTheLog();
+      setLogContext();
       LOGGER.warn("the manager at {} {}{}", manager, what, detail);
     }
   }
 
   // Managers send a welcome before most refusals too. So the stream counts as accepted only after
   // it has lasted for a while.
-  private synchronized void welcomed(Stream which, String by) {
+  private synchronized void onWelcome(Stream which, String by) {
     if (stream == which) {
       name = Optional.of(by);
     }
@@ -299,7 +302,7 @@ final class ManagerLink implements AutoCloseable {
       }
     }
 
-    void answer(AgentMessage message) {
+    void sendIfReady(AgentMessage message) {
       if (requests != null && requests.isReady() && helloSent) {
         requests.onNext(message);
       }
@@ -307,9 +310,9 @@ final class ManagerLink implements AutoCloseable {
 
     @Override
     public void onNext(ManagerMessage message) {
-      nameThisAgentInTheLog();
+      setLogContext();
       if (message.hasWelcome()) {
-        welcomed(this, message.getWelcome().getManager());
+        onWelcome(this, message.getWelcome().getManager());
       }
       if (message.hasAsk()
           || message.hasInspect()
@@ -336,12 +339,12 @@ final class ManagerLink implements AutoCloseable {
 
     @Override
     public void onError(Throwable failure) {
-      ended(this, failure);
+      onStreamClosed(this, failure);
     }
 
     @Override
     public void onCompleted() {
-      ended(this, null);
+      onStreamClosed(this, null);
     }
   }
 }

@@ -56,12 +56,12 @@ final class ManagerLinks implements AutoCloseable {
    *
    * @param obeyed the generation whose orders the agent obeys
    */
-  synchronized void learn(KnownManagers received, RecoveryGeneration obeyed) {
+  synchronized void updateManagers(KnownManagers received, RecoveryGeneration obeyed) {
     if (known.isReplacedBy(received, obeyed)) {
       if (!known.addresses().equals(received.addresses())) {
         LOGGER.info(
             "the managers are {}",
-            LogLine.listOf(
+            LogLine.joinWithAnd(
                 received.addresses().entrySet().stream()
                     .map(m -> m.getKey() + " at " + m.getValue())
                     .toList()));
@@ -76,7 +76,7 @@ final class ManagerLinks implements AutoCloseable {
     if (closed) {
       return;
     }
-    Set<Address> wanted = wanted();
+    Set<Address> wanted = listWantedAddresses();
     if (wanted.equals(links.keySet())) {
       return;
     }
@@ -93,7 +93,7 @@ final class ManagerLinks implements AutoCloseable {
       if (!links.containsKey(address)) {
         ManagerLink link = opener.apply(address);
         links.put(address, link);
-        link.dial();
+        link.connect();
       }
     }
     all = List.copyOf(links.values());
@@ -103,7 +103,7 @@ final class ManagerLinks implements AutoCloseable {
    * A manager that already answers at a configured address gets no second connection. The agent may
    * reach it only there, if its own address is on another network.
    */
-  private Set<Address> wanted() {
+  private Set<Address> listWantedAddresses() {
     Set<Address> wanted = new LinkedHashSet<>(configured);
     known
         .addresses()

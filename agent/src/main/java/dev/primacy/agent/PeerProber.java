@@ -49,11 +49,11 @@ final class PeerProber {
       long since = System.nanoTime();
       // This node's PostgreSQL could not connect to a name without an address either.
       names
-          .current(address)
-          .map(probe::of)
+          .resolveNow(address)
+          .map(probe::probe)
           .orElse(Optional.of(Answer.TIMED_OUT))
           .ifPresent(answer -> {
-            metrics.time(
+            metrics.recordDuration(
                 AgentMetric.PROBE,
                 Duration.ofNanos(System.nanoTime() - since),
                 answer.name().toLowerCase(Locale.ROOT));

@@ -26,10 +26,10 @@ final class TaskReport {
    * Returns a finding for each task that keeps failing, and logs the changes. While the server does
    * not answer, the tasks would only repeat that.
    */
-  List<ServerFinding> findings(ObservedServer server, long nowNanos) {
+  List<ServerFinding> collectFindings(ObservedServer server, long nowNanos) {
     findings.publish(
         "its background tasks",
-        tasks.statuses(nowNanos).stream()
+        tasks.listStatuses(nowNanos).stream()
             .filter(BackgroundTask.Status::keepsFailing)
             .filter(_ -> !(server instanceof ObservedServer.Unresponsive))
             .map(TaskReport::toFinding)
@@ -49,7 +49,7 @@ final class TaskReport {
   void setGauges(GaugeReadings page) {
     Map<String, Integer> failures = new TreeMap<>();
     Map<String, Long> seconds = new TreeMap<>();
-    for (BackgroundTask.Status task : tasks.statuses(System.nanoTime())) {
+    for (BackgroundTask.Status task : tasks.listStatuses(System.nanoTime())) {
       failures.merge(task.name(), task.failures(), Math::max);
       seconds.merge(task.name(), task.running().toSeconds(), Math::max);
     }

@@ -37,12 +37,12 @@ public final class VirtualIp {
 
   private final AgentSettings settings;
   private final VirtualIpAddress address;
-  private final BackgroundTask testCommits = BackgroundTask.named("test-commit");
+  private final BackgroundTask testCommits = BackgroundTask.create("test-commit");
   private final Semaphore changes = new Semaphore(0);
   private long ruledOutAt = System.nanoTime();
   private volatile long committedAt = ruledOutAt;
-  private Deadline nextCommit = Deadline.in(MANAGERS_ARE_SILENT);
-  private Deadline renewal = Deadline.in(Duration.ZERO);
+  private Deadline nextCommit = Deadline.after(MANAGERS_ARE_SILENT);
+  private Deadline renewal = Deadline.after(Duration.ZERO);
   private State state = State.UNKNOWN;
   // The state file is read once for each epoch as primary, because its disk may hang later.
   private long ownEpoch;
@@ -79,7 +79,7 @@ public final class VirtualIp {
         AcknowledgedCommitProbe commits =
             new AcknowledgedCommitProbe(settings.postgres(), begun -> committedAt = begun)) {
       while (true) {
-        step(managers.known(settings.cluster().name()), commits);
+        holdOrRelease(managers.known(settings.cluster().name()), commits);
         boolean _ = changes.tryAcquire(INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
       }
     }
@@ -97,14 +97,14 @@ public final class VirtualIp {
         TopologyClient.at(all)
             .cluster(settings.cluster().name())
             .twoManagers()
-            .longestPause(Duration.ofSeconds(1));
+            .maxBackoff(Duration.ofSeconds(1));
     settings.tls().ifPresent(client::tls);
     return client.connect();
   }
 
-  private void step(Optional<KnownTopology> known, AcknowledgedCommitProbe commits)
+  private void holdOrRelease(Optional<KnownTopology> known, AcknowledgedCommitProbe commits)
       throws IOException {
-    if (known.filter(this::rulesOut).isPresent()) {
+    if (known.filter(this::rulesOutThisNode).isPresent()) {
       ruledOutAt = System.nanoTime();
       release("it is not the primary");
       return;
@@ -114,7 +114,7 @@ public final class VirtualIp {
         && nextCommit.hasPassed()) {
       // In the background, because a hung disk must not delay the release of the address.
       testCommits.start(Duration.ZERO, () -> commitIfManaged(commits));
-      nextCommit = Deadline.in(Duration.ofSeconds(1));
+      nextCommit = Deadline.after(Duration.ofSeconds(1));
     }
     boolean byCommit =
         committedAt - ruledOutAt > 0 && System.nanoTime() - committedAt < EVIDENCE_IS_OLD.toNanos();
@@ -122,7 +122,7 @@ public final class VirtualIp {
         || known
             .filter(k -> isPrimary(k.topology()) && k.isYoungerThan(EVIDENCE_IS_OLD))
             .isPresent()) {
-      hold();
+      holdAddress();
     } else if (state == State.HELD) {
       release("neither managers nor standbys confirm that it is still the primary");
     }
@@ -136,11 +136,11 @@ public final class VirtualIp {
     } catch (IOException e) {
       LOGGER.debug("a newer agent may have written the state file; the address must stay", e);
     }
-    commits.request();
+    commits.requestCommit();
   }
 
   /** If the managers vanish in the middle of a failover, this node may have been promoted since. */
-  private boolean rulesOut(KnownTopology known) {
+  private boolean rulesOutThisNode(KnownTopology known) {
     boolean isSettled =
         known.age().isPresent() && known.topology().phase() == Topology.Phase.STEADY;
     return !isPrimary(known.topology()) && (isSettled || known.isYoungerThan(MANAGERS_ARE_SILENT));
@@ -170,11 +170,11 @@ public final class VirtualIp {
     return AgentStateFile.peek(settings.postgres().stateDir(), settings.cluster(), settings.node());
   }
 
-  private void hold() throws IOException {
+  private void holdAddress() throws IOException {
     boolean isNew = state != State.HELD;
     if (isNew || renewal.hasPassed()) {
-      address.hold();
-      renewal = Deadline.in(RENEWAL);
+      address.addOrRenew();
+      renewal = Deadline.after(RENEWAL);
       // Again and again, because a cut-off holder may have answered a neighbour meanwhile.
       TaskSupervisor.spawn("virtual-ip", this::announce);
     }

@@ -29,7 +29,7 @@ record VirtualIpAddress(String address, String device) {
           if (ip.equals(wanted)) {
             throw new IOException(text + " is a fixed address of this host; choose an unused one");
           }
-          if (Integer.numberOfLeadingZeros(bits(ip) ^ bits(wanted)) >= prefix) {
+          if (Integer.numberOfLeadingZeros(toInt(ip) ^ toInt(wanted)) >= prefix) {
             found = Optional.of(device.getName());
           }
         }
@@ -42,12 +42,12 @@ record VirtualIpAddress(String address, String device) {
                 text + " lies in no subnet of this host; to see them: ip -brief address")));
   }
 
-  private static int bits(Inet4Address ip) {
+  private static int toInt(Inet4Address ip) {
     return ByteBuffer.wrap(ip.getAddress()).getInt();
   }
 
   /** Adds the address, or renews it. With /32, no connection to another host starts from it. */
-  void hold() throws IOException {
+  void addOrRenew() throws IOException {
     String seconds = Long.toString(LIFETIME.toSeconds());
     run(
         "ip",

@@ -31,10 +31,10 @@ record VirtualIpNotes(Path stateDir) {
   }
 
   /** Asks the kernel, because an address expires after its process has ended. */
-  List<String> held() {
+  List<String> listHeldAddresses() {
     try {
       return Files.isDirectory(directory())
-          ? DurableFiles.names(directory()).stream().filter(VirtualIpNotes::isHeld).toList()
+          ? DurableFiles.listNames(directory()).stream().filter(VirtualIpNotes::isHeld).toList()
           : List.of();
     } catch (IOException e) {
       return List.of();
@@ -50,6 +50,6 @@ record VirtualIpNotes(Path stateDir) {
   }
 
   private Path directory() {
-    return AgentFile.VIRTUAL_IP.in(stateDir);
+    return AgentFile.VIRTUAL_IP.pathIn(stateDir);
   }
 }

@@ -122,7 +122,7 @@ final class AgentGaugesTest {
     AgentReport report =
         new AgentReport(
             new NodeId("a"),
-            NodeSettings.at("a.example:5432"),
+            NodeSettings.forAddress("a.example:5432"),
             new Incarnation(1, 1),
             MemoryBuilder.aMemory().accepted(4, 1, 20).build(),
             facts,
@@ -137,7 +137,7 @@ final class AgentGaugesTest {
             _ -> {},
             _ -> {},
             _ -> {})) {
-      metrics.gauges(
+      metrics.setGaugeSource(
           new AgentGauges(
               () -> Optional.of(new AgentGauges.TimedReport(report, details.build(), now)),
               () -> Optional.of(new InstrumentedLocalServer.Running("clone", now)),

@@ -78,7 +78,8 @@ final class AgentLoopThreadTest {
         MemoryBuilder.aMemory().accepted(1, 1, 20).goal(new Goal.Detached()).token(7).build();
     promises = AgentStateFile.open(state, new ClusterId("demo"), NODE);
     NodeController controller =
-        new NodeController(NODE, NodeSettings.at("b.example:5432"), memory, Optional.empty(), 3);
+        new NodeController(
+            NODE, NodeSettings.forAddress("b.example:5432"), memory, Optional.empty(), 3);
     leases = new LeaseTimer(new LeaseFile(state), () -> {});
     loop =
         new AgentLoopThread(
@@ -126,7 +127,7 @@ final class AgentLoopThreadTest {
   void aNewerPromiseIsMadeAlthoughAPromotionIsUnderWay() throws Exception {
     awaitReport(r -> !server.begun().isEmpty());
     order(new OrderStamp(new Epoch(3), 1, 50), new Goal.Detached());
-    awaitReport(r -> r.promised().equals(new Epoch(3)));
+    awaitReport(r -> r.promisedEpoch().equals(new Epoch(3)));
     assertThat(promises.load().accepted().epoch()).isEqualTo(new Epoch(3));
     assertThat(server.begun()).singleElement().isInstanceOf(Promote.class);
   }
@@ -140,7 +141,7 @@ final class AgentLoopThreadTest {
     }
     order(new OrderStamp(new Epoch(3), 1, 50), new Goal.Detached());
     stall.complete(true);
-    awaitReport(r -> r.promised().equals(new Epoch(3)));
+    awaitReport(r -> r.promisedEpoch().equals(new Epoch(3)));
   }
 
   /** A bug in a long effect may throw an error that no exception handler catches. */
@@ -165,7 +166,7 @@ final class AgentLoopThreadTest {
     order(new OrderStamp(new Epoch(3), 1, 50), new Goal.Detached());
     assertThat(end.get(SOON, TimeUnit.SECONDS))
         .hasMessageContaining("cannot save the agent's promise");
-    assertThat(reports).noneMatch(r -> r.promised().equals(new Epoch(3)));
+    assertThat(reports).noneMatch(r -> r.promisedEpoch().equals(new Epoch(3)));
   }
 
   private void order(OrderStamp stamp, Goal goal) {

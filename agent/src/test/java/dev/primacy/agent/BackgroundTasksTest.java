@@ -26,7 +26,7 @@ final class BackgroundTasksTest {
 
   private final TaskSupervisor tasks = TaskSupervisor.install();
   private final TaskReport report = new TaskReport(tasks);
-  private final BackgroundTask task = BackgroundTask.named("slots");
+  private final BackgroundTask task = BackgroundTask.create("slots");
   private final AtomicInteger runs = new AtomicInteger();
   private ObservedServer server = new ObservedServer.Absent();
 
@@ -50,7 +50,9 @@ final class BackgroundTasksTest {
   }
 
   private List<String> findingsAfter(int seconds) {
-    return report.findings(server, Deadline.in(Duration.ofSeconds(seconds)).atNanos()).stream()
+    return report
+        .collectFindings(server, Deadline.after(Duration.ofSeconds(seconds)).atNanos())
+        .stream()
         .map(finding -> finding.getCause())
         .toList();
   }
@@ -97,7 +99,7 @@ final class BackgroundTasksTest {
     try (TaskSupervisor other = TaskSupervisor.install()) {
       failRuns(3);
 
-      assertThat(other.statuses(System.nanoTime())).isEmpty();
+      assertThat(other.listStatuses(System.nanoTime())).isEmpty();
     }
   }
 
@@ -118,7 +120,7 @@ final class BackgroundTasksTest {
     CompletableFuture<Boolean> end = new CompletableFuture<>();
     task.enqueue(end::join);
     task.enqueue(runs::incrementAndGet);
-    await().until(() -> !tasks.statuses(System.nanoTime()).isEmpty());
+    await().until(() -> !tasks.listStatuses(System.nanoTime()).isEmpty());
 
     task.cancel();
     task.enqueue(runs::incrementAndGet);
@@ -136,9 +138,9 @@ final class BackgroundTasksTest {
     int count = Runtime.getRuntime().availableProcessors() + 1;
     try {
       for (int i = 0; i < count; i++) {
-        BackgroundTask.named("hangs").enqueue(() -> Files.newInputStream(pipe).close());
+        BackgroundTask.create("hangs").enqueue(() -> Files.newInputStream(pipe).close());
       }
-      await().until(() -> tasks.statuses(System.nanoTime()).size() == count);
+      await().until(() -> tasks.listStatuses(System.nanoTime()).size() == count);
 
       runOnce(() -> {});
       assertThat(TaskSupervisor.supplyAsync("fence", () -> true)).succeedsWithin(LONG);

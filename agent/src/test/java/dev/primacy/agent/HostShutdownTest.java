@@ -27,7 +27,7 @@ final class HostShutdownTest {
 
   @Test
   void asksForASwitchoverAsLongAsTheClusterNeedsTheNode() throws Exception {
-    HostShutdown.handOver(
+    HostShutdown.handOverPrimaryRole(
         () -> report(asked.get() < 3 ? new Goal.StopPrimary() : new Goal.Stopped()),
         () -> answer());
 
@@ -38,7 +38,8 @@ final class HostShutdownTest {
   @Test
   @Timeout(40)
   void waitsForAStandbyButThenLetsTheHostShutDown() throws Exception {
-    HostShutdown.handOver(() -> report(new Goal.StopPrimary()), () -> answer("no standby streams"));
+    HostShutdown.handOverPrimaryRole(
+        () -> report(new Goal.StopPrimary()), () -> answer("no standby streams"));
 
     assertThat(asked).hasValueGreaterThan(1);
   }
@@ -47,7 +48,7 @@ final class HostShutdownTest {
   void noLeaseIsLeftThatCouldInterruptTheShutdownCheckpoint(@TempDir Path directory)
       throws Exception {
     try (LeaseTimer leases = new LeaseTimer(new LeaseFile(directory), () -> {})) {
-      leases.keep(
+      leases.setLease(
           Optional.of(
               new Lease(
                   1, new MonoTime(System.nanoTime()).minusMillis(30_000), Duration.ofMinutes(1))));
@@ -55,7 +56,7 @@ final class HostShutdownTest {
       HostShutdown.stop(
           new SlowServer(SteppedAgent.facts(new ObservedServer.Down(false)).build()), leases);
 
-      assertThat(leases.overdue()).isEmpty();
+      assertThat(leases.findOverdueLease()).isEmpty();
     }
   }
 

@@ -49,7 +49,7 @@ final class InstrumentedLocalServerTest {
   }
 
   private Page page() {
-    return Page.read(metrics.page());
+    return Page.read(metrics.renderPage());
   }
 
   private double effects(String effect, String outcome) {

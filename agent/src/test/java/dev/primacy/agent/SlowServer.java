@@ -54,7 +54,7 @@ final class SlowServer implements LocalServer {
 
   @Override
   public boolean perform(LocalEffect effect) {
-    if (!LongRunningEffects.is(effect)) {
+    if (!LongRunningEffects.includes(effect)) {
       return true;
     }
     begun.add(effect);
@@ -73,7 +73,7 @@ final class SlowServer implements LocalServer {
   }
 
   @Override
-  public void giveUp() {
+  public void cancelEffect() {
     givenUp = true;
     letGo();
   }

@@ -19,32 +19,32 @@ public final class ConnectionSecurity {
   private ConnectionSecurity() {}
 
   /** For a process that connects to a manager. It accepts only a manager at the other end. */
-  public static ChannelCredentials toManager(Optional<TlsFiles> tls) {
+  public static ChannelCredentials createChannelCredentials(Optional<TlsFiles> tls) {
     return tls.<ChannelCredentials>map(own ->
             TlsChannelCredentials.newBuilder()
-                .keyManager(own.keyManager())
-                .trustManager(own.trusting(Set.of(CertificateRole.MANAGER)))
+                .keyManager(own.createKeyManager())
+                .trustManager(own.createTrustManager(Set.of(CertificateRole.MANAGER)))
                 .build())
         .orElseGet(InsecureChannelCredentials::create);
   }
 
   /** For a manager. Every role may connect; what it may call is checked for each call. */
-  public static ServerCredentials ofManager(Optional<TlsFiles> tls) {
+  public static ServerCredentials createServerCredentials(Optional<TlsFiles> tls) {
     return tls.<ServerCredentials>map(own ->
             TlsServerCredentials.newBuilder()
-                .keyManager(own.keyManager())
-                .trustManager(own.trusting(EnumSet.allOf(CertificateRole.class)))
+                .keyManager(own.createKeyManager())
+                .trustManager(own.createTrustManager(EnumSet.allOf(CertificateRole.class)))
                 .clientAuth(TlsServerCredentials.ClientAuth.REQUIRE)
                 .build())
         .orElseGet(InsecureServerCredentials::create);
   }
 
   /** Returns how long the certificate of this process is still valid. */
-  public static CertificateStatus status(TlsFiles own) {
+  public static CertificateStatus readCertificateStatus(TlsFiles own) {
     return CertificateStatus.newBuilder()
         .setHolder(own.holder().toString())
-        .setRemainingSeconds(own.remaining().toSeconds())
-        .addAllSerials(own.serials())
+        .setRemainingSeconds(own.remainingValidity().toSeconds())
+        .addAllSerials(own.serialNumbers())
         .build();
   }
 }

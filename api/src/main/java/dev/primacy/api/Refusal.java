@@ -68,7 +68,7 @@ public record Refusal(Reason reason, String message, Map<String, String> details
       this.code = code;
     }
 
-    private static Reason named(String name) {
+    private static Reason fromName(String name) {
       return Arrays.stream(values()).filter(r -> r.name().equals(name)).findFirst().orElse(OTHER);
     }
   }
@@ -81,7 +81,7 @@ public record Refusal(Reason reason, String message, Map<String, String> details
     return new Refusal(reason, message, Map.of());
   }
 
-  public Refusal with(String key, String value) {
+  public Refusal withDetail(String key, String value) {
     Map<String, String> more = new TreeMap<>(details);
     more.put(key, value);
     return new Refusal(reason, message, more);
@@ -107,17 +107,17 @@ public record Refusal(Reason reason, String message, Map<String, String> details
   }
 
   /** The refusal that a failed call carries; empty if the call failed in another way. */
-  public static Optional<Refusal> in(Throwable failure) {
+  public static Optional<Refusal> fromFailure(Throwable failure) {
     com.google.rpc.Status status = StatusProto.fromThrowable(failure);
     return status == null
         ? Optional.empty()
         : status.getDetailsList().stream()
-            .flatMap(detail -> info(detail).stream())
+            .flatMap(detail -> unpackErrorInfo(detail).stream())
             .filter(info -> info.getDomain().equals(DOMAIN))
             .findFirst()
             .map(info ->
                 new Refusal(
-                    Reason.named(info.getReason()), status.getMessage(), info.getMetadataMap()));
+                    Reason.fromName(info.getReason()), status.getMessage(), info.getMetadataMap()));
   }
 
   /**
@@ -129,7 +129,7 @@ public record Refusal(Reason reason, String message, Map<String, String> details
         || failure.getStatus().getCode() == Status.Code.UNIMPLEMENTED;
   }
 
-  private static Optional<ErrorInfo> info(Any detail) {
+  private static Optional<ErrorInfo> unpackErrorInfo(Any detail) {
     try {
       return detail.is(ErrorInfo.class)
           ? Optional.of(detail.unpack(ErrorInfo.class))
@@ -140,7 +140,7 @@ public record Refusal(Reason reason, String message, Map<String, String> details
   }
 
   /** Refuses to change a cluster or a node that Primacy does not manage. */
-  public static Refusal onlyObserved(String subject, String cluster) {
+  public static Refusal forObservedCluster(String subject, String cluster) {
     return of(
         Reason.NOT_READY,
         "%s is only observed, so nothing was done; to let Primacy manage it: primacy adopt %s"

@@ -47,7 +47,7 @@ public final class BackgroundTask {
   private final TaskSupervisor supervisor = TaskSupervisor.current();
   private final boolean isCritical;
   private final ScheduledThreadPoolExecutor timer;
-  private volatile Deadline due = Deadline.in(Duration.ZERO);
+  private volatile Deadline due = Deadline.after(Duration.ZERO);
 
   // All guarded by this. The queue begins with the run in progress.
   private final Deque<Work> queue = new ArrayDeque<>();
@@ -68,7 +68,7 @@ public final class BackgroundTask {
   }
 
   /** Returns a task that is due at once. */
-  public static BackgroundTask named(String name) {
+  public static BackgroundTask create(String name) {
     return new BackgroundTask(name, false);
   }
 
@@ -76,7 +76,7 @@ public final class BackgroundTask {
    * Returns a task that keeps its thread until it is cancelled. It runs even if the system refuses
    * new threads.
    */
-  public static BackgroundTask critical(String name) {
+  public static BackgroundTask createCritical(String name) {
     return new BackgroundTask(name, true);
   }
 
@@ -86,7 +86,7 @@ public final class BackgroundTask {
 
   /** Makes the task due after this time, whenever it last ran. */
   public void postpone(Duration time) {
-    due = Deadline.in(time);
+    due = Deadline.after(time);
   }
 
   /** Starts a run if the task is due and not in progress. It is due again after the interval. */
@@ -164,7 +164,7 @@ public final class BackgroundTask {
         current.getUncaughtExceptionHandler().uncaughtException(current, bug);
       }
     } finally {
-      endRun();
+      finishRun();
       current.setName(idleName);
     }
   }
@@ -179,7 +179,7 @@ public final class BackgroundTask {
     return isCancelled ? () -> {} : queue.element();
   }
 
-  private synchronized void endRun() {
+  private synchronized void finishRun() {
     thread = null;
     queue.poll();
     if (!queue.isEmpty()) {
@@ -195,7 +195,7 @@ public final class BackgroundTask {
     if (failures++ == 0) {
       failingSince = System.nanoTime();
     }
-    cause = FailureText.of(failure);
+    cause = FailureText.describe(failure);
     abandonedAt = System.nanoTime() + due.remaining().plus(ABANDONED).toNanos();
     supervisor.runningOrFailing.add(this);
   }
@@ -252,7 +252,7 @@ public final class BackgroundTask {
 
   /** Waits until no work runs or is queued. Returns false if the limit passes first. */
   public synchronized boolean awaitIdle(Duration limit) {
-    Deadline deadline = Deadline.in(limit);
+    Deadline deadline = Deadline.after(limit);
     try {
       while (thread != null || !queue.isEmpty()) {
         if (deadline.hasPassed()) {

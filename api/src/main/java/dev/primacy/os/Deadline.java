@@ -14,7 +14,7 @@ import java.util.function.BooleanSupplier;
  */
 public record Deadline(long atNanos, BooleanSupplier givenUp) {
 
-  private static final Duration LONGEST_PAUSE = Duration.ofMillis(20);
+  private static final Duration LONGEST_INTERVAL = Duration.ofMillis(20);
 
   /** A condition that {@link #await} waits for. */
   @FunctionalInterface
@@ -23,25 +23,25 @@ public record Deadline(long atNanos, BooleanSupplier givenUp) {
   }
 
   /** Returns a deadline that cannot be given up early. */
-  public static Deadline in(Duration time) {
-    return in(time, () -> false);
+  public static Deadline after(Duration time) {
+    return after(time, () -> false);
   }
 
-  public static Deadline in(Duration time, BooleanSupplier givenUp) {
+  public static Deadline after(Duration time, BooleanSupplier givenUp) {
     return new Deadline(System.nanoTime() + time.toNanos(), givenUp);
   }
 
   /** Returns the earlier of this deadline and {@code time} from now. */
-  public Deadline orIn(Duration time) {
-    Deadline other = in(time, givenUp);
+  public Deadline limitTo(Duration time) {
+    Deadline other = after(time, givenUp);
     return other.atNanos - atNanos < 0 ? other : this;
   }
 
   public boolean hasPassed() {
-    return isGivenUp() || System.nanoTime() - atNanos >= 0;
+    return isCancelled() || System.nanoTime() - atNanos >= 0;
   }
 
-  public boolean isGivenUp() {
+  public boolean isCancelled() {
     return givenUp.getAsBoolean();
   }
 
@@ -59,7 +59,8 @@ public record Deadline(long atNanos, BooleanSupplier givenUp) {
       if (hasPassed()) {
         return false;
       }
-      LockSupport.parkNanos(pause(interval, Duration.ofNanos(System.nanoTime() - begun)).toNanos());
+      LockSupport.parkNanos(
+          computePollDelay(interval, Duration.ofNanos(System.nanoTime() - begun)).toNanos());
     }
     return true;
   }
@@ -68,8 +69,8 @@ public record Deadline(long atNanos, BooleanSupplier givenUp) {
    * Returns the time until the next check: a tenth of the time waited, up to 20 ms, but at least
    * {@code interval}. A start can take minutes, and frequent checks would slow it down.
    */
-  public static Duration pause(Duration interval, Duration waited) {
-    long tenth = Math.min(waited.toNanos() / 10, LONGEST_PAUSE.toNanos());
+  public static Duration computePollDelay(Duration interval, Duration waited) {
+    long tenth = Math.min(waited.toNanos() / 10, LONGEST_INTERVAL.toNanos());
     return Duration.ofNanos(Math.max(interval.toNanos(), tenth));
   }
 }

@@ -21,7 +21,7 @@ public final class DirectoryLock {
   }
 
   /** Returns the lock; empty if the directory is locked already. */
-  public static Optional<DirectoryLock> tryTake(Path lockFile) throws IOException {
+  public static Optional<DirectoryLock> tryAcquire(Path lockFile) throws IOException {
     FileChannel channel =
         FileChannel.open(lockFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     if (isTaken(channel)) {

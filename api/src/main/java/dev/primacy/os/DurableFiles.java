@@ -58,15 +58,15 @@ public final class DurableFiles {
   }
 
   /**
-   * Like {@link #ensure}, for somebody else's file: its permissions, its group and links to it
-   * stay.
+   * Like {@link #writeIfChanged}, for somebody else's file: its permissions, its group and links to
+   * it stay.
    */
-  public static boolean edit(Path file, String content) throws IOException {
+  public static boolean writeKeepingAttributes(Path file, String content) throws IOException {
     if (read(file).filter(present -> !present.equals(content)).isEmpty()) {
-      return ensure(file, content);
+      return writeIfChanged(file, content);
     }
     Path real = file.toRealPath();
-    Path draft = draftOf(real);
+    Path draft = draftPathOf(real);
     Files.copy(real, draft, REPLACE_EXISTING, StandardCopyOption.COPY_ATTRIBUTES);
     Files.setPosixFilePermissions(draft, OWNER_ONLY);
     try (FileChannel channel = FileChannel.open(draft, WRITE)) {
@@ -86,7 +86,7 @@ public final class DurableFiles {
 
   public static void write(Path file, InputStream content, Set<PosixFilePermission> permissions)
       throws IOException {
-    Path draft = draftOf(file);
+    Path draft = draftPathOf(file);
     Files.deleteIfExists(draft);
     try (FileChannel channel =
         FileChannel.open(
@@ -106,16 +106,16 @@ public final class DurableFiles {
    * power cut may damage it.
    */
   public static void writeWithoutSync(Path file, String content) throws IOException {
-    Files.move(Files.writeString(draftOf(file), content), file, ATOMIC_MOVE, REPLACE_EXISTING);
+    Files.move(Files.writeString(draftPathOf(file), content), file, ATOMIC_MOVE, REPLACE_EXISTING);
   }
 
   /** The name is always the same, so crashes leave at most one draft. A file has one writer. */
-  private static Path draftOf(Path file) {
+  private static Path draftPathOf(Path file) {
     return file.resolveSibling(file.getFileName() + ".primacy-draft");
   }
 
   /** Writes the file only if its content differs. Returns whether it wrote. */
-  public static boolean ensure(Path file, String content) throws IOException {
+  public static boolean writeIfChanged(Path file, String content) throws IOException {
     if (read(file).filter(content::equals).isPresent()) {
       return false;
     }
@@ -137,7 +137,7 @@ public final class DurableFiles {
 
   /** Replaces {@code to} by a copy of {@code from}. */
   public static void copy(Path from, Path to) throws IOException {
-    Path draft = draftOf(to);
+    Path draft = draftPathOf(to);
     Files.copy(from, draft, REPLACE_EXISTING);
     try (FileChannel channel = FileChannel.open(draft, WRITE)) {
       channel.force(true);
@@ -215,7 +215,7 @@ public final class DurableFiles {
   }
 
   /** Returns the names in a directory. It is fast enough to list {@code pg_wal} at every poll. */
-  public static List<String> names(Path directory) throws IOException {
+  public static List<String> listNames(Path directory) throws IOException {
     String[] names = directory.toFile().list();
     if (names != null) {
       return List.of(names);

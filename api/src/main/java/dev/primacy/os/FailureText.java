@@ -14,27 +14,27 @@ public final class FailureText {
   private FailureText() {}
 
   /** Returns the message of the innermost cause. */
-  public static String of(Throwable failure) {
-    Throwable cause = rootCause(failure);
+  public static String describe(Throwable failure) {
+    Throwable cause = findRootCause(failure);
     String message = cause.getMessage();
     if (message == null || message.isBlank()) {
-      return kind(cause);
+      return describeKind(cause);
     }
     boolean isOnlyAPath = cause instanceof FileSystemException file && file.getReason() == null;
-    return isOnlyAPath ? message + ": " + kind(cause) : plain(message);
+    return isOnlyAPath ? message + ": " + describeKind(cause) : stripJargon(message);
   }
 
   /** Removes the names of classes, status codes and system calls from a library's message. */
-  public static String plain(String message) {
+  public static String stripJargon(String message) {
     return JARGON.matcher(message).replaceAll("");
   }
 
-  public static Throwable rootCause(Throwable failure) {
+  public static Throwable findRootCause(Throwable failure) {
     Throwable cause = failure.getCause();
-    return cause == null ? failure : rootCause(cause);
+    return cause == null ? failure : findRootCause(cause);
   }
 
-  private static String kind(Throwable failure) {
+  private static String describeKind(Throwable failure) {
     return failure
         .getClass()
         .getSimpleName()

@@ -87,20 +87,20 @@ public final class ProgramRunner {
   }
 
   /** Adds environment variables. */
-  public ProgramRunner with(Map<String, String> variables) {
+  public ProgramRunner withEnvironment(Map<String, String> variables) {
     builder.environment().putAll(variables);
     return this;
   }
 
   /** Replaces all environment variables. */
-  public ProgramRunner withOnly(Map<String, String> variables) {
+  public ProgramRunner withOnlyEnvironment(Map<String, String> variables) {
     builder.environment().clear();
-    return with(variables);
+    return withEnvironment(variables);
   }
 
   /** Asks for English output, for a caller that parses it. */
-  public ProgramRunner inEnglish() {
-    return with(Map.of("LC_ALL", "C"));
+  public ProgramRunner withEnglishOutput() {
+    return withEnvironment(Map.of("LC_ALL", "C"));
   }
 
   /** Leaves the caller's working directory, which another user may not be allowed to enter. */
@@ -135,7 +135,7 @@ public final class ProgramRunner {
 
   /** Runs a command with a short input in the root directory. One that cannot start has failed. */
   public static Ended run(List<String> command, String input, Duration limit) {
-    return run(command, input, Deadline.in(limit));
+    return run(command, input, Deadline.after(limit));
   }
 
   public static Ended run(List<String> command, String input, Deadline deadline) {
@@ -144,7 +144,7 @@ public final class ProgramRunner {
     try {
       return program.run(deadline);
     } catch (IOException e) {
-      return Ended.unfinished(FailureText.of(e));
+      return Ended.unfinished(FailureText.describe(e));
     }
   }
 
@@ -160,22 +160,22 @@ public final class ProgramRunner {
   public Ended runUntil(Predicate<String> enough, Deadline deadline) throws IOException {
     Process process = start();
     try {
-      Thread reader = new Thread(() -> read(process, enough), name() + "-output");
+      Thread reader = new Thread(() -> readOutput(process, enough), programName() + "-output");
       reader.setDaemon(true);
       reader.start();
       writeInput(process);
       while (!process.waitFor(
-          deadline.orIn(INTERVAL).remaining().toNanos(), TimeUnit.NANOSECONDS)) {
+          deadline.limitTo(INTERVAL).remaining().toNanos(), TimeUnit.NANOSECONDS)) {
         if (deadline.hasPassed()) {
           return Ended.unfinished(
-              name() + (deadline.isGivenUp() ? " was cancelled" : " did not end in time"));
+              programName() + (deadline.isCancelled() ? " was cancelled" : " did not end in time"));
         }
       }
       reader.join(LAST_OUTPUT_TIMEOUT.toMillis());
-      return result(process.exitValue());
+      return buildResult(process.exitValue());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return Ended.unfinished(name() + " was interrupted");
+      return Ended.unfinished(programName() + " was interrupted");
     } finally {
       kill(process);
     }
@@ -196,11 +196,11 @@ public final class ProgramRunner {
     }
   }
 
-  private void read(Process process, Predicate<String> enough) {
+  private void readOutput(Process process, Predicate<String> enough) {
     try (BufferedReader lines = process.inputReader(UTF_8)) {
       for (String line = lines.readLine(); line != null; line = lines.readLine()) {
         onLine.accept(line);
-        keep(line);
+        appendOutput(line);
         if (enough.test(line)) {
           outputComplete = true;
           kill(process);
@@ -208,18 +208,18 @@ public final class ProgramRunner {
         }
       }
     } catch (IOException e) {
-      keep(FailureText.of(e));
+      appendOutput(FailureText.describe(e));
     }
   }
 
-  private synchronized void keep(String line) {
+  private synchronized void appendOutput(String line) {
     output.append(line).append('\n');
     if (output.length() > 2 * LONGEST_OUTPUT) {
       output.delete(0, output.length() - LONGEST_OUTPUT);
     }
   }
 
-  private synchronized Ended result(int exitCode) {
+  private synchronized Ended buildResult(int exitCode) {
     String text = output.toString();
     if (outputComplete || exitCode == 0) {
       return new Ended(Optional.empty(), text, OptionalInt.of(exitCode));
@@ -227,12 +227,12 @@ public final class ProgramRunner {
     List<String> lines = text.lines().toList();
     List<String> last = lines.subList(Math.max(0, lines.size() - LINES_IN_MESSAGE), lines.size());
     return new Ended(
-        Optional.of(name() + " failed: " + String.join(" / ", last)),
+        Optional.of(programName() + " failed: " + String.join(" / ", last)),
         text,
         OptionalInt.of(exitCode));
   }
 
-  private String name() {
+  private String programName() {
     return new File(builder.command().get(0)).getName();
   }
 }

@@ -77,7 +77,7 @@ public final class TaskSupervisor implements AutoCloseable {
   }
 
   /** Returns the status of each task that runs now or has failed in its last run. */
-  public List<BackgroundTask.Status> statuses(long nowNanos) {
+  public List<BackgroundTask.Status> listStatuses(long nowNanos) {
     return runningOrFailing.stream()
         .flatMap(task -> task.status(nowNanos).stream())
         .sorted(Comparator.comparing(BackgroundTask.Status::name))

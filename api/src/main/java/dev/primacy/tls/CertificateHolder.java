@@ -37,17 +37,17 @@ public record CertificateHolder(CertificateRole role, String name) {
   }
 
   /** The URI name of this holder in a certificate. */
-  public String uri(String domain) {
-    return uri(domain, CertificateLimits.NONE);
+  public String toUri(String domain) {
+    return toUri(domain, CertificateLimits.NONE);
   }
 
-  public String uri(String domain, CertificateLimits limits) {
-    return "spiffe://" + domain + "/primacy/" + limits.uriPart() + role.word() + "/" + name;
+  public String toUri(String domain, CertificateLimits limits) {
+    return "spiffe://" + domain + "/primacy/" + limits.formatUriPart() + role.label() + "/" + name;
   }
 
   /** The name of the file that contains this holder's certificate and private key. */
-  public String file() {
-    return role.word() + "-" + name.replace('/', '.') + ".pem";
+  public String fileName() {
+    return role.label() + "-" + name.replace('/', '.') + ".pem";
   }
 
   /**
@@ -56,7 +56,7 @@ public record CertificateHolder(CertificateRole role, String name) {
    * @throws CertificateException if it contains none, or several
    */
   public static CertificateHolder of(X509Certificate certificate) throws CertificateException {
-    Matcher uri = uri(certificate);
+    Matcher uri = matchUri(certificate);
     CertificateRole role = CertificateRole.of(uri.group("role")).orElseThrow();
     if (!role.canBeLimited() && !uri.group("limits").isEmpty()) {
       throw new CertificateException("has limits, which only operators and clients can have");
@@ -69,11 +69,11 @@ public record CertificateHolder(CertificateRole role, String name) {
   }
 
   /** Reads the domain in a certificate. Only processes of one domain accept each other. */
-  static String domain(X509Certificate certificate) throws CertificateException {
-    return uri(certificate).group("domain");
+  static String readDomain(X509Certificate certificate) throws CertificateException {
+    return matchUri(certificate).group("domain");
   }
 
-  static Matcher uri(X509Certificate certificate) throws CertificateException {
+  static Matcher matchUri(X509Certificate certificate) throws CertificateException {
     List<Matcher> found = new ArrayList<>();
     Collection<List<?>> names = certificate.getSubjectAlternativeNames();
     for (List<?> name : names == null ? List.<List<?>>of() : names) {
@@ -93,6 +93,6 @@ public record CertificateHolder(CertificateRole role, String name) {
 
   @Override
   public String toString() {
-    return role.word() + " " + name;
+    return role.label() + " " + name;
   }
 }

@@ -31,7 +31,7 @@ public record CertificateLimits(List<String> clusters, boolean isReadOnly) {
     if (holder.role() == CertificateRole.AGENT) {
       return new CertificateLimits(List.of(holder.name().split("/", 2)[0]), false);
     }
-    Matcher uri = CertificateHolder.uri(certificate);
+    Matcher uri = CertificateHolder.matchUri(certificate);
     String names = uri.group("clusters");
     List<String> clusters = names == null ? List.of() : List.of(names.split("\\.", -1));
     if (!clusters.stream().allMatch(CLUSTER.asMatchPredicate())) {
@@ -40,29 +40,29 @@ public record CertificateLimits(List<String> clusters, boolean isReadOnly) {
     return new CertificateLimits(clusters, uri.group("readOnly") != null);
   }
 
-  public boolean reachesAllClusters() {
+  public boolean allowsAllClusters() {
     return clusters.isEmpty();
   }
 
-  public boolean reaches(String cluster) {
-    return reachesAllClusters() || clusters.contains(cluster);
+  public boolean allowsCluster(String cluster) {
+    return allowsAllClusters() || clusters.contains(cluster);
   }
 
   /** The part of the URI name that stands before the role. */
-  String uriPart() {
+  String formatUriPart() {
     return (isReadOnly ? "read-only/" : "")
-        + (reachesAllClusters() ? "" : "clusters/" + String.join(".", clusters) + "/");
+        + (allowsAllClusters() ? "" : "clusters/" + String.join(".", clusters) + "/");
   }
 
   /** Returns, for example, "the clusters orders, wages". */
-  public String clustersInWords() {
-    return reachesAllClusters()
+  public String describeClusters() {
+    return allowsAllClusters()
         ? "all clusters"
         : (clusters.size() == 1 ? "the cluster " : "the clusters ") + String.join(", ", clusters);
   }
 
   @Override
   public String toString() {
-    return clustersInWords() + (isReadOnly ? ", read-only" : "");
+    return describeClusters() + (isReadOnly ? ", read-only" : "");
   }
 }

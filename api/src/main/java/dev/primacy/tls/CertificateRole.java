@@ -16,7 +16,7 @@ public enum CertificateRole {
   CLIENT;
 
   /** The role as it is written in certificates, file names and commands. */
-  public String word() {
+  public String label() {
     return name().toLowerCase(Locale.ROOT);
   }
 
@@ -27,6 +27,6 @@ public enum CertificateRole {
 
   /** Returns the role with this word; empty if there is none. */
   public static Optional<CertificateRole> of(String word) {
-    return Arrays.stream(values()).filter(role -> role.word().equals(word)).findFirst();
+    return Arrays.stream(values()).filter(role -> role.label().equals(word)).findFirst();
   }
 }

@@ -44,9 +44,9 @@ public final class ConnectionLimit {
 
   /**
    * Counts a new connection, or refuses it: then the caller closes it at once. For each accepted
-   * connection, the caller must call {@link #closed} when it has ended.
+   * connection, the caller must call {@link #onClosed} when it has ended.
    */
-  public synchronized boolean accepts(InetSocketAddress caller) {
+  public synchronized boolean tryAccept(InetSocketAddress caller) {
     int same = open.getOrDefault(caller.getAddress(), 0);
     int limit = all < CROWDED + more ? MAX_PER_ADDRESS : MAX_PER_ADDRESS_IF_CROWDED;
     if (same >= limit || all >= MAX_TOTAL + more) {
@@ -60,7 +60,7 @@ public final class ConnectionLimit {
     return true;
   }
 
-  public synchronized void closed(InetSocketAddress caller) {
+  public synchronized void onClosed(InetSocketAddress caller) {
     open.computeIfPresent(caller.getAddress(), (address, count) -> count > 1 ? count - 1 : null);
     all--;
   }

@@ -17,19 +17,20 @@ final class CredentialFiles implements Supplier<Credential> {
   CredentialFiles(Path certificate, Path key) throws IOException {
     this.certificate = certificate;
     this.key = key;
-    current = withKey(PemFile.read(certificate).certificates(), key);
+    current = readCredential(PemFile.read(certificate).parseCertificates(), key);
   }
 
-  private static Credential withKey(List<X509Certificate> chain, Path key) throws IOException {
-    return new Credential(PemFile.read(key).keyOf(chain.get(0)), chain);
+  private static Credential readCredential(List<X509Certificate> chain, Path key)
+      throws IOException {
+    return new Credential(PemFile.read(key).parsePrivateKeyFor(chain.get(0)), chain);
   }
 
   @Override
   public synchronized Credential get() {
     try {
-      List<X509Certificate> chain = PemFile.read(certificate).certificates();
+      List<X509Certificate> chain = PemFile.read(certificate).parseCertificates();
       if (!chain.equals(current.chain())) {
-        current = withKey(chain, key);
+        current = readCredential(chain, key);
       }
       return current;
     } catch (IOException e) {

@@ -34,7 +34,7 @@ public final class HttpPort {
   private HttpPort() {}
 
   /** Serves a page on a port of {@link #open}, except to a revoked certificate. */
-  public static HttpHandler guarded(Optional<TlsFiles> tls, Page page) {
+  public static HttpHandler guardAgainstRevoked(Optional<TlsFiles> tls, Page page) {
     return exchange -> {
       if (tls.isEmpty()) {
         page.serve(exchange, CertificateLimits.NONE);
@@ -43,28 +43,28 @@ public final class HttpPort {
       try {
         CallerIdentity caller = CallerIdentity.of(((HttpsExchange) exchange).getSSLSession());
         if (tls.get().revoked().contains(caller.certificate())) {
-          forbid(exchange, RevokedCertificates.refusal(caller.certificate()));
+          sendForbidden(exchange, RevokedCertificates.describeRefusal(caller.certificate()));
         } else {
           page.serve(exchange, caller.limits());
         }
       } catch (CertificateException e) {
-        forbid(exchange, "the certificate " + e.getMessage());
+        sendForbidden(exchange, "the certificate " + e.getMessage());
       }
     };
   }
 
   /** Serves a page of one cluster, except to a certificate that is limited to others. */
-  public static Page ofCluster(String cluster, HttpHandler page) {
+  public static Page restrictToCluster(String cluster, HttpHandler page) {
     return (exchange, limits) -> {
-      if (limits.reaches(cluster)) {
+      if (limits.allowsCluster(cluster)) {
         page.handle(exchange);
       } else {
-        forbid(exchange, "this certificate is limited to " + limits.clustersInWords());
+        sendForbidden(exchange, "this certificate is limited to " + limits.describeClusters());
       }
     };
   }
 
-  private static void forbid(HttpExchange exchange, String why) throws IOException {
+  private static void sendForbidden(HttpExchange exchange, String why) throws IOException {
     try (exchange) {
       boolean hasBody = !exchange.getRequestMethod().equals("HEAD");
       byte[] body = (why + "\n").getBytes(StandardCharsets.UTF_8);
@@ -81,7 +81,7 @@ public final class HttpPort {
     if (tls.isEmpty()) {
       return HttpServer.create(address, BACKLOG);
     }
-    SSLContext context = tls.get().context(EnumSet.allOf(CertificateRole.class));
+    SSLContext context = tls.get().createSslContext(EnumSet.allOf(CertificateRole.class));
     HttpsServer server = HttpsServer.create(address, BACKLOG);
     server.setHttpsConfigurator(
         new HttpsConfigurator(PlainHttpNotice.addTo(context)) {
@@ -107,7 +107,7 @@ public final class HttpPort {
   }
 
   /** Presents a certificate of any CA, and follows its renewals. */
-  public static SSLContext presenting(Path certificate, Path key) throws IOException {
+  public static SSLContext createSslContext(Path certificate, Path key) throws IOException {
     try {
       SSLContext context = SSLContext.getInstance("TLS");
       context.init(

@@ -47,7 +47,7 @@ final class PeerCertificateCheck extends X509ExtendedTrustManager {
     try {
       CertificateHolder peer = CertificateHolder.of(chain.get(0));
       who = peer.toString();
-      Instant end = TrustedRoots.end(chain);
+      Instant end = TrustedRoots.findEarliestExpiry(chain);
       Instant now = WallClock.now();
       boolean isLate =
           now.isAfter(end)

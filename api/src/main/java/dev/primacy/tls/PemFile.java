@@ -43,11 +43,11 @@ public record PemFile(Path path, String text) {
   }
 
   /** Returns the certificates in the order of the file; at least one. */
-  public List<X509Certificate> certificates() throws IOException {
+  public List<X509Certificate> parseCertificates() throws IOException {
     List<X509Certificate> found = new ArrayList<>();
     try {
       CertificateFactory factory = CertificateFactory.getInstance("X.509");
-      for (byte[] block : blocks(CERTIFICATE)) {
+      for (byte[] block : decodeBlocks(CERTIFICATE)) {
         found.add((X509Certificate) factory.generateCertificate(new ByteArrayInputStream(block)));
       }
     } catch (CertificateException e) {
@@ -64,11 +64,11 @@ public record PemFile(Path path, String text) {
    *
    * @param algorithm that of the public key, such as {@code EC}
    */
-  public PrivateKey key(String algorithm) throws IOException {
+  public PrivateKey parsePrivateKey(String algorithm) throws IOException {
     if (!algorithm.equals("EC") && !algorithm.equals("RSA")) {
       throw new IOException(path + " has a key of type " + algorithm + "; use EC or RSA");
     }
-    List<byte[]> keys = blocks(KEY);
+    List<byte[]> keys = decodeBlocks(KEY);
     if (keys.size() != 1) {
       throw new IOException(
           path
@@ -84,12 +84,14 @@ public record PemFile(Path path, String text) {
   }
 
   /** Returns the private key of a certificate. Also reads OpenSSL's older formats. */
-  public PrivateKey keyOf(X509Certificate certificate) throws IOException {
+  public PrivateKey parsePrivateKeyFor(X509Certificate certificate) throws IOException {
     String algorithm = certificate.getPublicKey().getAlgorithm();
-    List<byte[]> older = blocks(algorithm + " " + KEY);
+    List<byte[]> older = decodeBlocks(algorithm + " " + KEY);
     PemFile file =
-        older.isEmpty() ? this : new PemFile(path, write(KEY, pkcs8(older.get(0), certificate)));
-    PrivateKey key = file.key(algorithm);
+        older.isEmpty()
+            ? this
+            : new PemFile(path, format(KEY, convertToPkcs8(older.get(0), certificate)));
+    PrivateKey key = file.parsePrivateKey(algorithm);
     try {
       requirePair(key, certificate);
     } catch (GeneralSecurityException e) {
@@ -101,7 +103,7 @@ public record PemFile(Path path, String text) {
   /**
    * PKCS#8 is a sequence of a version, the algorithm as in the public key, and the older format.
    */
-  private static byte[] pkcs8(byte[] key, X509Certificate certificate) {
+  private static byte[] convertToPkcs8(byte[] key, X509Certificate certificate) {
     byte[] publicKey = certificate.getPublicKey().getEncoded();
     int start = publicKey[1] < 0 ? 2 + (publicKey[1] & 0x7f) : 2;
     int algorithm = 2 + publicKey[start + 1];
@@ -132,7 +134,7 @@ public record PemFile(Path path, String text) {
     }
   }
 
-  private List<byte[]> blocks(String kind) throws IOException {
+  private List<byte[]> decodeBlocks(String kind) throws IOException {
     List<byte[]> blocks = new ArrayList<>();
     Matcher block = BLOCK.matcher(text);
     while (block.find()) {
@@ -147,17 +149,17 @@ public record PemFile(Path path, String text) {
     return blocks;
   }
 
-  private static String write(String kind, byte[] content) {
+  private static String format(String kind, byte[] content) {
     return "-----BEGIN %s-----\n%s\n-----END %s-----\n"
         .formatted(
             kind, Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(content), kind);
   }
 
-  public static String write(PrivateKey key) {
-    return write(KEY, key.getEncoded());
+  public static String format(PrivateKey key) {
+    return format(KEY, key.getEncoded());
   }
 
-  public static String write(X509Certificate certificate) throws CertificateException {
-    return write(CERTIFICATE, certificate.getEncoded());
+  public static String format(X509Certificate certificate) throws CertificateException {
+    return format(CERTIFICATE, certificate.getEncoded());
   }
 }

@@ -27,7 +27,7 @@ final class PresentedCertificate extends X509ExtendedKeyManager {
     }
 
     // The types are those of Java and of OpenSSL: EC, EC_EC, EC_RSA, RSA, RSASSA-PSS.
-    private boolean isOf(String type) {
+    private boolean hasKeyType(String type) {
       return type.startsWith(key.getAlgorithm());
     }
   }
@@ -39,9 +39,9 @@ final class PresentedCertificate extends X509ExtendedKeyManager {
     this.newest = newest;
   }
 
-  private @Nullable String choose(String... types) {
+  private @Nullable String chooseAlias(String... types) {
     Credential credential = newest.get();
-    if (Stream.of(types).noneMatch(credential::isOf)) {
+    if (Stream.of(types).noneMatch(credential::hasKeyType)) {
       return null;
     }
     presented.put(credential.alias(), credential);
@@ -51,39 +51,39 @@ final class PresentedCertificate extends X509ExtendedKeyManager {
   @Override
   public @Nullable String chooseEngineClientAlias(
       String[] types, Principal @Nullable [] issuers, @Nullable SSLEngine engine) {
-    return choose(types);
+    return chooseAlias(types);
   }
 
   @Override
   public @Nullable String chooseEngineServerAlias(
       String type, Principal @Nullable [] issuers, @Nullable SSLEngine engine) {
-    return choose(type);
+    return chooseAlias(type);
   }
 
   @Override
   public @Nullable String chooseClientAlias(
       String[] types, Principal @Nullable [] issuers, @Nullable Socket socket) {
-    return choose(types);
+    return chooseAlias(types);
   }
 
   @Override
   public @Nullable String chooseServerAlias(
       String type, Principal @Nullable [] issuers, @Nullable Socket socket) {
-    return choose(type);
+    return chooseAlias(type);
   }
 
   @Override
   public String @Nullable [] getClientAliases(String type, Principal @Nullable [] issuers) {
-    return aliases(type);
+    return listAliases(type);
   }
 
   @Override
   public String @Nullable [] getServerAliases(String type, Principal @Nullable [] issuers) {
-    return aliases(type);
+    return listAliases(type);
   }
 
-  private String @Nullable [] aliases(String type) {
-    String alias = choose(type);
+  private String @Nullable [] listAliases(String type) {
+    String alias = chooseAlias(type);
     return alias == null ? null : new String[] {alias};
   }
 

@@ -27,7 +27,7 @@ public final class RevokedCertificates {
   }
 
   /** What the holder of a revoked certificate reads. */
-  public static String refusal(CertificateId certificate) {
+  public static String describeRefusal(CertificateId certificate) {
     return "the certificate %s of %s is revoked; get a new one, with the same --clusters and --read-only if it had them: primacy cert issue %2$s"
         .formatted(certificate.serial(), certificate.holder());
   }

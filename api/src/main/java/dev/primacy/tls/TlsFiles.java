@@ -68,7 +68,7 @@ public final class TlsFiles {
   public static TlsFiles open(Path directory, CertificateHolder holder, Consumer<String> warnings)
       throws IOException {
     TlsFiles files =
-        new TlsFiles(directory.resolve(holder.file()), directory.resolve(ROOTS), warnings);
+        new TlsFiles(directory.resolve(holder.fileName()), directory.resolve(ROOTS), warnings);
     files.requireSame(files.loaded, holder);
     return files;
   }
@@ -78,13 +78,13 @@ public final class TlsFiles {
       throws IOException {
     List<Path> found = new ArrayList<>();
     try (DirectoryStream<Path> files =
-        Files.newDirectoryStream(directory, role.word() + "-*.pem")) {
+        Files.newDirectoryStream(directory, role.label() + "-*.pem")) {
       files.forEach(found::add);
     }
     if (found.size() != 1) {
       throw new IOException(
           "%s must contain one file %s-NAME.pem, but contains %d; to make one: primacy cert issue %s NAME"
-              .formatted(directory, role.word(), found.size(), role.word()));
+              .formatted(directory, role.label(), found.size(), role.label()));
     }
     return new TlsFiles(found.get(0), directory.resolve(ROOTS), warnings);
   }
@@ -106,15 +106,16 @@ public final class TlsFiles {
   }
 
   /** Returns how long this process' certificate is still valid; negative after its end. */
-  public Duration remaining() {
-    return Duration.between(WallClock.now(), TrustedRoots.end(current().credential().chain()));
+  public Duration remainingValidity() {
+    return Duration.between(
+        WallClock.now(), TrustedRoots.findEarliestExpiry(reloadIfChanged().credential().chain()));
   }
 
   /**
    * Returns the serial numbers of the certificates that this process has had since its start. An
    * open connection may still use any of them.
    */
-  public List<String> serials() {
+  public List<String> serialNumbers() {
     return List.copyOf(serials);
   }
 
@@ -123,27 +124,30 @@ public final class TlsFiles {
   }
 
   /** Presents the newest certificate at each connection. */
-  public KeyManager keyManager() {
-    return new PresentedCertificate(() -> current().credential());
+  public KeyManager createKeyManager() {
+    return new PresentedCertificate(() -> reloadIfChanged().credential());
   }
 
   /** Accepts peers with one of these roles. */
-  public TrustManager trusting(Set<CertificateRole> roles) {
-    return new PeerCertificateCheck(roles, () -> current().trust(), revoked, warnings);
+  public TrustManager createTrustManager(Set<CertificateRole> roles) {
+    return new PeerCertificateCheck(roles, () -> reloadIfChanged().trust(), revoked, warnings);
   }
 
   /** Returns a context for servers and clients that use no gRPC. */
-  public SSLContext context(Set<CertificateRole> peers) {
+  public SSLContext createSslContext(Set<CertificateRole> peers) {
     try {
       SSLContext context = SSLContext.getInstance("TLS");
-      context.init(new KeyManager[] {keyManager()}, new TrustManager[] {trusting(peers)}, null);
+      context.init(
+          new KeyManager[] {createKeyManager()},
+          new TrustManager[] {createTrustManager(peers)},
+          null);
       return context;
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("every Java has TLS", e);
     }
   }
 
-  private Loaded current() {
+  private Loaded reloadIfChanged() {
     Loaded known = loaded;
     try {
       if (!Files.getLastModifiedTime(own).equals(known.ownTime())
@@ -161,21 +165,21 @@ public final class TlsFiles {
 
   private Loaded load() throws IOException {
     // The times are read first, so that a change during the reading is noticed later.
-    FileTime ownTime = time(own);
-    FileTime rootsTime = time(roots);
+    FileTime ownTime = readModificationTime(own);
+    FileTime rootsTime = readModificationTime(roots);
     PemFile file = PemFile.read(own);
-    List<X509Certificate> chain = file.certificates();
+    List<X509Certificate> chain = file.parseCertificates();
     X509Certificate certificate = chain.get(0);
-    PrivateKey key = file.keyOf(certificate);
+    PrivateKey key = file.parsePrivateKeyFor(certificate);
     Set<TrustAnchor> anchors =
-        PemFile.read(roots).certificates().stream()
+        PemFile.read(roots).parseCertificates().stream()
             .map(root -> new TrustAnchor(root, null))
             .collect(Collectors.toUnmodifiableSet());
     try {
-      TrustedRoots trust = new TrustedRoots(anchors, CertificateHolder.domain(certificate));
+      TrustedRoots trust = new TrustedRoots(anchors, CertificateHolder.readDomain(certificate));
       // Peers with the same roots would refuse a certificate of another CA. An expired one is
       // accepted here, because most peers still accept it.
-      trust.check(chain, TrustedRoots.end(chain));
+      trust.check(chain, TrustedRoots.findEarliestExpiry(chain));
       CertificateLimits.of(certificate); // peers would refuse limits that cannot be read
       serials.add(CertificateId.of(certificate).serial());
       return new Loaded(
@@ -189,7 +193,7 @@ public final class TlsFiles {
     }
   }
 
-  private static FileTime time(Path file) {
+  private static FileTime readModificationTime(Path file) {
     try {
       return Files.getLastModifiedTime(file);
     } catch (IOException e) {

@@ -35,13 +35,13 @@ record TrustedRoots(Set<TrustAnchor> roots, String domain) {
     } catch (GeneralSecurityException e) {
       throw new CertificateException("is not valid: " + e.getMessage(), e);
     }
-    if (!CertificateHolder.domain(chain.get(0)).equals(domain)) {
+    if (!CertificateHolder.readDomain(chain.get(0)).equals(domain)) {
       throw new CertificateException("belongs to another domain than " + domain);
     }
   }
 
   /** Returns when the first certificate of a chain expires. */
-  static Instant end(List<X509Certificate> chain) {
+  static Instant findEarliestExpiry(List<X509Certificate> chain) {
     return chain.stream()
         .map(certificate -> certificate.getNotAfter().toInstant())
         .min(Instant::compareTo)

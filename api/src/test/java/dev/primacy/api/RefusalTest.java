@@ -18,27 +18,29 @@ class RefusalTest {
   @ParameterizedTest
   @EnumSource
   void isReadAsItWasWritten(Refusal.Reason reason) {
-    Refusal refusal = Refusal.of(reason, "not here").with("leader", "m2").with("term", "7");
-    assertThat(Refusal.in(refusal.toException())).contains(refusal);
+    Refusal refusal =
+        Refusal.of(reason, "not here").withDetail("leader", "m2").withDetail("term", "7");
+    assertThat(Refusal.fromFailure(refusal.toException())).contains(refusal);
   }
 
   @Test
   void cutsAMessageThatNoClientWouldTake() {
-    Refusal sent = Refusal.in(Refusal.of(OTHER, "x".repeat(10_000)).toException()).orElseThrow();
+    Refusal sent =
+        Refusal.fromFailure(Refusal.of(OTHER, "x".repeat(10_000)).toException()).orElseThrow();
     assertThat(sent.message()).hasSizeLessThan(3100).endsWith("x...");
   }
 
   @Test
   void keepsTheMessageOfAReasonFromTheFuture() {
-    assertThat(Refusal.in(thrown("primacy.dev", "FROM_THE_FUTURE")))
+    assertThat(Refusal.fromFailure(thrown("primacy.dev", "FROM_THE_FUTURE")))
         .contains(Refusal.of(OTHER, "no"));
   }
 
   @Test
   void isNotFoundInOthersTrouble() {
-    assertThat(Refusal.in(thrown("example.com", NOT_LEADER.name()))).isEmpty();
-    assertThat(Refusal.in(Status.UNAVAILABLE.asRuntimeException())).isEmpty();
-    assertThat(Refusal.in(new IllegalStateException())).isEmpty();
+    assertThat(Refusal.fromFailure(thrown("example.com", NOT_LEADER.name()))).isEmpty();
+    assertThat(Refusal.fromFailure(Status.UNAVAILABLE.asRuntimeException())).isEmpty();
+    assertThat(Refusal.fromFailure(new IllegalStateException())).isEmpty();
   }
 
   private static StatusRuntimeException thrown(String domain, String reason) {

@@ -28,7 +28,7 @@ final class ProgramRunnerTest {
     ProgramRunner.Ended ended =
         new ProgramRunner(List.of("sh", "-c", "echo $$; exec sleep 600"))
             .onLine(pid -> started.complete(ProcessHandle.of(Long.parseLong(pid)).orElseThrow()))
-            .run(Deadline.in(LIMIT, started::isDone));
+            .run(Deadline.after(LIMIT, started::isDone));
     assertThat(ended.failure()).contains("sh was cancelled");
     assertThat(started.thenCompose(ProcessHandle::onExit)).succeedsWithin(LIMIT);
   }

@@ -33,7 +33,8 @@ final class CertificateLimitsTest {
   void theUriNameStatesThem(String path, String limits) throws Exception {
     TestCa.create(directory).issueAndOpen(path);
     Path file = directory.resolve(path.replace('/', '_') + ".pem");
-    assertThat(CertificateLimits.of(PemFile.read(file).certificates().get(0))).hasToString(limits);
+    assertThat(CertificateLimits.of(PemFile.read(file).parseCertificates().get(0)))
+        .hasToString(limits);
   }
 
   @ParameterizedTest
@@ -57,9 +58,9 @@ final class CertificateLimitsTest {
   void aProgramThatKnowsNoLimitsFindsNoRole() {
     Pattern older =
         Pattern.compile("spiffe://[^/]+/primacy/(manager|agent|operator|client)/[^/]+(/[^/]+)?");
-    assertThat(ADA.uri("local", CertificateLimits.NONE)).matches(older);
-    assertThat(ADA.uri("local", new CertificateLimits(List.of(), true))).doesNotMatch(older);
-    assertThat(ADA.uri("local", new CertificateLimits(List.of("a"), false))).doesNotMatch(older);
+    assertThat(ADA.toUri("local", CertificateLimits.NONE)).matches(older);
+    assertThat(ADA.toUri("local", new CertificateLimits(List.of(), true))).doesNotMatch(older);
+    assertThat(ADA.toUri("local", new CertificateLimits(List.of("a"), false))).doesNotMatch(older);
   }
 
   @ParameterizedTest

@@ -24,7 +24,7 @@ class ConnectionLimitTest {
   @Test
   void aClosedConnectionMakesRoomForAnother() {
     assertThat(accepted("10.0.0.1", 5000)).isEqualTo(ConnectionLimit.MAX_PER_ADDRESS);
-    limit.closed(new InetSocketAddress("10.0.0.1", 1));
+    limit.onClosed(new InetSocketAddress("10.0.0.1", 1));
     assertThat(accepted("10.0.0.1", 5000)).isEqualTo(1);
   }
 
@@ -50,7 +50,7 @@ class ConnectionLimitTest {
   private int accepted(String host, int attempts) {
     int accepted = 0;
     for (int port = 1; port <= attempts; port++) {
-      accepted += limit.accepts(new InetSocketAddress(host, port)) ? 1 : 0;
+      accepted += limit.tryAccept(new InetSocketAddress(host, port)) ? 1 : 0;
     }
     return accepted;
   }

@@ -29,7 +29,7 @@ final class HttpPortTest {
     TlsFiles tls = TlsFiles.open(file, System.out::println);
     Set<CertificateRole> managers = Set.of(CertificateRole.MANAGER);
     SSLContext anonymous = SSLContext.getInstance("TLS");
-    anonymous.init(null, new TrustManager[] {tls.trusting(managers)}, null);
+    anonymous.init(null, new TrustManager[] {tls.createTrustManager(managers)}, null);
     HttpServer server =
         HttpPort.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), Optional.of(tls));
     server.createContext(
@@ -43,7 +43,8 @@ final class HttpPortTest {
       assertThat(firstLine(server, new Socket())).isEqualTo("HTTP/1.1 400 This port needs HTTPS");
       assertThat(firstLine(server, anonymous.getSocketFactory().createSocket()))
           .doesNotContain("HTTP/");
-      assertThat(firstLine(server, tls.context(managers).getSocketFactory().createSocket()))
+      assertThat(
+              firstLine(server, tls.createSslContext(managers).getSocketFactory().createSocket()))
           .isEqualTo("HTTP/1.1 200 OK");
     } finally {
       server.stop(0);
@@ -59,13 +60,14 @@ final class HttpPortTest {
     anonymous.init(
         null,
         new TrustManager[] {
-          TlsFiles.open(renewed, System.out::println).trusting(Set.of(CertificateRole.MANAGER))
+          TlsFiles.open(renewed, System.out::println)
+              .createTrustManager(Set.of(CertificateRole.MANAGER))
         },
         null);
     HttpServer server =
         HttpPort.openToAll(
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-            Optional.of(HttpPort.presenting(file, file)));
+            Optional.of(HttpPort.createSslContext(file, file)));
     server.start();
     try {
       assertThat(firstLine(server, anonymous.getSocketFactory().createSocket()))

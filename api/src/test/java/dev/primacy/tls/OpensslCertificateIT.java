@@ -26,9 +26,10 @@ class OpensslCertificateIT {
             + "; openssl pkey -traditional -in key -out older";
     assertThat(new ProcessBuilder("sh", "-ec", commands).directory(own.toFile()).start().waitFor())
         .isZero();
-    X509Certificate certificate = PemFile.read(own.resolve("crt")).certificates().get(0);
+    X509Certificate certificate = PemFile.read(own.resolve("crt")).parseCertificates().get(0);
     Files.writeString(
-        own.resolve("copy"), PemFile.write(PemFile.read(own.resolve("older")).keyOf(certificate)));
+        own.resolve("copy"),
+        PemFile.format(PemFile.read(own.resolve("older")).parsePrivateKeyFor(certificate)));
     assertThat(
             new ProcessBuilder("openssl", "pkey", "-check", "-in", "copy")
                 .directory(own.toFile())
@@ -48,18 +49,19 @@ class OpensslCertificateIT {
 
     CertificateHolder holder = new CertificateHolder(CertificateRole.MANAGER, "m1");
     SSLContext manager =
-        TlsFiles.open(own, holder, System.out::println).context(Set.of(CertificateRole.MANAGER));
+        TlsFiles.open(own, holder, System.out::println)
+            .createSslContext(Set.of(CertificateRole.MANAGER));
     assertThat(TlsFilesTest.connect(manager, manager)).isEqualTo(holder);
 
     // The same commands, with the line for a limited certificate.
     Matcher limited =
         Pattern.compile("spiffe://example.com/primacy/read-only/[\\w./]+").matcher(page);
     assertThat(limited.find()).isTrue();
-    String forReader = commands.replace(holder.uri("example.com"), limited.group());
+    String forReader = commands.replace(holder.toUri("example.com"), limited.group());
     forReader += "openssl x509 -noout -serial -in m1.crt >serial";
     assertThat(new ProcessBuilder("sh", "-ec", forReader).directory(own.toFile()).start().waitFor())
         .isZero();
-    X509Certificate made = PemFile.read(own.resolve("m1.crt")).certificates().get(0);
+    X509Certificate made = PemFile.read(own.resolve("m1.crt")).parseCertificates().get(0);
     assertThat(CertificateLimits.of(made)).hasToString("the clusters orders, wages, read-only");
     assertThat(own.resolve("serial")).hasContent("serial=" + CertificateId.of(made).serial());
   }

@@ -61,7 +61,7 @@ public record TestCa(Path directory, String domain) {
   }
 
   Path issue(CertificateHolder holder, int daysAgo, int days) throws IOException {
-    return issue(holder.file(), holder.uri(domain), daysAgo, days);
+    return issue(holder.fileName(), holder.toUri(domain), daysAgo, days);
   }
 
   /** Issues a certificate whose URI name ends with this path, and opens it. */
@@ -73,7 +73,7 @@ public record TestCa(Path directory, String domain) {
 
   /** Names the certificate that these files had first. */
   public static CertificateId id(TlsFiles files) {
-    return new CertificateId(files.holder(), files.serials().get(0));
+    return new CertificateId(files.holder(), files.serialNumbers().get(0));
   }
 
   private Path issue(String file, String name, int daysAgo, int days) throws IOException {
@@ -114,7 +114,7 @@ public record TestCa(Path directory, String domain) {
       generator.initialize(256);
       KeyPair keys = generator.generateKeyPair();
       PrivateKey signer =
-          isRoot ? keys.getPrivate() : PemFile.read(directory.resolve(FILE)).key("EC");
+          isRoot ? keys.getPrivate() : PemFile.read(directory.resolve(FILE)).parsePrivateKey("EC");
       var draft =
           new JcaX509v3CertificateBuilder(
               NAME,
@@ -128,7 +128,7 @@ public record TestCa(Path directory, String domain) {
       var issuer =
           isRoot
               ? keys.getPublic()
-              : PemFile.read(directory.resolve(FILE)).certificates().get(0).getPublicKey();
+              : PemFile.read(directory.resolve(FILE)).parseCertificates().get(0).getPublicKey();
       draft.addExtension(
           Extension.subjectKeyIdentifier, false, ids.createSubjectKeyIdentifier(keys.getPublic()));
       draft.addExtension(
@@ -137,8 +137,8 @@ public record TestCa(Path directory, String domain) {
         draft.addExtension(extension);
       }
       var signed = draft.build(new JcaContentSignerBuilder("SHA256withECDSA").build(signer));
-      String certificate = PemFile.write(new JcaX509CertificateConverter().getCertificate(signed));
-      DurableFiles.write(directory.resolve(file), PemFile.write(keys.getPrivate()) + certificate);
+      String certificate = PemFile.format(new JcaX509CertificateConverter().getCertificate(signed));
+      DurableFiles.write(directory.resolve(file), PemFile.format(keys.getPrivate()) + certificate);
       return certificate;
     } catch (GeneralSecurityException | OperatorCreationException e) {
       throw new IOException(e);

@@ -83,16 +83,16 @@ class TlsFilesTest {
 
   @Test
   void bothSidesKnowWhoTheOtherIs() throws Exception {
-    SSLContext manager = open(MANAGER).context(EnumSet.of(CertificateRole.AGENT));
-    assertThat(connect(manager, open(AGENT).context(Set.of(CertificateRole.MANAGER))))
+    SSLContext manager = open(MANAGER).createSslContext(EnumSet.of(CertificateRole.AGENT));
+    assertThat(connect(manager, open(AGENT).createSslContext(Set.of(CertificateRole.MANAGER))))
         .isEqualTo(AGENT);
     assertThat(warnings).isEmpty();
   }
 
   @Test
   void aPeerWithAnotherRoleIsRefused() throws Exception {
-    SSLContext raft = open(MANAGER).context(Set.of(CertificateRole.MANAGER));
-    SSLContext agent = open(AGENT).context(Set.of(CertificateRole.MANAGER));
+    SSLContext raft = open(MANAGER).createSslContext(Set.of(CertificateRole.MANAGER));
+    SSLContext agent = open(AGENT).createSslContext(Set.of(CertificateRole.MANAGER));
     assertThatThrownBy(() -> connect(raft, agent)).isInstanceOf(IOException.class);
     assertThat(warnings)
         .containsExactly(
@@ -103,18 +103,20 @@ class TlsFilesTest {
   void aPeerOfAnotherDomainIsRefused(@TempDir Path staging) throws Exception {
     copyCa(staging);
     new TestCa(staging, "staging").issue(AGENT, YEAR);
-    SSLContext manager = open(MANAGER).context(Set.of(CertificateRole.AGENT));
+    SSLContext manager = open(MANAGER).createSslContext(Set.of(CertificateRole.AGENT));
     TlsFiles agent = TlsFiles.open(staging, AGENT, ignored -> {});
-    assertThatThrownBy(() -> connect(manager, agent.context(Set.of(CertificateRole.MANAGER))))
+    assertThatThrownBy(
+            () -> connect(manager, agent.createSslContext(Set.of(CertificateRole.MANAGER))))
         .isInstanceOf(IOException.class);
   }
 
   @Test
   void anUntrustedPeerCannotFloodTheWarnings(@TempDir Path other) throws Exception {
     TestCa.create(other).issue(AGENT, YEAR);
-    SSLContext manager = open(MANAGER).context(Set.of(CertificateRole.AGENT));
+    SSLContext manager = open(MANAGER).createSslContext(Set.of(CertificateRole.AGENT));
     SSLContext untrusted =
-        TlsFiles.open(other, AGENT, ignored -> {}).context(Set.of(CertificateRole.MANAGER));
+        TlsFiles.open(other, AGENT, ignored -> {})
+            .createSslContext(Set.of(CertificateRole.MANAGER));
     for (int i = 0; i < 3; i++) {
       assertThatThrownBy(() -> connect(manager, untrusted)).isInstanceOf(IOException.class);
     }
@@ -124,9 +126,10 @@ class TlsFilesTest {
   @Test
   void aCertificateOfAnotherCaIsRefused(@TempDir Path other) throws Exception {
     TestCa.create(other).issue(AGENT, YEAR);
-    SSLContext manager = open(MANAGER).context(Set.of(CertificateRole.AGENT));
+    SSLContext manager = open(MANAGER).createSslContext(Set.of(CertificateRole.AGENT));
     TlsFiles untrusted = TlsFiles.open(other, AGENT, ignored -> {});
-    assertThatThrownBy(() -> connect(manager, untrusted.context(Set.of(CertificateRole.MANAGER))))
+    assertThatThrownBy(
+            () -> connect(manager, untrusted.createSslContext(Set.of(CertificateRole.MANAGER))))
         .isInstanceOf(IOException.class);
   }
 
@@ -135,13 +138,15 @@ class TlsFilesTest {
     copyCa(old);
     TestCa.open(old).issue(AGENT, 3, 1);
     TestCa.open(old).issue(OPERATOR, 3, 1);
-    SSLContext manager = open(MANAGER).context(EnumSet.allOf(CertificateRole.class));
+    SSLContext manager = open(MANAGER).createSslContext(EnumSet.allOf(CertificateRole.class));
     TlsFiles agent = TlsFiles.open(old, AGENT, warnings::add);
-    assertThat(agent.remaining()).isNegative();
-    assertThat(connect(manager, agent.context(Set.of(CertificateRole.MANAGER)))).isEqualTo(AGENT);
+    assertThat(agent.remainingValidity()).isNegative();
+    assertThat(connect(manager, agent.createSslContext(Set.of(CertificateRole.MANAGER))))
+        .isEqualTo(AGENT);
     assertThat(warnings).singleElement().asString().contains("has expired, and is accepted until");
     TlsFiles operator = TlsFiles.open(old, OPERATOR, warnings::add);
-    assertThatThrownBy(() -> connect(manager, operator.context(Set.of(CertificateRole.MANAGER))))
+    assertThatThrownBy(
+            () -> connect(manager, operator.createSslContext(Set.of(CertificateRole.MANAGER))))
         .isInstanceOf(IOException.class);
   }
 
@@ -149,9 +154,9 @@ class TlsFilesTest {
   void theGraceOfAnExpiredMemberEnds(@TempDir Path old) throws Exception {
     copyCa(old);
     TestCa.open(old).issue(AGENT, 32, 1);
-    SSLContext manager = open(MANAGER).context(Set.of(CertificateRole.AGENT));
+    SSLContext manager = open(MANAGER).createSslContext(Set.of(CertificateRole.AGENT));
     SSLContext agent =
-        TlsFiles.open(old, AGENT, ignored -> {}).context(Set.of(CertificateRole.MANAGER));
+        TlsFiles.open(old, AGENT, ignored -> {}).createSslContext(Set.of(CertificateRole.MANAGER));
 
     assertThatThrownBy(() -> connect(manager, agent)).isInstanceOf(IOException.class);
   }
@@ -162,17 +167,18 @@ class TlsFilesTest {
     TestCa.open(hosts).issue(MANAGER, YEAR);
     TestCa.open(hosts).issue(AGENT, YEAR);
     TlsFiles manager = TlsFiles.open(hosts, MANAGER, warnings::add);
-    SSLContext server = manager.context(Set.of(CertificateRole.AGENT));
+    SSLContext server = manager.createSslContext(Set.of(CertificateRole.AGENT));
     SSLContext client =
-        TlsFiles.open(hosts, AGENT, warnings::add).context(Set.of(CertificateRole.MANAGER));
+        TlsFiles.open(hosts, AGENT, warnings::add)
+            .createSslContext(Set.of(CertificateRole.MANAGER));
     connect(server, client);
     Files.delete(hosts.resolve(TestCa.FILE));
     TestCa next = TestCa.create(hosts); // both roots are trusted now
     touch(hosts.resolve(TlsFiles.ROOTS));
     next.issue(MANAGER, 2 * YEAR);
     connect(server, client);
-    assertThat(manager.remaining().toDays()).isGreaterThan(YEAR);
-    assertThat(PemFile.read(hosts.resolve(TlsFiles.ROOTS)).certificates()).hasSize(2);
+    assertThat(manager.remainingValidity().toDays()).isGreaterThan(YEAR);
+    assertThat(PemFile.read(hosts.resolve(TlsFiles.ROOTS)).parseCertificates()).hasSize(2);
     assertThat(warnings).isEmpty();
   }
 
@@ -184,8 +190,8 @@ class TlsFilesTest {
     Files.writeString(file, "half a fi");
     touch(file);
     connect(
-        open(MANAGER).context(Set.of(CertificateRole.AGENT)),
-        agent.context(Set.of(CertificateRole.MANAGER)));
+        open(MANAGER).createSslContext(Set.of(CertificateRole.AGENT)),
+        agent.createSslContext(Set.of(CertificateRole.MANAGER)));
     assertThat(warnings)
         .isNotEmpty()
         .allMatch(w -> w.startsWith("the previous certificate stays in use: " + file));
@@ -196,11 +202,11 @@ class TlsFilesTest {
     copyCa(hosts);
     TestCa.open(hosts).issue(MANAGER, YEAR);
     TlsFiles manager = TlsFiles.open(hosts, MANAGER, warnings::add);
-    Path file = hosts.resolve(MANAGER.file());
-    Files.copy(directory.resolve(AGENT.file()), file, StandardCopyOption.REPLACE_EXISTING);
+    Path file = hosts.resolve(MANAGER.fileName());
+    Files.copy(directory.resolve(AGENT.fileName()), file, StandardCopyOption.REPLACE_EXISTING);
     touch(file);
-    SSLContext server = manager.context(Set.of(CertificateRole.AGENT));
-    assertThat(connect(server, open(AGENT).context(Set.of(CertificateRole.MANAGER))))
+    SSLContext server = manager.createSslContext(Set.of(CertificateRole.AGENT));
+    assertThat(connect(server, open(AGENT).createSslContext(Set.of(CertificateRole.MANAGER))))
         .isEqualTo(AGENT);
     assertThat(warnings).first().asString().contains("is the certificate of agent orders/pg1");
   }
@@ -211,13 +217,15 @@ class TlsFilesTest {
         .hasMessageContaining("agent-orders.pg1.pem does not exist; to create it: primacy cert");
     copyCa(hosts);
     TestCa.open(hosts).issue(MANAGER, YEAR);
-    Files.move(hosts.resolve(MANAGER.file()), hosts.resolve(AGENT.file()));
+    Files.move(hosts.resolve(MANAGER.fileName()), hosts.resolve(AGENT.fileName()));
     assertThatThrownBy(() -> TlsFiles.open(hosts, AGENT, warnings::add))
         .hasMessageContaining("is the certificate of manager m1; issue one for agent orders/pg1");
-    X509Certificate certificate = PemFile.read(hosts.resolve(AGENT.file())).certificates().get(0);
-    PemFile other = PemFile.read(directory.resolve(AGENT.file()));
+    X509Certificate certificate =
+        PemFile.read(hosts.resolve(AGENT.fileName())).parseCertificates().get(0);
+    PemFile other = PemFile.read(directory.resolve(AGENT.fileName()));
     Files.writeString(
-        hosts.resolve(AGENT.file()), PemFile.write(other.key("EC")) + PemFile.write(certificate));
+        hosts.resolve(AGENT.fileName()),
+        PemFile.format(other.parsePrivateKey("EC")) + PemFile.format(certificate));
     assertThatThrownBy(() -> TlsFiles.open(hosts, AGENT, warnings::add))
         .hasMessageContaining("the private key does not belong to the certificate");
   }

@@ -85,14 +85,15 @@ public final class PrivateCa {
           directory.resolve(FILE) + " exists already; to replace this CA, move the file away");
     }
     try {
-      KeyPair keys = newKeys();
+      KeyPair keys = generateKeyPair();
       X509v3CertificateBuilder draft =
-          draft(CA_NAME, CA_NAME, keys, WallClock.now().minus(CLOCK_SKEW), CA_DAYS)
+          buildUnsignedCertificate(
+                  CA_NAME, CA_NAME, keys, WallClock.now().minus(CLOCK_SKEW), CA_DAYS)
               .addExtension(Extension.basicConstraints, true, new BasicConstraints(true))
               .addExtension(
                   Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
       String certificate = sign(draft, keys.getPrivate());
-      DurableFiles.write(directory.resolve(FILE), PemFile.write(keys.getPrivate()) + certificate);
+      DurableFiles.write(directory.resolve(FILE), PemFile.format(keys.getPrivate()) + certificate);
       Files.writeString(
           directory.resolve(TlsFiles.ROOTS),
           certificate,
@@ -100,7 +101,7 @@ public final class PrivateCa {
           StandardOpenOption.APPEND);
       return new PrivateCa(directory);
     } catch (GeneralSecurityException | OperatorCreationException e) {
-      throw failure(e);
+      throw wrapFailure(e);
     }
   }
 
@@ -159,24 +160,26 @@ public final class PrivateCa {
             || holder.role() == CertificateRole.MANAGER
             || holder.role() == CertificateRole.AGENT;
     PemFile ca = PemFile.read(directory.resolve(FILE));
-    X509Certificate issuer = ca.certificates().getFirst();
-    X500Principal subject = new X500Principal("CN=" + holder.file().replace(".pem", ""));
+    X509Certificate issuer = ca.parseCertificates().getFirst();
+    X500Principal subject = new X500Principal("CN=" + holder.fileName().replace(".pem", ""));
     try {
-      KeyPair keys = newKeys();
+      KeyPair keys = generateKeyPair();
       X509v3CertificateBuilder draft =
-          draft(issuer.getSubjectX500Principal(), subject, keys, from, days)
+          buildUnsignedCertificate(issuer.getSubjectX500Principal(), subject, keys, from, days)
               .addExtension(
-                  Extension.subjectAlternativeName, false, names(holder.uri(DOMAIN, limits), hosts))
-              .addExtension(Extension.authorityKeyIdentifier, false, keyIdentifier(issuer));
+                  Extension.subjectAlternativeName,
+                  false,
+                  buildAlternativeNames(holder.toUri(DOMAIN, limits), hosts))
+              .addExtension(Extension.authorityKeyIdentifier, false, buildKeyIdentifier(issuer));
       if (!serves) {
         // libpq knows no roles, and would take it for a server's if a name matched.
         draft.addExtension(
             Extension.extendedKeyUsage, false, new ExtendedKeyUsage(KeyPurposeId.id_kp_clientAuth));
       }
-      String certificate = sign(draft, ca.key(issuer.getPublicKey().getAlgorithm()));
-      Path file = directory.resolve(holder.file());
-      DurableFiles.write(file, PemFile.write(keys.getPrivate()) + certificate);
-      X509Certificate issued = PemFile.read(file).certificates().getFirst();
+      String certificate = sign(draft, ca.parsePrivateKey(issuer.getPublicKey().getAlgorithm()));
+      Path file = directory.resolve(holder.fileName());
+      DurableFiles.write(file, PemFile.format(keys.getPrivate()) + certificate);
+      X509Certificate issued = PemFile.read(file).parseCertificates().getFirst();
       Files.writeString(
           directory.resolve(ISSUED),
           "%s  until %s  %s%n"
@@ -188,7 +191,7 @@ public final class PrivateCa {
           StandardOpenOption.APPEND);
       return file;
     } catch (GeneralSecurityException | OperatorCreationException | IllegalArgumentException e) {
-      throw failure(e);
+      throw wrapFailure(e);
     }
   }
 
@@ -197,11 +200,11 @@ public final class PrivateCa {
    *
    * @throws IOException if that is damaged, so that a renewal never lifts a limit by accident
    */
-  public CertificateLimits limitsOf(CertificateHolder holder) throws IOException {
-    Path file = directory.resolve(holder.file());
+  public CertificateLimits readLimits(CertificateHolder holder) throws IOException {
+    Path file = directory.resolve(holder.fileName());
     try {
       return Files.exists(file)
-          ? CertificateLimits.of(PemFile.read(file).certificates().getFirst())
+          ? CertificateLimits.of(PemFile.read(file).parseCertificates().getFirst())
           : CertificateLimits.NONE;
     } catch (IOException | GeneralSecurityException e) {
       throw new IOException(
@@ -210,10 +213,10 @@ public final class PrivateCa {
   }
 
   /** Returns the DNS names and IP addresses in the holder's present certificate, if it has one. */
-  public List<String> hostsOf(CertificateHolder holder) {
+  public List<String> readHosts(CertificateHolder holder) {
     try {
       X509Certificate present =
-          PemFile.read(directory.resolve(holder.file())).certificates().getFirst();
+          PemFile.read(directory.resolve(holder.fileName())).parseCertificates().getFirst();
       return Stream.ofNullable(present.getSubjectAlternativeNames())
           .flatMap(Collection::stream)
           .filter(name ->
@@ -226,7 +229,8 @@ public final class PrivateCa {
     }
   }
 
-  private static GeneralNames names(String uri, List<String> hosts) throws IOException {
+  private static GeneralNames buildAlternativeNames(String uri, List<String> hosts)
+      throws IOException {
     List<GeneralName> names = new ArrayList<>();
     names.add(new GeneralName(GeneralName.uniformResourceIdentifier, uri));
     for (String host : hosts) {
@@ -240,20 +244,20 @@ public final class PrivateCa {
   }
 
   /** While a CA is replaced, two roots have the same name. Peers tell them apart by this value. */
-  private static AuthorityKeyIdentifier keyIdentifier(X509Certificate issuer)
+  private static AuthorityKeyIdentifier buildKeyIdentifier(X509Certificate issuer)
       throws GeneralSecurityException {
     return new AuthorityKeyIdentifier(
         new JcaX509ExtensionUtils().createAuthorityKeyIdentifier(issuer).getKeyIdentifierOctets());
   }
 
-  private static KeyPair newKeys() throws GeneralSecurityException {
+  private static KeyPair generateKeyPair() throws GeneralSecurityException {
     KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
     generator.initialize(new ECGenParameterSpec("secp256r1")); // every TLS library has this curve
     return generator.generateKeyPair();
   }
 
   @SuppressWarnings("JavaUtilDate") // Bouncy Castle takes no Instant
-  private static X509v3CertificateBuilder draft(
+  private static X509v3CertificateBuilder buildUnsignedCertificate(
       X500Principal issuer, X500Principal subject, KeyPair keys, Instant from, int days)
       throws IOException, GeneralSecurityException {
     BigInteger serial = new BigInteger(SERIAL_BITS, new SecureRandom());
@@ -271,10 +275,10 @@ public final class PrivateCa {
       throws GeneralSecurityException, OperatorCreationException {
     String algorithm = key.getAlgorithm().equals("RSA") ? "SHA384withRSA" : "SHA384withECDSA";
     var signed = draft.build(new JcaContentSignerBuilder(algorithm).build(key));
-    return PemFile.write(new JcaX509CertificateConverter().getCertificate(signed));
+    return PemFile.format(new JcaX509CertificateConverter().getCertificate(signed));
   }
 
-  private static IOException failure(Exception cause) {
+  private static IOException wrapFailure(Exception cause) {
     return new IOException("the certificate could not be made: " + cause.getMessage(), cause);
   }
 }

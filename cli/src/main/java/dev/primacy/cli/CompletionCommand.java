@@ -22,6 +22,6 @@ final class CompletionCommand implements Runnable {
 
   @Override
   public void run() {
-    context.out().print(AutoComplete.bash("primacy", Main.commandLine(context)));
+    context.out().print(AutoComplete.bash("primacy", Main.buildCommandLine(context)));
   }
 }

@@ -46,19 +46,19 @@ public final class Main {
 
   private static int execute(List<String> typed, CommandContext shell) {
     try {
-      List<String> words = PatroniWords.withOurCommand(typed);
-      CommandLine line = commandLine(shell, RootCommand.subcommandsFor(words));
-      return line.execute(PatroniWords.withOurOptions(words, line).toArray(String[]::new));
+      List<String> words = PatroniWords.translateCommand(typed);
+      CommandLine line = buildCommandLine(shell, RootCommand.selectSubcommands(words));
+      return line.execute(PatroniWords.translateOptions(words, line).toArray(String[]::new));
     } catch (CommandFailure e) {
-      return failed(e, shell);
+      return reportFailure(e, shell);
     }
   }
 
-  static CommandLine commandLine(CommandContext shell) {
-    return commandLine(shell, RootCommand.SUBCOMMANDS);
+  static CommandLine buildCommandLine(CommandContext shell) {
+    return buildCommandLine(shell, RootCommand.SUBCOMMANDS);
   }
 
-  private static CommandLine commandLine(CommandContext shell, List<Class<?>> subcommands) {
+  private static CommandLine buildCommandLine(CommandContext shell, List<Class<?>> subcommands) {
     CommandLine line = new CommandLine(new RootCommand(), new CommandFactory(shell));
     subcommands.forEach(line::addSubcommand);
     line.setOut(new PrintWriter(shell.out(), true, shell.out().charset()));
@@ -68,40 +68,41 @@ public final class Main {
     line.setColorScheme(
         CommandLine.Help.defaultColorScheme(
             shell.hasColours() ? CommandLine.Help.Ansi.ON : CommandLine.Help.Ansi.OFF));
-    line.setParameterExceptionHandler((e, _) -> misused(e, shell));
-    line.setExecutionExceptionHandler((e, _, _) -> failed(e, shell));
+    line.setParameterExceptionHandler((e, _) -> reportUsageError(e, shell));
+    line.setExecutionExceptionHandler((e, _, _) -> reportFailure(e, shell));
     return line;
   }
 
-  private static int misused(ParameterException e, CommandContext shell) {
+  private static int reportUsageError(ParameterException e, CommandContext shell) {
     String command = e.getCommandLine().getCommandSpec().qualifiedName();
-    shell.say(sentence(e));
+    shell.printMessage(describeUsageError(e));
     shell.err().println("Try: " + command + " --help");
     return Exit.USAGE.code();
   }
 
-  private static String sentence(ParameterException e) {
+  private static String describeUsageError(ParameterException e) {
     String message = String.valueOf(e.getMessage()).lines().findFirst().orElse("");
     if (e instanceof UnmatchedArgumentException unmatched && !unmatched.getUnmatched().isEmpty()) {
-      return UnknownWord.sentence(
+      return UnknownWord.describe(
           unmatched.getUnmatched().getFirst(), e.getCommandLine().getCommandSpec());
     }
     return message;
   }
 
-  private static int failed(Exception e, CommandContext shell) {
+  private static int reportFailure(Exception e, CommandContext shell) {
     if (e instanceof CommandFailure failure) {
       if (!"".equals(failure.getMessage())) {
-        shell.say(String.valueOf(failure.getMessage()));
+        shell.printMessage(String.valueOf(failure.getMessage()));
       }
       return failure.exit().code();
     }
-    shell.say(
-        "this is a bug in Primacy: %s; please report it with this line: %s".formatted(e, where(e)));
+    shell.printMessage(
+        "this is a bug in Primacy: %s; please report it with this line: %s"
+            .formatted(e, findOwnStackFrame(e)));
     return Exit.FAILED.code();
   }
 
-  private static String where(Exception e) {
+  private static String findOwnStackFrame(Exception e) {
     return Arrays.stream(e.getStackTrace())
         .filter(frame -> frame.getClassName().startsWith("dev.primacy"))
         .findFirst()

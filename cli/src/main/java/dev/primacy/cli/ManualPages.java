@@ -45,7 +45,8 @@ final class ManualPages implements Runnable {
   public void run() {
     try {
       Files.createDirectories(directory);
-      write(Main.commandLine(context).setUsageHelpAutoWidth(false).setUsageHelpWidth(ONE_LINE));
+      write(
+          Main.buildCommandLine(context).setUsageHelpAutoWidth(false).setUsageHelpWidth(ONE_LINE));
     } catch (IOException e) {
       throw new CommandFailure(Exit.FAILED, "cannot write the manual pages: " + e);
     }
@@ -53,31 +54,32 @@ final class ManualPages implements Runnable {
 
   private void write(CommandLine command) throws IOException {
     Path file = directory.resolve(command.getCommandSpec().qualifiedName("-") + ".1");
-    Files.writeString(file, page(command));
-    for (CommandLine part : visibleParts(command)) {
+    Files.writeString(file, formatPage(command));
+    for (CommandLine part : listVisibleSubcommands(command)) {
       write(part);
     }
   }
 
-  private static List<CommandLine> visibleParts(CommandLine command) {
+  private static List<CommandLine> listVisibleSubcommands(CommandLine command) {
     return command.getSubcommands().values().stream()
         .distinct()
         .filter(part -> !part.getCommandSpec().usageMessage().hidden())
         .toList();
   }
 
-  private static String page(CommandLine command) {
+  private static String formatPage(CommandLine command) {
     CommandSpec spec = command.getCommandSpec();
     Help help = command.getHelp();
     List<String> description =
-        Arrays.stream(spec.usageMessage().description()).map(ManualPages::roff).toList();
+        Arrays.stream(spec.usageMessage().description()).map(ManualPages::escapeRoff).toList();
     String name = spec.qualifiedName("-");
     StringBuilder page = new StringBuilder();
     page.append(".TH %s 1 \"\" Primacy\n".formatted(name.toUpperCase(Locale.ROOT)));
-    section(page, "NAME", Stream.of(roff(name) + " \\- " + summary(description)));
-    section(page, "SYNOPSIS", Stream.of(roff(help.synopsis(0))));
-    section(page, "DESCRIPTION", Stream.of(String.join("\n.PP\n", description)));
-    section(
+    appendSection(
+        page, "NAME", Stream.of(escapeRoff(name) + " \\- " + extractSummary(description)));
+    appendSection(page, "SYNOPSIS", Stream.of(escapeRoff(help.synopsis(0))));
+    appendSection(page, "DESCRIPTION", Stream.of(String.join("\n.PP\n", description)));
+    appendSection(
         page,
         "OPTIONS",
         Stream.concat(
@@ -85,38 +87,38 @@ final class ManualPages implements Runnable {
                 .map(parameter ->
                     help.createDefaultParameterRenderer()
                         .render(parameter, help.parameterLabelRenderer(), help.colorScheme()))
-                .map(ManualPages::argument),
+                .map(ManualPages::formatArgument),
             spec.options().stream()
                 .filter(option -> !option.hidden())
                 .map(option ->
                     help.createDefaultOptionRenderer()
                         .render(option, help.parameterLabelRenderer(), help.colorScheme()))
-                .map(ManualPages::argument)));
-    section(
+                .map(ManualPages::formatArgument)));
+    appendSection(
         page,
         "COMMANDS",
-        visibleParts(command).stream()
+        listVisibleSubcommands(command).stream()
             .map(part -> part.getCommandSpec())
             .map(part ->
-                entry(
+                formatEntry(
                     part.qualifiedName("-") + "(1)",
-                    summary(List.of(roff(part.usageMessage().description()[0]))))));
-    section(
+                    extractSummary(List.of(escapeRoff(part.usageMessage().description()[0]))))));
+    appendSection(
         page,
         "EXIT STATUS",
         spec.root().usageMessage().exitCodeList().entrySet().stream()
-            .map(code -> entry(code.getKey(), roff(code.getValue()))));
+            .map(code -> formatEntry(code.getKey(), escapeRoff(code.getValue()))));
     return page.toString();
   }
 
-  private static void section(StringBuilder page, String title, Stream<String> contents) {
+  private static void appendSection(StringBuilder page, String title, Stream<String> contents) {
     String text = contents.collect(Collectors.joining("\n"));
     if (!text.isEmpty()) {
       page.append(".SH ").append(title).append('\n').append(text).append('\n');
     }
   }
 
-  private static String summary(List<String> description) {
+  private static String extractSummary(List<String> description) {
     return description.getFirst().split("\\. |\\.$|: ", 2)[0];
   }
 
@@ -124,22 +126,22 @@ final class ManualPages implements Runnable {
    * Uses the columns of {@code --help}: a mark for required arguments, the short name, a comma, the
    * long name, and the description, which may have several rows.
    */
-  private static String argument(Text[][] rows) {
+  private static String formatArgument(Text[][] rows) {
     String names =
         Arrays.stream(rows[0], 1, DESCRIPTION).map(Text::plainString).collect(Collectors.joining());
     String description =
         Arrays.stream(rows)
             .map(row -> row[DESCRIPTION].plainString())
             .collect(Collectors.joining(" "));
-    return entry(names.strip().replace(",-", ", -"), roff(description));
+    return formatEntry(names.strip().replace(",-", ", -"), escapeRoff(description));
   }
 
-  private static String entry(String name, String text) {
-    return ".TP\n.B " + roff(name) + "\n" + text;
+  private static String formatEntry(String name, String text) {
+    return ".TP\n.B " + escapeRoff(name) + "\n" + text;
   }
 
   /** Escapes what the formatter would take for a hyphen, an escape or a request. */
-  private static String roff(String text) {
+  private static String escapeRoff(String text) {
     String escaped = text.strip().replace("\\", "\\e").replace("-", "\\-");
     return escaped.startsWith(".") || escaped.startsWith("'") ? "\\&" + escaped : escaped;
   }

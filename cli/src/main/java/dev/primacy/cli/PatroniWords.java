@@ -52,13 +52,13 @@ final class PatroniWords {
   private PatroniWords() {}
 
   /** Returns the arguments with our name of the command in the first place. */
-  static List<String> withOurCommand(List<String> arguments) {
-    int at = wordsOfLeadingFile(arguments);
+  static List<String> translateCommand(List<String> arguments) {
+    int at = countLeadingFileArguments(arguments);
     if (at >= arguments.size()) {
       return arguments;
     }
     String command = arguments.get(at);
-    refuse(command, adviceOnCommand(command));
+    refuse(command, adviseOnCommand(command));
     return Stream.of(
             SAME_COMMANDS.getOrDefault(command, List.of(command)),
             arguments.subList(at + 1, arguments.size()),
@@ -68,7 +68,7 @@ final class PatroniWords {
   }
 
   /** {@code patronictl} takes its file before the command. */
-  private static int wordsOfLeadingFile(List<String> arguments) {
+  private static int countLeadingFileArguments(List<String> arguments) {
     String[] first = (arguments.isEmpty() ? "" : arguments.getFirst()).split("=", 2);
     if (!List.of("-c", "--config", "--config-file").contains(first[0])) {
       return 0;
@@ -80,7 +80,7 @@ final class PatroniWords {
    * Returns the arguments with our names of the options. A command's own options keep their
    * meaning.
    */
-  static List<String> withOurOptions(List<String> arguments, CommandLine root) {
+  static List<String> translateOptions(List<String> arguments, CommandLine root) {
     Deque<String> rest = new ArrayDeque<>(arguments);
     List<String> ours = new ArrayList<>();
     CommandLine command = root;
@@ -88,12 +88,15 @@ final class PatroniWords {
       String word = rest.removeFirst();
       command = command.getSubcommands().getOrDefault(word, command);
       ours.addAll(
-          word.startsWith("-") ? option(word, rest, command.getCommandSpec()) : List.of(word));
+          word.startsWith("-")
+              ? translateOption(word, rest, command.getCommandSpec())
+              : List.of(word));
     }
     return ours;
   }
 
-  private static List<String> option(String word, Deque<String> rest, CommandSpec command) {
+  private static List<String> translateOption(
+      String word, Deque<String> rest, CommandSpec command) {
     String name = word.split("=", 2)[0];
     Set<String> known = command.optionsMap().keySet();
     boolean timeFollows = !rest.isEmpty() && rest.getFirst().matches("[0-9.]+(ms|s|m|min|h|d)?");
@@ -117,7 +120,7 @@ final class PatroniWords {
     if (known.contains(ours)) {
       return List.of(ours + word.substring(name.length()));
     }
-    refuse(name, adviceOnOption(name));
+    refuse(name, adviseOnOption(name));
     return List.of(word);
   }
 
@@ -136,7 +139,7 @@ final class PatroniWords {
     };
   }
 
-  private static String adviceOnCommand(String command) {
+  private static String adviseOnCommand(String command) {
     return switch (command) {
       case "query" -> "to run SQL on the primary: psql \"$(primacy dsn CLUSTER)\" -c 'SELECT ...'";
       case "flush" ->
@@ -152,7 +155,7 @@ final class PatroniWords {
     };
   }
 
-  private static String adviceOnOption(String option) {
+  private static String adviseOnOption(String option) {
     return switch (option) {
       case "--scheduled" ->
           "Primacy schedules nothing. Leave it out to act now, or use a timer: systemd-run --on-calendar=TIME primacy ... --yes";
@@ -180,7 +183,7 @@ final class PatroniWords {
   }
 
   /** Returns advice for a command that got more names than it takes. */
-  static Optional<String> adviceOnNames(CommandSpec command) {
+  static Optional<String> adviseOnExtraNames(CommandSpec command) {
     if (command.optionsMap().containsKey("--node")) {
       return Optional.of(
           "to name a node: %s CLUSTER --node NODE".formatted(command.qualifiedName()));

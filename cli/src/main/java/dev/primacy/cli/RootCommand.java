@@ -95,7 +95,7 @@ final class RootCommand implements Runnable {
    * Returns the subcommand that the arguments name, or else all. Reading the options of all would
    * delay each start.
    */
-  static List<Class<?>> subcommandsFor(List<String> arguments) {
+  static List<Class<?>> selectSubcommands(List<String> arguments) {
     String first = arguments.isEmpty() ? "" : arguments.getFirst();
     return SUBCOMMANDS.stream()
         .filter(type -> type.getAnnotation(Command.class).name().equals(first))

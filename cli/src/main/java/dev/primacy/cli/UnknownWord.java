@@ -26,21 +26,21 @@ final class UnknownWord {
 
   private UnknownWord() {}
 
-  static String sentence(String word, CommandSpec command) {
+  static String describe(String word, CommandSpec command) {
     if (word.startsWith("-")) {
       return "unknown option '%s'".formatted(word)
-          + suggestion(word.split("=", 2)[0], command.optionsMap().keySet());
+          + suggestSpelling(word.split("=", 2)[0], command.optionsMap().keySet());
     }
     if (!command.subcommands().isEmpty()) {
       return "unknown command '%s'".formatted(word)
-          + suggestion(word, command.subcommands().keySet());
+          + suggestSpelling(word, command.subcommands().keySet());
     }
     return "'%s' is one argument too many".formatted(word)
-        + PatroniWords.adviceOnNames(command).map(advice -> "; " + advice).orElse("");
+        + PatroniWords.adviseOnExtraNames(command).map(advice -> "; " + advice).orElse("");
   }
 
-  private static String suggestion(String word, Set<String> known) {
-    return SpellingSuggestion.closest(word, known)
+  private static String suggestSpelling(String word, Set<String> known) {
+    return SpellingSuggestion.findClosest(word, known)
         .filter(close -> word.length() > 2 && !NEVER_SUGGESTED.contains(close))
         .map("; did you mean '%s'?"::formatted)
         .orElse("");

@@ -20,15 +20,15 @@ final class VersionCommand implements Runnable, IVersionProvider {
 
   @Override
   public void run() {
-    context.out().println(text());
+    context.out().println(formatVersion());
   }
 
   @Override
   public String[] getVersion() {
-    return new String[] {text()};
+    return new String[] {formatVersion()};
   }
 
-  private static String text() {
+  private static String formatVersion() {
     return "primacy %s (Java %s)".formatted(BuildVersion.TEXT, Runtime.version());
   }
 }

@@ -29,7 +29,7 @@ import java.util.stream.Collectors;
  */
 public class AcknowledgedWriter implements AutoCloseable {
 
-  private static final Duration RECONNECT_PAUSE = Duration.ofMillis(10);
+  private static final Duration RECONNECT_INTERVAL = Duration.ofMillis(10);
   // A frozen server never answers. A longer limit would keep the application down for longer.
   protected static final Duration LONGEST_CALL = Duration.ofSeconds(1);
   private static final String NAME = "primacy-writer";
@@ -53,7 +53,7 @@ public class AcknowledgedWriter implements AutoCloseable {
   public record Comparison(int acknowledged, List<Integer> lost) {}
 
   protected final ConnectionString target;
-  private final Duration pause;
+  private final Duration interval;
   private final Duration timeout;
 
   private volatile Optional<Thread> thread = Optional.empty();
@@ -72,12 +72,12 @@ public class AcknowledgedWriter implements AutoCloseable {
   /**
    * Describes a writer without starting it.
    *
-   * @param pause the time between two rows
+   * @param interval the time between two rows
    * @param timeout the time limit of each call, in whole seconds
    */
-  protected AcknowledgedWriter(ConnectionString target, Duration pause, Duration timeout) {
+  protected AcknowledgedWriter(ConnectionString target, Duration interval, Duration timeout) {
     this.target = target;
-    this.pause = pause;
+    this.interval = interval;
     this.timeout = timeout;
   }
 
@@ -101,29 +101,29 @@ public class AcknowledgedWriter implements AutoCloseable {
       try (Connection connection = connect()) {
         writeOn(connection);
       } catch (SQLException e) {
-        failed(e);
-        LockSupport.parkNanos(RECONNECT_PAUSE.toNanos());
+        recordFailure(e);
+        LockSupport.parkNanos(RECONNECT_INTERVAL.toNanos());
       }
     }
   }
 
   private void writeOn(Connection connection) throws SQLException {
-    Address server = server(connection);
+    Address server = queryServerAddress(connection);
     try (PreparedStatement insert =
         connection.prepareStatement("insert into acknowledged_writes (id) values (?)")) {
       while (isRunning) {
         write(insert, server);
-        LockSupport.parkNanos(pause.toNanos());
+        LockSupport.parkNanos(interval.toNanos());
       }
     } catch (SQLException e) {
       if (e.getCause() instanceof SocketTimeoutException) {
-        leaveOut(server);
+        excludeSilentServer(server);
       }
       throw e;
     }
   }
 
-  private static Address server(Connection connection) throws SQLException {
+  private static Address queryServerAddress(Connection connection) throws SQLException {
     try (Statement statement = connection.createStatement();
         ResultSet row =
             statement.executeQuery("select host(inet_server_addr()), inet_server_port()")) {
@@ -132,25 +132,25 @@ public class AcknowledgedWriter implements AutoCloseable {
     }
   }
 
-  private synchronized void leaveOut(Address server) {
+  private synchronized void excludeSilentServer(Address server) {
     silent = Optional.of(server);
     Thread.ofPlatform().name("writer-asks").daemon().start(() -> awaitAnswer(server));
   }
 
   /** Waits until the server has answered or ended the abandoned calls, and not only new ones. */
   private void awaitAnswer(Address server) {
-    while (isRunning && isLeftOut(server)) {
+    while (isRunning && isExcluded(server)) {
       try (Connection connection = connect(List.of(server), "any", LONGEST_CALL)) {
-        answered(server, waitsOf(connection));
+        onServerAnswered(server, queryWaitEvents(connection));
       } catch (SQLException e) {
         // It still does not answer.
       }
-      LockSupport.parkNanos(RECONNECT_PAUSE.toNanos());
+      LockSupport.parkNanos(RECONNECT_INTERVAL.toNanos());
     }
   }
 
   /** Returns what the abandoned calls wait for in the server; empty if they have ended. */
-  private static String waitsOf(Connection connection) throws SQLException {
+  private static String queryWaitEvents(Connection connection) throws SQLException {
     try (PreparedStatement select =
         connection.prepareStatement(
             """
@@ -166,8 +166,8 @@ public class AcknowledgedWriter implements AutoCloseable {
     }
   }
 
-  private synchronized void answered(Address server, String waits) {
-    if (!isLeftOut(server)) {
+  private synchronized void onServerAnswered(Address server, String waits) {
+    if (!isExcluded(server)) {
       return;
     }
     if (waits.isEmpty()) {
@@ -178,28 +178,28 @@ public class AcknowledgedWriter implements AutoCloseable {
     }
   }
 
-  private synchronized boolean isLeftOut(Address server) {
+  private synchronized boolean isExcluded(Address server) {
     return silent.filter(server::equals).isPresent();
   }
 
   /** Writes one row. After an error its number is not used again: the row may exist or not. */
   private void write(PreparedStatement insert, Address server) throws SQLException {
-    int id = take();
+    int id = takeNextId();
     insert.setInt(1, id);
     insert.executeUpdate();
     // With a warning, the wait for the standbys was cancelled: the row is committed only locally.
     if (insert.getWarnings() == null) {
-      acknowledged(id, server);
+      recordAcknowledged(id, server);
     } else {
       insert.clearWarnings();
     }
   }
 
-  private synchronized int take() {
+  private synchronized int takeNextId() {
     return next++;
   }
 
-  private synchronized void acknowledged(int id, Address server) {
+  private synchronized void recordAcknowledged(int id, Address server) {
     lastServer = Optional.of(server);
     long now = System.nanoTime();
     Duration since = Duration.ofNanos(lastAcknowledged == 0 ? 0 : now - lastAcknowledged);
@@ -213,14 +213,14 @@ public class AcknowledgedWriter implements AutoCloseable {
   /** Is called for each acknowledged row, while this writer is locked. */
   protected void onAcknowledged(Duration sinceLastRow) {}
 
-  private synchronized void failed(SQLException e) {
+  private synchronized void recordFailure(SQLException e) {
     if (error.isEmpty() && lastAcknowledged != 0) {
       String message = String.valueOf(e.getMessage()).lines().findFirst().orElse("");
       error = Optional.of(message);
     }
   }
 
-  public synchronized int count() {
+  public synchronized int countAcknowledged() {
     return acknowledged.cardinality();
   }
 
@@ -233,7 +233,7 @@ public class AcknowledgedWriter implements AutoCloseable {
    * Compares only on the server that acknowledged the last row, and fails soon if that is silent.
    */
   Comparison compareOnLastServer() throws SQLException {
-    Rows rows = rows();
+    Rows rows = snapshotRows();
     return compare(rows.numbers(), List.of(rows.lastServer().orElseThrow()), timeout);
   }
 
@@ -259,14 +259,14 @@ public class AcknowledgedWriter implements AutoCloseable {
   /** The acknowledged rows, and the server that acknowledged the last one. */
   protected record Rows(BitSet numbers, Optional<Address> lastServer) {}
 
-  protected final synchronized Rows rows() {
+  protected final synchronized Rows snapshotRows() {
     return new Rows((BitSet) acknowledged.clone(), lastServer);
   }
 
   /** Opens a connection to the current primary, and skips a node that stopped answering. */
   public Connection connect() throws SQLException {
     return connect(
-        target.addresses().stream().filter(address -> !isLeftOut(address)).toList(),
+        target.addresses().stream().filter(address -> !isExcluded(address)).toList(),
         "primary",
         timeout);
   }

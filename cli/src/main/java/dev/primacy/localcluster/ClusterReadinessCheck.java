@@ -14,11 +14,13 @@ import java.util.List;
 public record ClusterReadinessCheck(int nodes, boolean isAsync) {
 
   /** Returns what is still missing, in words; empty if the cluster is ready. */
-  public List<String> missing(List<ClusterStatus> clusters) {
-    return clusters.isEmpty() ? List.of("no cluster yet") : missing(clusters.getFirst());
+  public List<String> listUnmetConditions(List<ClusterStatus> clusters) {
+    return clusters.isEmpty()
+        ? List.of("no cluster yet")
+        : listUnmetConditions(clusters.getFirst());
   }
 
-  private List<String> missing(ClusterStatus cluster) {
+  private List<String> listUnmetConditions(ClusterStatus cluster) {
     List<String> missing = new ArrayList<>();
     if (cluster.getPhase() != Phase.PHASE_STEADY) {
       missing.add("no confirmed primary");
@@ -50,10 +52,12 @@ public record ClusterReadinessCheck(int nodes, boolean isAsync) {
     }
     boolean waitsForStandbys = !isAsync && nodes > 1;
     return cluster.getDurability().getRequired() == (waitsForStandbys ? 1 : 0)
-        && (!waitsForStandbys || cluster.getDurability().getSyncStandbysCount() == named(cluster));
+        && (!waitsForStandbys
+            || cluster.getDurability().getSyncStandbysCount()
+                == countExpectedSyncStandbys(cluster));
   }
 
-  private long named(ClusterStatus cluster) {
+  private long countExpectedSyncStandbys(ClusterStatus cluster) {
     List<String> zones =
         cluster.getNodesList().stream()
             .filter(node -> node.getRole() == Role.ROLE_PRIMARY)

@@ -18,5 +18,5 @@ public interface HostPlacement {
   Address address(int host, int port);
 
   /** Returns the words to put before a command so that it runs on the host. */
-  List<String> prefix(int host);
+  List<String> commandPrefix(int host);
 }

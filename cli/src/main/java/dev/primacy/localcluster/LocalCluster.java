@@ -71,7 +71,8 @@ public class LocalCluster implements AutoCloseable {
       LocalClusterLayout.Spec spec, Optional<HostPlacement> placement, boolean learns) {
     this.plan = LocalClusterLayout.of(spec, placement.orElseGet(() -> Ports.ofThisHost(ports)));
     this.processes =
-        new LocalClusterProcesses(plan, StagedProgram.launcher(plan.program()), learns);
+        new LocalClusterProcesses(
+            plan, StagedProgram.launcherPath(plan.programDirectory()), learns);
   }
 
   /** Writes all files that the processes need, but starts none. */
@@ -82,7 +83,7 @@ public class LocalCluster implements AutoCloseable {
   }
 
   /** Writes all files for a cluster whose processes save a start-up cache when they end. */
-  static LocalCluster prepareToLearn(LocalClusterLayout.Spec spec) {
+  static LocalCluster prepareForCacheTraining(LocalClusterLayout.Spec spec) {
     LocalCluster cluster = new LocalCluster(spec, Optional.empty(), true);
     cluster.writeFiles();
     return cluster;
@@ -100,10 +101,10 @@ public class LocalCluster implements AutoCloseable {
 
   private void write() {
     try {
-      StagedProgram.stage(Files.createDirectories(plan.program()));
+      StagedProgram.copyTo(Files.createDirectories(plan.programDirectory()));
       LocalClusterConfigurationFiles files = new LocalClusterConfigurationFiles(plan);
       files.write();
-      files.giveAway();
+      files.transferOwnership();
       processes.requireUsable();
     } catch (IOException e) {
       throw new CommandFailure(
@@ -122,7 +123,10 @@ public class LocalCluster implements AutoCloseable {
 
   protected final void startNodes(Map<String, String> settings, Consumer<String> progress) {
     var _ =
-        await("the managers to elect a leader", MANAGERS_UP, status -> leader(status).isPresent());
+        await(
+            "the managers to elect a leader",
+            MANAGERS_UP,
+            status -> findLeader(status).isPresent());
     progress.accept("creating cluster " + plan.cluster());
     create(settings);
     int nodes = plan.nodes().size();
@@ -133,9 +137,9 @@ public class LocalCluster implements AutoCloseable {
     processes.startAgents();
   }
 
-  protected final void makeApplication(Consumer<String> progress) {
+  protected final void createApplicationDatabase(Consumer<String> progress) {
     progress.accept("creating role and database " + LocalClusterLayout.APPLICATION);
-    server(primary()).makeApplication();
+    server(findPrimary()).createApplicationDatabase();
   }
 
   /** Waits until all nodes are ready and the intended durability rule is active. */
@@ -148,7 +152,7 @@ public class LocalCluster implements AutoCloseable {
             "all nodes to stream",
             limit,
             now -> {
-              List<String> missing = steadiness.missing(now.getClustersList());
+              List<String> missing = steadiness.listUnmetConditions(now.getClustersList());
               if (!missing.isEmpty() && !said.contains(missing.toString())) {
                 said.add(missing.toString());
                 progress.accept("waiting: " + String.join(", ", missing));
@@ -165,12 +169,12 @@ public class LocalCluster implements AutoCloseable {
   public StatusResponse await(String what, Duration limit, Predicate<StatusResponse> preferred) {
     long deadline = System.nanoTime() + limit.toNanos();
     while (deadline - System.nanoTime() > 0) {
-      Optional<StatusResponse> status = status();
+      Optional<StatusResponse> status = fetchStatus();
       if (status.filter(preferred).isPresent()) {
         return status.get();
       }
       processes.requireNoneEnded();
-      pause();
+      sleepBetweenPolls();
     }
     throw new CommandFailure(
         Exit.FAILED,
@@ -178,7 +182,7 @@ public class LocalCluster implements AutoCloseable {
             .formatted(limit.toSeconds(), what, plan.directory()));
   }
 
-  private static void pause() {
+  private static void sleepBetweenPolls() {
     try {
       Thread.sleep(POLL);
     } catch (InterruptedException e) {
@@ -188,23 +192,23 @@ public class LocalCluster implements AutoCloseable {
   }
 
   /** Returns the current state as any manager knows it; empty while none answers. */
-  public Optional<StatusResponse> status() {
+  public Optional<StatusResponse> fetchStatus() {
     StatusRequest everything = StatusRequest.getDefaultInstance();
     try {
-      return Optional.of(ask(operator -> operator.status(everything)));
+      return Optional.of(queryManagers(operator -> operator.status(everything)));
     } catch (CommandFailure e) {
       return Optional.empty();
     }
   }
 
-  public HistoryResponse history() {
+  public HistoryResponse fetchHistory() {
     HistoryRequest whole = HistoryRequest.newBuilder().setCluster(plan.cluster().name()).build();
-    return ask(operator -> operator.history(whole));
+    return queryManagers(operator -> operator.history(whole));
   }
 
   /** Returns the current primary. */
-  public NodeId primary() {
-    return status()
+  public NodeId findPrimary() {
+    return fetchStatus()
         .flatMap(s -> s.getClustersList().stream().findFirst())
         .map(ClusterStatus::getPrimary)
         .filter(name -> !name.isEmpty())
@@ -212,7 +216,7 @@ public class LocalCluster implements AutoCloseable {
         .orElseThrow(() -> new CommandFailure(Exit.FAILED, "the cluster has no primary"));
   }
 
-  public static Optional<ManagerId> leader(StatusResponse status) {
+  public static Optional<ManagerId> findLeader(StatusResponse status) {
     return status.getManagersList().stream()
         .filter(manager -> manager.getRole() == ManagerRole.MANAGER_ROLE_LEADER)
         .map(ManagerStatus::getId)
@@ -233,13 +237,13 @@ public class LocalCluster implements AutoCloseable {
             status -> {
               List<Long> applied =
                   status.getManagersList().stream().map(ManagerStatus::getApplied).toList();
-              return leader(status).isPresent()
+              return findLeader(status).isPresent()
                   && applied.stream().noneMatch(a -> a + CAUGHT_UP < Collections.max(applied));
             });
   }
 
   public FrozenProcesses freezeManager(ManagerId id) {
-    return FrozenProcesses.of(processes.manager(id).handle().stream().toList());
+    return FrozenProcesses.of(processes.manager(id).findProcess().stream().toList());
   }
 
   /**
@@ -247,11 +251,11 @@ public class LocalCluster implements AutoCloseable {
    * that pass by themselves: a new standby may have much WAL to replay, and a new leader may not
    * have heard from every agent yet.
    */
-  public void switchover(NodeId to) {
+  public void startSwitchover(NodeId to) {
     long deadline = System.nanoTime() + READY.toNanos();
     SwitchoverResponse response = requestSwitchover(to);
     while (isTransientRefusal(response) && deadline - System.nanoTime() > 0) {
-      pause();
+      sleepBetweenPolls();
       response = requestSwitchover(to);
     }
     if (response.getOperation() == 0) {
@@ -267,7 +271,7 @@ public class LocalCluster implements AutoCloseable {
         && failed.stream().allMatch(finding -> COMING.contains(finding.getCheck()));
   }
 
-  private static ConfigurationSetting setting(String key, Object value) {
+  private static ConfigurationSetting buildSetting(String key, Object value) {
     return ConfigurationSetting.newBuilder().setKey(key).addValues(value.toString()).build();
   }
 
@@ -275,20 +279,20 @@ public class LocalCluster implements AutoCloseable {
     CreateClusterRequest.Builder request =
         CreateClusterRequest.newBuilder()
             .setCluster(plan.cluster().name())
-            .addSettings(setting(ConfigurationKeys.MAX_IN_A_ROW, plan.maxFailovers()));
-    settings.forEach((key, value) -> request.addSettings(setting(key, value)));
+            .addSettings(buildSetting(ConfigurationKeys.MAX_IN_A_ROW, plan.maxFailovers()));
+    settings.forEach((key, value) -> request.addSettings(buildSetting(key, value)));
     if (plan.isAsync()) {
       request
-          .addSettings(setting(ConfigurationKeys.STANDBYS, 0))
-          .addSettings(setting(ConfigurationKeys.MAX_DATA_LOSS, MOST_LOST_BYTES));
+          .addSettings(buildSetting(ConfigurationKeys.STANDBYS, 0))
+          .addSettings(buildSetting(ConfigurationKeys.MAX_DATA_LOSS, MOST_LOST_BYTES));
     }
     try (ManagerClient patient =
-        new ManagerClient(plan.managerAddresses(), LEADER_AGREED, plan.certificate())) {
-      patient.change(operator -> operator.createCluster(request.build()));
+        new ManagerClient(plan.managerAddresses(), LEADER_AGREED, plan.openOperatorCertificate())) {
+      patient.sendChange(operator -> operator.createCluster(request.build()));
     }
   }
 
-  protected final SwitchoverRequest.Builder switchoverTo(NodeId to) {
+  protected final SwitchoverRequest.Builder buildSwitchoverRequest(NodeId to) {
     return SwitchoverRequest.newBuilder()
         .setCluster(plan.cluster().name())
         .setTo(to.name())
@@ -296,18 +300,19 @@ public class LocalCluster implements AutoCloseable {
   }
 
   private SwitchoverResponse requestSwitchover(NodeId to) {
-    SwitchoverRequest request = switchoverTo(to).build();
+    SwitchoverRequest request = buildSwitchoverRequest(to).build();
     try (ManagerClient patient =
-        new ManagerClient(plan.managerAddresses(), LEADER_AGREED, plan.certificate())) {
-      return patient.change(operator -> operator.switchover(request));
+        new ManagerClient(plan.managerAddresses(), LEADER_AGREED, plan.openOperatorCertificate())) {
+      return patient.sendChange(operator -> operator.switchover(request));
     }
   }
 
-  protected final synchronized <T> T ask(Function<OperatorServiceBlockingStub, T> question) {
+  protected final synchronized <T> T queryManagers(
+      Function<OperatorServiceBlockingStub, T> question) {
     if (managers == null) {
-      managers = new ManagerClient(plan.managerAddresses(), ANSWER, plan.certificate());
+      managers = new ManagerClient(plan.managerAddresses(), ANSWER, plan.openOperatorCertificate());
     }
-    return managers.leader(question);
+    return managers.queryLeader(question);
   }
 
   protected final LocalClusterProcesses processes() {
@@ -321,7 +326,7 @@ public class LocalCluster implements AutoCloseable {
           plan.nodes().stream().map(PlannedNode::postgres).toList(),
           LocalClusterLayout.APPLICATION,
           LocalClusterLayout.APPLICATION,
-          Files.readString(plan.secret(LocalClusterLayout.APPLICATION)).strip());
+          Files.readString(plan.secretFile(LocalClusterLayout.APPLICATION)).strip());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -39,19 +39,19 @@ public final class LocalClusterConfigurationFiles {
   /** Creates the directories of all managers and nodes, with their files. */
   public void write() throws IOException {
     for (String name : SECRETS) {
-      writeSecret(plan.secret(name));
+      writeSecret(plan.secretFile(name));
     }
     if (plan.hasTls()) {
       issueCertificates();
     }
     for (PlannedManager manager : plan.managers()) {
       Files.createDirectories(manager.directory());
-      Files.writeString(manager.config(), text(manager));
+      Files.writeString(manager.configFile(), formatConfiguration(manager));
     }
     for (PlannedNode node : plan.nodes()) {
       Files.createDirectories(node.stateDir());
       Files.createDirectories(node.socketDir());
-      Files.writeString(node.config(), text(node));
+      Files.writeString(node.configFile(), formatConfiguration(node));
     }
   }
 
@@ -67,7 +67,7 @@ public final class LocalClusterConfigurationFiles {
   }
 
   private void issueCertificates() throws IOException {
-    PrivateCa ca = PrivateCa.create(plan.tls());
+    PrivateCa ca = PrivateCa.create(plan.tlsDirectory());
     List<CertificateHolder> holders =
         new ArrayList<>(List.of(new CertificateHolder(CertificateRole.OPERATOR, "local")));
     plan.managers()
@@ -84,21 +84,21 @@ public final class LocalClusterConfigurationFiles {
   }
 
   /** Without TLS, only loopback is secure. A network that was made for the cluster is, too. */
-  private String network(Address address) {
+  private String formatNetworkSettings(Address address) {
     if (plan.hasTls()) {
-      return "tls: \"%s\"\n".formatted(plan.tls());
+      return "tls: \"%s\"\n".formatted(plan.tlsDirectory());
     }
     return address.isLoopback() ? "" : "insecure_network: accepted\n";
   }
 
-  private String text(PlannedManager manager) {
+  private String formatConfiguration(PlannedManager manager) {
     String peers =
         plan.managers().stream()
             .map(peer ->
                 "    - {id: %s, api: \"%s\", raft: \"%s\", http: \"%s\"}\n"
                     .formatted(peer.id(), peer.api(), peer.raft(), peer.http()))
             .collect(Collectors.joining());
-    return network(manager.api())
+    return formatNetworkSettings(manager.api())
         + """
         manager:
           id: %s
@@ -109,8 +109,8 @@ public final class LocalClusterConfigurationFiles {
             .formatted(manager.id(), manager.dataDir(), peers);
   }
 
-  private String text(PlannedNode node) {
-    return network(node.postgres())
+  private String formatConfiguration(PlannedNode node) {
+    return formatNetworkSettings(node.postgres())
         + """
         agent:
           cluster: %s
@@ -145,12 +145,12 @@ public final class LocalClusterConfigurationFiles {
                 node.postgres(),
                 node.socketDir(),
                 plan.user().name(),
-                plan.secret("replication"),
+                plan.secretFile("replication"),
                 node.postgres().isLoopback() ? "127.0.0.1/32" : "samenet");
   }
 
   /** Makes all files accessible only to the user that runs the processes. */
-  void giveAway() throws IOException {
+  void transferOwnership() throws IOException {
     Files.setPosixFilePermissions(plan.directory(), PosixFilePermissions.fromString("rwx------"));
     if (plan.user().isCaller()) {
       return;

@@ -56,7 +56,7 @@ public record LocalClusterLayout(
       prefix = List.copyOf(prefix);
     }
 
-    public Path config() {
+    public Path configFile() {
       return directory.resolve("primacy.yaml");
     }
 
@@ -83,7 +83,7 @@ public record LocalClusterLayout(
     }
 
     /** The configuration file of the node's host. */
-    public Path config() {
+    public Path configFile() {
       return directory.resolve("primacy.yaml");
     }
 
@@ -139,11 +139,11 @@ public record LocalClusterLayout(
         spec.isAsync(),
         spec.maxFailovers(),
         spec.hasTls(),
-        IntStream.range(0, MANAGERS).mapToObj(i -> manager(spec, i, site)).toList(),
-        IntStream.range(0, spec.nodes()).mapToObj(i -> node(spec, i, site)).toList());
+        IntStream.range(0, MANAGERS).mapToObj(i -> planManager(spec, i, site)).toList(),
+        IntStream.range(0, spec.nodes()).mapToObj(i -> planNode(spec, i, site)).toList());
   }
 
-  private static PlannedManager manager(Spec spec, int index, HostPlacement site) {
+  private static PlannedManager planManager(Spec spec, int index, HostPlacement site) {
     String name = "m" + (index + 1);
     return new PlannedManager(
         new ManagerId(name),
@@ -151,17 +151,17 @@ public record LocalClusterLayout(
         site.address(index, API),
         site.address(index, RAFT),
         site.address(index, MANAGER_HTTP),
-        site.prefix(index));
+        site.commandPrefix(index));
   }
 
-  private static PlannedNode node(Spec spec, int index, HostPlacement site) {
+  private static PlannedNode planNode(Spec spec, int index, HostPlacement site) {
     String name = "n" + (index + 1);
     return new PlannedNode(
         new NodeId(name),
         spec.directory().resolve(name),
         site.address(index, POSTGRES),
         site.address(index, AGENT_HTTP),
-        site.prefix(index));
+        site.commandPrefix(index));
   }
 
   public PlannedNode node(NodeId id) {
@@ -173,27 +173,28 @@ public record LocalClusterLayout(
     return managers.stream().map(PlannedManager::api).toList();
   }
 
-  Path secret(String name) {
+  Path secretFile(String name) {
     return directory.resolve("secrets").resolve(name);
   }
 
   /** The directory of all certificates, and of the CA that has issued them. */
-  public Path tls() {
+  public Path tlsDirectory() {
     return directory.resolve("tls");
   }
 
   /** Returns the certificate with which the caller gives orders; empty without TLS. */
-  public Optional<TlsFiles> certificate() {
+  public Optional<TlsFiles> openOperatorCertificate() {
     try {
       return hasTls
-          ? Optional.of(TlsFiles.open(tls(), CertificateRole.OPERATOR, System.err::println))
+          ? Optional.of(
+              TlsFiles.open(tlsDirectory(), CertificateRole.OPERATOR, System.err::println))
           : Optional.empty();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  Path program() {
+  Path programDirectory() {
     return directory.resolve("program");
   }
 }

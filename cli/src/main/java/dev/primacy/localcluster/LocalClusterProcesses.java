@@ -48,19 +48,21 @@ public final class LocalClusterProcesses {
     for (PlannedManager manager : plan.managers()) {
       managers.put(
           manager.id(),
-          child("manager", manager.id().name(), manager.directory(), manager.prefix()));
+          createProcess("manager", manager.id().name(), manager.directory(), manager.prefix()));
     }
     for (PlannedNode node : plan.nodes()) {
-      agents.put(node.id(), child("agent", node.id().name(), node.directory(), node.prefix()));
+      agents.put(
+          node.id(), createProcess("agent", node.id().name(), node.directory(), node.prefix()));
       servers.put(node.id(), new NodePostgres(plan, node));
     }
   }
 
-  private RestartableProcess child(String role, String name, Path directory, List<String> prefix) {
+  private RestartableProcess createProcess(
+      String role, String name, Path directory, List<String> prefix) {
     String config = directory.resolve("primacy.yaml").toString();
     List<String> command = new ArrayList<>(prefix);
-    command.addAll(plan.user().run(List.of(launcher.toString(), role, "--config", config)));
-    Map<String, String> environment = new HashMap<>(environment());
+    command.addAll(plan.user().wrapCommand(List.of(launcher.toString(), role, "--config", config)));
+    Map<String, String> environment = new HashMap<>(buildEnvironment());
     if (learns) {
       environment.put("PRIMACY_CACHE_OUTPUT", directory.resolve(LEARNT).toString());
     }
@@ -68,7 +70,7 @@ public final class LocalClusterProcesses {
         role + " " + name, command, environment, directory.resolve(LOG_FILE));
   }
 
-  private Map<String, String> environment() {
+  private Map<String, String> buildEnvironment() {
     return Map.of(
         "PATH",
         "/usr/sbin:/usr/bin:/sbin:/bin",
@@ -94,9 +96,9 @@ public final class LocalClusterProcesses {
       return;
     }
     List<String> command = new ArrayList<>(List.of("env", "-i"));
-    environment().forEach((name, value) -> command.add(name + "=" + value));
+    buildEnvironment().forEach((name, value) -> command.add(name + "=" + value));
     command.addAll(List.of("PRIMACY_CACHE=off", launcher.toString(), "version"));
-    ProgramRunner.Ended tried = ProgramRunner.run(plan.user().run(command), "", FIRST_RUN);
+    ProgramRunner.Ended tried = ProgramRunner.run(plan.user().wrapCommand(command), "", FIRST_RUN);
     if (!tried.succeeded()) {
       throw new CommandFailure(
           Exit.CONFIGURATION,
@@ -115,18 +117,18 @@ public final class LocalClusterProcesses {
   }
 
   public RestartableProcess manager(ManagerId id) {
-    return require(managers, id);
+    return getOrThrow(managers, id);
   }
 
   public RestartableProcess agent(NodeId node) {
-    return require(agents, node);
+    return getOrThrow(agents, node);
   }
 
   NodePostgres server(NodeId node) {
-    return require(servers, node);
+    return getOrThrow(servers, node);
   }
 
-  private static <K extends Comparable<K>, V> V require(SortedMap<K, V> all, K key) {
+  private static <K extends Comparable<K>, V> V getOrThrow(SortedMap<K, V> all, K key) {
     return Optional.ofNullable(all.get(key))
         .orElseThrow(() -> new IllegalArgumentException("no " + key + " among " + all.keySet()));
   }
@@ -156,7 +158,7 @@ public final class LocalClusterProcesses {
     for (RestartableProcess child : all()) {
       if (child.hasEnded()) {
         throw new CommandFailure(
-            Exit.FAILED, "%s exited: %s".formatted(child.name(), child.lastWords()));
+            Exit.FAILED, "%s exited: %s".formatted(child.name(), child.readLastLogLine()));
       }
     }
   }

@@ -32,12 +32,12 @@ public final class NodePostgres {
   }
 
   /** Returns the postmaster if it runs. */
-  public Optional<ProcessHandle> postmaster() {
-    return postmaster(node.dataDir());
+  public Optional<ProcessHandle> findPostmaster() {
+    return findPostmaster(node.dataDir());
   }
 
   /** Returns the postmaster of a data directory, and never another process that got its ID. */
-  public static Optional<ProcessHandle> postmaster(Path dataDir) {
+  public static Optional<ProcessHandle> findPostmaster(Path dataDir) {
     try {
       String first =
           Files.readString(dataDir.resolve("postmaster.pid"), ISO_8859_1)
@@ -46,7 +46,7 @@ public final class NodePostgres {
               .orElse("");
       return ProcessHandle.of(Math.abs(Long.parseLong(first.strip())))
           .filter(ProcessHandle::isAlive)
-          .filter(process -> serves(process, dataDir));
+          .filter(process -> runsInDirectory(process, dataDir));
     } catch (NoSuchFileException e) {
       return Optional.empty();
     } catch (IOException | NumberFormatException e) {
@@ -54,12 +54,12 @@ public final class NodePostgres {
     }
   }
 
-  private static boolean serves(ProcessHandle process, Path dataDir) {
+  private static boolean runsInDirectory(ProcessHandle process, Path dataDir) {
     try {
       return Files.isSameFile(Path.of("/proc", Long.toString(process.pid()), "cwd"), dataDir);
     } catch (AccessDeniedException e) {
       // In a container, root may usually not look into the processes of another user.
-      return title(process).contains("\0-D\0" + dataDir + "\0");
+      return readTitle(process).contains("\0-D\0" + dataDir + "\0");
     } catch (IOException e) {
       return false;
     }
@@ -68,25 +68,25 @@ public final class NodePostgres {
   /** Simulates a crash with SIGKILL to the postmaster, and returns its process ID. */
   public long kill() {
     ProcessHandle postmaster =
-        postmaster()
+        findPostmaster()
             .orElseThrow(() -> new CommandFailure(Exit.FAILED, node.id() + " is not running"));
     postmaster.destroyForcibly();
     return postmaster.pid();
   }
 
   /** Returns the postmaster and all processes that it started; empty if it does not run. */
-  public List<ProcessHandle> processes() {
-    return postmaster().stream()
+  public List<ProcessHandle> listProcesses() {
+    return findPostmaster().stream()
         .flatMap(postmaster -> Stream.concat(Stream.of(postmaster), postmaster.descendants()))
         .toList();
   }
 
   /** Returns the server's processes whose title contains this word. */
-  public List<ProcessHandle> processes(String kind) {
-    return processes().stream().filter(process -> title(process).contains(kind)).toList();
+  public List<ProcessHandle> listProcesses(String kind) {
+    return listProcesses().stream().filter(process -> readTitle(process).contains(kind)).toList();
   }
 
-  private static String title(ProcessHandle process) {
+  private static String readTitle(ProcessHandle process) {
     try {
       return Files.readString(
           Path.of("/proc", Long.toString(process.pid()), "cmdline"), ISO_8859_1);
@@ -102,9 +102,9 @@ public final class NodePostgres {
   /** Stops the server in mode fast, then immediate, and kills it if that does not help. */
   public static void stop(Path binDir, OsUser user, Path dataDir) {
     for (String mode : List.of("fast", "immediate")) {
-      if (postmaster(dataDir).isPresent()) {
+      if (findPostmaster(dataDir).isPresent()) {
         ProgramRunner.run(
-            user.run(
+            user.wrapCommand(
                 List.of(
                     binDir.resolve("pg_ctl").toString(),
                     "stop",
@@ -118,7 +118,7 @@ public final class NodePostgres {
             STOP);
       }
     }
-    postmaster(dataDir)
+    findPostmaster(dataDir)
         .ifPresent(process -> {
           List<ProcessHandle> backends = process.children().toList();
           process.destroyForcibly();
@@ -128,11 +128,12 @@ public final class NodePostgres {
   }
 
   /** Creates the application's role and database, as superuser over the local socket. */
-  void makeApplication() {
+  void createApplicationDatabase() {
     try {
-      String password = Files.readString(plan.secret(LocalClusterLayout.APPLICATION)).strip();
-      sql("create role %s login password '%s'".formatted(LocalClusterLayout.APPLICATION, password));
-      sql(
+      String password = Files.readString(plan.secretFile(LocalClusterLayout.APPLICATION)).strip();
+      executeSql(
+          "create role %s login password '%s'".formatted(LocalClusterLayout.APPLICATION, password));
+      executeSql(
           "create database %s owner %s"
               .formatted(LocalClusterLayout.APPLICATION, LocalClusterLayout.APPLICATION));
     } catch (IOException e) {
@@ -141,8 +142,8 @@ public final class NodePostgres {
   }
 
   /** Executes one statement. It is passed on standard input, because all users see arguments. */
-  public String sql(String statement) {
-    ProgramRunner.Ended ended = ProgramRunner.run(psql(), statement + ";\n", STATEMENT);
+  public String executeSql(String statement) {
+    ProgramRunner.Ended ended = ProgramRunner.run(buildPsqlCommand(), statement + ";\n", STATEMENT);
     if (!ended.succeeded()) {
       throw new CommandFailure(
           Exit.FAILED, "%s refused a statement: %s".formatted(node.id(), ended.lastLine()));
@@ -151,15 +152,15 @@ public final class NodePostgres {
   }
 
   /** Starts psql on the node's host. It reads statements and returns all output and errors. */
-  public Process session() throws IOException {
+  public Process startPsql() throws IOException {
     List<String> command = new ArrayList<>(node.prefix());
-    command.addAll(psql());
+    command.addAll(buildPsqlCommand());
     return new ProgramRunner(command).inRootDirectory().start();
   }
 
-  private List<String> psql() {
+  private List<String> buildPsqlCommand() {
     return plan.user()
-        .run(
+        .wrapCommand(
             List.of(
                 plan.binDir().resolve("psql").toString(),
                 "-XqAt",

@@ -30,12 +30,12 @@ final class OrphanedMemory {
           Files.readAllLines(dataDir.resolve("postmaster.pid"), ISO_8859_1).stream()
               .skip(LINE)
               .limit(1)
-              .flatMap(line -> words(line).stream())
+              .flatMap(line -> splitWords(line).stream())
               .toList();
       boolean orphaned =
           named.size() == 2
               && Files.readAllLines(TABLE).stream()
-                  .map(OrphanedMemory::words)
+                  .map(OrphanedMemory::splitWords)
                   .anyMatch(
                       row -> row.subList(0, 2).equals(named) && row.get(ATTACHED).equals("0"));
       if (orphaned) {
@@ -46,7 +46,7 @@ final class OrphanedMemory {
     }
   }
 
-  private static List<String> words(String line) {
+  private static List<String> splitWords(String line) {
     return List.of(line.strip().split("\\s+", -1));
   }
 }

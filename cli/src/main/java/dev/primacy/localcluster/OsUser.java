@@ -35,16 +35,16 @@ public record OsUser(String name, List<String> prefix) {
       return new OsUser(caller, List.of());
     }
     try {
-      return insteadOfRoot(Files.readAllLines(PASSWD), hasProgram("setpriv"));
+      return findUnprivilegedUser(Files.readAllLines(PASSWD), hasProgram("setpriv"));
     } catch (IOException e) {
       throw new CommandFailure(
           Exit.CONFIGURATION, "cannot read " + PASSWD + "; run this as an ordinary user");
     }
   }
 
-  static OsUser insteadOfRoot(List<String> passwd, boolean hasSetpriv) {
+  static OsUser findUnprivilegedUser(List<String> passwd, boolean hasSetpriv) {
     for (String user : UNPRIVILEGED) {
-      Optional<String> group = group(passwd, user);
+      Optional<String> group = findGroupId(passwd, user);
       if (group.isPresent()) {
         return new OsUser(
             user,
@@ -66,7 +66,7 @@ public record OsUser(String name, List<String> prefix) {
   }
 
   /** Returns the ID of the user's primary group. */
-  private static Optional<String> group(List<String> passwd, String user) {
+  private static Optional<String> findGroupId(List<String> passwd, String user) {
     return passwd.stream()
         .map(line -> line.split(":", -1))
         .filter(fields -> fields.length > 3 && fields[0].equals(user))
@@ -84,7 +84,7 @@ public record OsUser(String name, List<String> prefix) {
   }
 
   /** Returns the command with the words before it that run it as this user. */
-  public List<String> run(List<String> command) {
+  public List<String> wrapCommand(List<String> command) {
     List<String> whole = new ArrayList<>(prefix);
     whole.addAll(command);
     return List.copyOf(whole);

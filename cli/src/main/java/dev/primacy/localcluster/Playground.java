@@ -48,7 +48,7 @@ public final class Playground {
   }
 
   /** Returns a playground whose processes save start-up caches. */
-  static Playground forLearning(PlaygroundDiscoveryDirectory markers) {
+  static Playground forCacheTraining(PlaygroundDiscoveryDirectory markers) {
     return new Playground(markers, false, true);
   }
 
@@ -60,7 +60,9 @@ public final class Playground {
         throw new CommandFailure(Exit.FAILED, "stopped before anything was started");
       }
       LocalCluster cluster =
-          isRehearsal ? LocalCluster.prepareToLearn(spec.get()) : LocalCluster.prepare(spec.get());
+          isRehearsal
+              ? LocalCluster.prepareForCacheTraining(spec.get())
+              : LocalCluster.prepare(spec.get());
       prepared = Optional.of(cluster);
       return cluster;
     } finally {
@@ -78,24 +80,24 @@ public final class Playground {
     try {
       return startAll(cluster, progress);
     } catch (CommandFailure e) {
-      failed();
+      keepLogsAfterFailure();
       throw e;
     }
   }
 
   /** Keeps the logs, because they show why the start failed. */
-  void failed() {
+  void keepLogsAfterFailure() {
     hasFailed = !isStopping();
   }
 
   private WriterHistory startAll(LocalCluster cluster, Consumer<String> progress) {
-    leaveMarker(cluster);
+    writeDiscoveryFile(cluster);
     cluster.startManagers(progress);
-    leaveMarker(cluster);
+    writeDiscoveryFile(cluster);
     cluster.startNodes(Map.of(), progress);
-    leaveMarker(cluster);
+    writeDiscoveryFile(cluster);
     cluster.awaitSteady(STEADY, progress);
-    cluster.makeApplication(progress);
+    cluster.createApplicationDatabase(progress);
     try {
       WriterHistory history = new WriterHistory(cluster.connectionString(), BETWEEN_ROWS);
       writer = Optional.of(history);
@@ -110,13 +112,13 @@ public final class Playground {
   public List<String> restartEnded(LocalCluster cluster) {
     List<String> restarted = cluster.processes().restartEnded();
     if (!restarted.isEmpty()) {
-      leaveMarker(cluster);
+      writeDiscoveryFile(cluster);
     }
     return restarted;
   }
 
   /** Writes the discovery file for other commands and for the next playground. */
-  private synchronized void leaveMarker(LocalCluster cluster) {
+  private synchronized void writeDiscoveryFile(LocalCluster cluster) {
     if (isStopping()) {
       return; // the file was already removed
     }
@@ -131,7 +133,7 @@ public final class Playground {
                       isRehearsal ? List.of() : plan.managerAddresses(),
                       plan.binDir(),
                       cluster.processes().all().stream()
-                          .flatMap(child -> child.handle().stream())
+                          .flatMap(child -> child.findProcess().stream())
                           .map(PlaygroundDiscoveryFile.Running::of)
                           .toList(),
                       plan.nodes().stream().map(LocalClusterLayout.PlannedNode::dataDir).toList(),

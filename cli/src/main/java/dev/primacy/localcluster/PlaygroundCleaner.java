@@ -18,11 +18,11 @@ public final class PlaygroundCleaner {
   /** Stops the processes and removes the files of this user's playgrounds that were killed. */
   public static void clean(
       PlaygroundDiscoveryDirectory markers, OsUser user, Consumer<String> progress) {
-    for (PlaygroundDiscoveryDirectory.Found found : markers.stale()) {
+    for (PlaygroundDiscoveryDirectory.Found found : markers.listStale()) {
       PlaygroundDiscoveryFile marker = found.marker();
       progress.accept("cleaning up after a playground that was killed, in " + marker.directory());
       marker.processes().stream()
-          .flatMap(process -> process.handle().stream())
+          .flatMap(process -> process.findProcess().stream())
           .forEach(ProcessHandle::destroyForcibly);
       marker.dataDirs().forEach(dataDir -> NodePostgres.stop(marker.binDir(), user, dataDir));
       try {

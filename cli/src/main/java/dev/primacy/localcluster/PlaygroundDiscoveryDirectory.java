@@ -49,8 +49,8 @@ public final class PlaygroundDiscoveryDirectory {
   }
 
   /** Returns the files of all running playgrounds, newest first. */
-  public List<PlaygroundDiscoveryFile> running() {
-    return all(readFrom).stream()
+  public List<PlaygroundDiscoveryFile> listRunning() {
+    return readAll(readFrom).stream()
         .map(Found::marker)
         .filter(PlaygroundDiscoveryFile::isRunning)
         .sorted(
@@ -62,8 +62,8 @@ public final class PlaygroundDiscoveryDirectory {
   }
 
   /** Returns the caller's files whose playground ended without removing them. */
-  List<Found> stale() {
-    return all(List.of(writeTo)).stream().filter(found -> !found.marker().isRunning()).toList();
+  List<Found> listStale() {
+    return readAll(List.of(writeTo)).stream().filter(found -> !found.marker().isRunning()).toList();
   }
 
   /** A discovery file's content, and its path. */
@@ -77,11 +77,11 @@ public final class PlaygroundDiscoveryDirectory {
           writeTo.resolveSibling("."), PosixFilePermissions.fromString("rwxr-xr-x"));
     }
     Path file = writeTo.resolve(marker.owner().pid() + SUFFIX);
-    DurableFiles.write(file, marker.text(), PosixFilePermissions.fromString("rw-r--r--"));
+    DurableFiles.write(file, marker.format(), PosixFilePermissions.fromString("rw-r--r--"));
     return file;
   }
 
-  private static List<Found> all(List<Path> folders) {
+  private static List<Found> readAll(List<Path> folders) {
     List<Found> found = new ArrayList<>();
     for (Path folder : folders) {
       if (Files.isDirectory(folder)) {

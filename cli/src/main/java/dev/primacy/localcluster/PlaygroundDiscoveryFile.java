@@ -37,15 +37,15 @@ public record PlaygroundDiscoveryFile(
   public record Running(long pid, long startedMillis) {
 
     static Running of(ProcessHandle process) {
-      return new Running(process.pid(), started(process));
+      return new Running(process.pid(), readStartTime(process));
     }
 
     /** Returns the process if it still runs. */
-    Optional<ProcessHandle> handle() {
-      return ProcessHandle.of(pid).filter(p -> p.isAlive() && started(p) == startedMillis);
+    Optional<ProcessHandle> findProcess() {
+      return ProcessHandle.of(pid).filter(p -> p.isAlive() && readStartTime(p) == startedMillis);
     }
 
-    private static long started(ProcessHandle process) {
+    private static long readStartTime(ProcessHandle process) {
       return process.info().startInstant().map(java.time.Instant::toEpochMilli).orElse(0L);
     }
 
@@ -73,7 +73,7 @@ public record PlaygroundDiscoveryFile(
   }
 
   boolean isRunning() {
-    return owner.handle().isPresent();
+    return owner.findProcess().isPresent();
   }
 
   public Path passwordFile() {
@@ -81,7 +81,7 @@ public record PlaygroundDiscoveryFile(
   }
 
   /** Returns the application's password; empty if the caller may not read it. */
-  public Optional<String> password() {
+  public Optional<String> readPassword() {
     try {
       return Optional.of(Files.readString(passwordFile()).strip());
     } catch (IOException e) {
@@ -97,7 +97,7 @@ public record PlaygroundDiscoveryFile(
     return LocalClusterLayout.APPLICATION;
   }
 
-  String text() {
+  String format() {
     return """
     owner=%s
     directory=%s
@@ -110,14 +110,14 @@ public record PlaygroundDiscoveryFile(
         .formatted(
             owner,
             directory,
-            joined(managers),
+            joinWithCommas(managers),
             binDir,
-            joined(processes),
-            joined(dataDirs),
+            joinWithCommas(processes),
+            joinWithCommas(dataDirs),
             isKept);
   }
 
-  private static String joined(List<?> values) {
+  private static String joinWithCommas(List<?> values) {
     return values.stream().map(Object::toString).collect(Collectors.joining(","));
   }
 
@@ -136,14 +136,18 @@ public record PlaygroundDiscoveryFile(
         new PlaygroundDiscoveryFile(
             owner.get(),
             Path.of(values.getOrDefault("directory", "")),
-            parts(values, "managers").stream().flatMap(a -> Address.parse(a).stream()).toList(),
+            splitValue(values, "managers").stream()
+                .flatMap(a -> Address.parse(a).stream())
+                .toList(),
             Path.of(values.getOrDefault("bin_dir", "")),
-            parts(values, "processes").stream().flatMap(p -> Running.parse(p).stream()).toList(),
-            parts(values, "data_dirs").stream().map(Path::of).toList(),
+            splitValue(values, "processes").stream()
+                .flatMap(p -> Running.parse(p).stream())
+                .toList(),
+            splitValue(values, "data_dirs").stream().map(Path::of).toList(),
             Boolean.parseBoolean(values.get("kept"))));
   }
 
-  private static List<String> parts(SortedMap<String, String> values, String key) {
+  private static List<String> splitValue(SortedMap<String, String> values, String key) {
     return Arrays.stream(values.getOrDefault(key, "").split(",", -1))
         .filter(part -> !part.isEmpty())
         .toList();

@@ -37,15 +37,15 @@ final class Ports implements HostPlacement {
 
   @Override
   public Address address(int host, int port) {
-    return take(port + host);
+    return allocate(port + host);
   }
 
   @Override
-  public List<String> prefix(int host) {
+  public List<String> commandPrefix(int host) {
     return List.of();
   }
 
-  Address take(int preferred) {
+  Address allocate(int preferred) {
     for (int port = preferred; port <= HIGHEST; port++) {
       if (!given.contains(port) && isFree.test(port)) {
         given.add(port);

@@ -27,16 +27,16 @@ public final class PostgresPrograms {
 
   /** Returns the directory of the newest usable version; empty if there is none. */
   public static Optional<Path> find() {
-    return newest(
+    return findNewest(
             Stream.of(
-                    below(Path.of("/usr/lib/postgresql")),
-                    below(Path.of("/usr"), "pgsql-"),
-                    below(Path.of("/opt/postgresql")))
+                    listBinDirs(Path.of("/usr/lib/postgresql")),
+                    listBinDirs(Path.of("/usr"), "pgsql-"),
+                    listBinDirs(Path.of("/opt/postgresql")))
                 .flatMap(List::stream)
                 .map(folder -> folder.resolve("bin"))
                 .filter(PostgresPrograms::isComplete)
                 .toList())
-        .or(PostgresPrograms::onPath);
+        .or(PostgresPrograms::findOnPath);
   }
 
   /** Whether the directory has all programs that a node needs. */
@@ -44,28 +44,28 @@ public final class PostgresPrograms {
     return NEEDED.stream().allMatch(name -> Files.isExecutable(binDir.resolve(name)));
   }
 
-  static Optional<Path> newest(List<Path> binDirs) {
+  static Optional<Path> findNewest(List<Path> binDirs) {
     return binDirs.stream()
-        .filter(folder -> version(folder) >= OLDEST)
-        .reduce((a, b) -> version(b) > version(a) ? b : a);
+        .filter(folder -> parseVersion(folder) >= OLDEST)
+        .reduce((a, b) -> parseVersion(b) > parseVersion(a) ? b : a);
   }
 
-  private static int version(Path binDir) {
+  private static int parseVersion(Path binDir) {
     Matcher matcher = VERSION.matcher(String.valueOf(binDir.getParent()));
     return matcher.matches() ? Integer.parseInt(matcher.group(1)) : 0;
   }
 
-  private static Optional<Path> onPath() {
+  private static Optional<Path> findOnPath() {
     return ProgramRunner.find("postgres")
         .flatMap(program -> Optional.ofNullable(program.getParent()))
         .filter(PostgresPrograms::isComplete);
   }
 
-  private static List<Path> below(Path folder) {
-    return below(folder, "");
+  private static List<Path> listBinDirs(Path folder) {
+    return listBinDirs(folder, "");
   }
 
-  private static List<Path> below(Path folder, String prefix) {
+  private static List<Path> listBinDirs(Path folder, String prefix) {
     List<Path> found = new ArrayList<>();
     if (Files.isDirectory(folder)) {
       try (Stream<Path> entries = Files.list(folder)) {

@@ -35,7 +35,7 @@ public final class RestartableProcess {
   RestartableProcess(
       String name, List<String> command, Map<String, String> environment, Path logFile) {
     this.name = name;
-    this.command = inItsOwnSession(command);
+    this.command = wrapInSetsid(command);
     this.environment = Map.copyOf(environment);
     this.logFile = logFile;
   }
@@ -43,7 +43,7 @@ public final class RestartableProcess {
   /**
    * Keeps Ctrl-C from the process: the playground itself stops its processes in the right order.
    */
-  private static List<String> inItsOwnSession(List<String> command) {
+  private static List<String> wrapInSetsid(List<String> command) {
     List<String> whole = new ArrayList<>();
     ProgramRunner.find("setsid").ifPresent(setsid -> whole.add(setsid.toString()));
     whole.addAll(command);
@@ -61,7 +61,10 @@ public final class RestartableProcess {
     try {
       process =
           Optional.of(
-              new ProgramRunner(command).withOnly(environment).inRootDirectory().start(logFile));
+              new ProgramRunner(command)
+                  .withOnlyEnvironment(environment)
+                  .inRootDirectory()
+                  .start(logFile));
       isKilledByUs = false;
     } catch (IOException e) {
       throw new CommandFailure(Exit.FAILED, "cannot start %s: %s".formatted(name, e.getMessage()));
@@ -77,7 +80,7 @@ public final class RestartableProcess {
     return process.isPresent() && !isAlive() && !isKilledByUs && !isRetired;
   }
 
-  public synchronized Optional<ProcessHandle> handle() {
+  public synchronized Optional<ProcessHandle> findProcess() {
     return process.filter(Process::isAlive).map(Process::toHandle);
   }
 
@@ -120,7 +123,7 @@ public final class RestartableProcess {
   }
 
   /** Returns the last line of the log. If the process ended by itself, it usually says why. */
-  String lastWords() {
+  String readLastLogLine() {
     try {
       return Files.readString(logFile, StandardCharsets.UTF_8)
           .lines()

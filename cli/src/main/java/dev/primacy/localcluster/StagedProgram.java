@@ -34,21 +34,21 @@ final class StagedProgram {
   private StagedProgram() {}
 
   /** Returns the launcher script of the copy. */
-  static Path launcher(Path directory) {
+  static Path launcherPath(Path directory) {
     return directory.resolve("primacy");
   }
 
-  static void stage(Path directory) throws IOException {
+  static void copyTo(Path directory) throws IOException {
     Path lib = directory.resolve("lib");
     List<String> names = new ArrayList<>();
     for (Path source : classPath()) {
-      String name = name(source, names.size());
+      String name = chooseCopyName(source, names.size());
       copy(source, lib.resolve(name));
       names.add(name);
     }
     Files.writeString(lib.resolve("classpath"), String.join(":", names) + "\n");
     if (StartupCacheTraining.isDone()) {
-      for (Path learnt : StartupCacheTraining.caches(home())) {
+      for (Path learnt : StartupCacheTraining.listCacheFiles(findJarDirectory())) {
         Files.copy(learnt, lib.resolve(learnt.getFileName()));
       }
     }
@@ -58,14 +58,14 @@ final class StagedProgram {
       }
     }
     Files.setPosixFilePermissions(
-        launcher(directory), PosixFilePermissions.fromString("rwxr-xr-x"));
+        launcherPath(directory), PosixFilePermissions.fromString("rwxr-xr-x"));
   }
 
   /** Returns the jars or class directories of this program. */
   static List<Path> classPath() {
     String built = System.getProperty(PROGRAM, "");
     if (!built.isEmpty()) {
-      return jarsOf(Path.of(built).normalize());
+      return listJars(Path.of(built).normalize());
     }
     return Stream.of(System.getProperty("java.class.path", "").split(File.pathSeparator, -1))
         .filter(element -> !element.isEmpty())
@@ -75,15 +75,15 @@ final class StagedProgram {
   }
 
   /** Returns the directory of this program's jars. */
-  static Path home() {
+  static Path findJarDirectory() {
     Path first = classPath().getFirst();
     return Optional.ofNullable(first.getParent()).orElse(first);
   }
 
   /** Keeps the relative path, because a start-up cache is valid only for the same class path. */
-  private static String name(Path source, int number) {
-    return source.startsWith(home())
-        ? home().relativize(source).toString()
+  private static String chooseCopyName(Path source, int number) {
+    return source.startsWith(findJarDirectory())
+        ? findJarDirectory().relativize(source).toString()
         : "%02d-%s".formatted(number, source.getFileName());
   }
 
@@ -98,7 +98,7 @@ final class StagedProgram {
     }
   }
 
-  private static List<Path> jarsOf(Path built) {
+  private static List<Path> listJars(Path built) {
     try {
       String names = "primacy-cli.jar:" + Files.readString(built.resolve("classpath")).strip();
       return Stream.of(names.split(":", -1)).map(built::resolve).toList();

@@ -55,12 +55,12 @@ public final class StartupCacheTraining {
   }
 
   /** Returns the start-up caches of managers and agents, where the launcher looks for them. */
-  public static List<Path> caches(Path home) {
-    return List.of(cache(home, MANAGER), cache(home, AGENT));
+  public static List<Path> listCacheFiles(Path home) {
+    return List.of(cacheFile(home, MANAGER), cacheFile(home, AGENT));
   }
 
   /** The name contains the Java version, because a JVM can use only its own caches. */
-  private static Path cache(Path home, String role) {
+  private static Path cacheFile(Path home, String role) {
     String version =
         Runtime.version().version().stream().map(String::valueOf).collect(Collectors.joining("."));
     return home.resolve("%s-%s.aot".formatted(role, version));
@@ -68,7 +68,7 @@ public final class StartupCacheTraining {
 
   /** Whether the caches are newer than the jars. */
   public static boolean isDone() {
-    return caches(StagedProgram.home()).stream()
+    return listCacheFiles(StagedProgram.findJarDirectory()).stream()
         .allMatch(cache -> StagedProgram.classPath().stream().allMatch(jar -> isNewer(cache, jar)));
   }
 
@@ -93,7 +93,7 @@ public final class StartupCacheTraining {
 
   /** Whether the caller may write beside the jars. */
   public static boolean isPossible() {
-    return Files.isWritable(StagedProgram.home());
+    return Files.isWritable(StagedProgram.findJarDirectory());
   }
 
   /**
@@ -105,13 +105,13 @@ public final class StartupCacheTraining {
       PlaygroundDiscoveryDirectory markers,
       Supplier<LocalClusterLayout.Spec> spec,
       Consumer<String> progress) {
-    Path home = StagedProgram.home();
+    Path home = StagedProgram.findJarDirectory();
     if (!isPossible()) {
       throw new CommandFailure(
           Exit.FAILED,
           "cannot write to %s; run this command as the owner of that directory".formatted(home));
     }
-    Playground playground = Playground.forLearning(markers);
+    Playground playground = Playground.forCacheTraining(markers);
     Runtime.getRuntime()
         .addShutdownHook(Thread.ofPlatform().unstarted(() -> playground.stop(progress)));
     try {
@@ -123,7 +123,7 @@ public final class StartupCacheTraining {
       if (playground.isStopping()) {
         throw new CommandFailure(Exit.FAILED, "stopped before the start-up caches were complete");
       }
-      playground.failed();
+      playground.keepLogsAfterFailure();
       throw e;
     } finally {
       playground.stop(progress);
@@ -131,12 +131,12 @@ public final class StartupCacheTraining {
   }
 
   private void run() {
-    PlannedManager leader = leader();
+    PlannedManager leader = awaitLeader();
     ManagedChannel subscriber = subscribe(leader.api());
     PlannedNode successor;
     try {
       successor = failOver();
-      move();
+      switchOver();
     } finally {
       subscriber.shutdownNow();
     }
@@ -147,13 +147,14 @@ public final class StartupCacheTraining {
     // A JVM writes its cache when it ends. That takes long, so both do it at the same time.
     manager.terminate();
     agent.terminate();
-    keep(MANAGER, manager, leader.directory());
-    keep(AGENT, agent, successor.directory());
+    awaitAndInstallCache(MANAGER, manager, leader.directory());
+    awaitAndInstallCache(AGENT, agent, successor.directory());
   }
 
   /** Gives the manager a subscriber, so that the cache also covers sending a new primary. */
   private ManagedChannel subscribe(Address manager) {
-    ChannelCredentials credentials = ConnectionSecurity.toManager(cluster.plan().certificate());
+    ChannelCredentials credentials =
+        ConnectionSecurity.createChannelCredentials(cluster.plan().openOperatorCertificate());
     ManagedChannel channel =
         Grpc.newChannelBuilderForAddress(manager.host(), manager.port(), credentials).build();
     TopologyServiceGrpc.newStub(channel)
@@ -172,13 +173,13 @@ public final class StartupCacheTraining {
     public void onCompleted() {}
   }
 
-  private PlannedManager leader() {
+  private PlannedManager awaitLeader() {
     ManagerId leader =
-        LocalCluster.leader(
+        LocalCluster.findLeader(
                 cluster.await(
                     "the managers to elect a leader",
                     SOON,
-                    s -> LocalCluster.leader(s).isPresent()))
+                    s -> LocalCluster.findLeader(s).isPresent()))
             .orElseThrow();
     return cluster.plan().managers().stream()
         .filter(manager -> manager.id().equals(leader))
@@ -188,14 +189,14 @@ public final class StartupCacheTraining {
 
   /** Kills the primary, and returns the node that was promoted. */
   private PlannedNode failOver() {
-    NodeId old = cluster.primary();
+    NodeId old = cluster.findPrimary();
     progress.accept("killing the primary, " + old);
     var _ = cluster.server(old).kill();
     return cluster.plan().node(awaitSuccessor(old));
   }
 
-  private void move() {
-    NodeId old = cluster.primary();
+  private void switchOver() {
+    NodeId old = cluster.findPrimary();
     NodeId next =
         cluster.plan().nodes().stream()
             .map(PlannedNode::id)
@@ -203,7 +204,7 @@ public final class StartupCacheTraining {
             .findFirst()
             .orElseThrow();
     progress.accept("moving the primary to " + next);
-    cluster.switchover(next);
+    cluster.startSwitchover(next);
     var _ = awaitSuccessor(old);
   }
 
@@ -212,7 +213,7 @@ public final class StartupCacheTraining {
         cluster.await(
             "a new primary instead of " + old, SOON, s -> isReplaced(s.getClusters(0), old.name()));
     cluster.awaitSteady(STEADY, progress);
-    return cluster.primary();
+    return cluster.findPrimary();
   }
 
   private static boolean isReplaced(ClusterStatus status, String old) {
@@ -227,15 +228,15 @@ public final class StartupCacheTraining {
           cluster.await(
               "another manager to become leader",
               SOON,
-              s -> LocalCluster.leader(s).filter(now -> !now.equals(leader)).isPresent());
+              s -> LocalCluster.findLeader(s).filter(now -> !now.equals(leader)).isPresent());
     }
     cluster.awaitManagers(SOON);
   }
 
   /** Waits until a process has ended, and installs the cache that it has written. */
-  private void keep(String role, RestartableProcess child, Path directory) {
+  private void awaitAndInstallCache(String role, RestartableProcess child, Path directory) {
     Path learnt = directory.resolve(LocalClusterProcesses.LEARNT);
-    Path target = cache(home, role);
+    Path target = cacheFile(home, role);
     try {
       if (!child.awaitEnd(SAVING) || !Files.isRegularFile(learnt, LinkOption.NOFOLLOW_LINKS)) {
         throw new CommandFailure(

@@ -26,16 +26,16 @@ public final class WriterHistory {
 
   /** Returns how many rows were acknowledged. */
   public int count() {
-    return writer.count();
+    return writer.countAcknowledged();
   }
 
-  /** Returns all gaps that {@link #fresh} has returned, oldest first. */
+  /** Returns all gaps that {@link #collectNewFailovers} has returned, oldest first. */
   public List<Failover> failovers() {
     return List.copyOf(failovers);
   }
 
   /** Returns the gaps that ended since the last call, each with a comparison made now. */
-  public List<Failover> fresh() {
+  public List<Failover> collectNewFailovers() {
     List<AcknowledgedWriter.Gap> gaps = writer.gaps();
     List<Failover> fresh = new ArrayList<>();
     for (AcknowledgedWriter.Gap gap : gaps.subList(failovers.size(), gaps.size())) {

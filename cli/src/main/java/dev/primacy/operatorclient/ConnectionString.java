@@ -51,7 +51,7 @@ public record ConnectionString(
   }
 
   /** Returns the same addresses with another user, database and password. */
-  public ConnectionString as(String newUser, String newDatabase, String newPassword) {
+  public ConnectionString withLogin(String newUser, String newDatabase, String newPassword) {
     return new ConnectionString(addresses, newUser, newDatabase, newPassword);
   }
 
@@ -61,64 +61,65 @@ public record ConnectionString(
         + String.join(",", addresses.stream().map(Address::host).toList())
         + " port="
         + String.join(",", addresses.stream().map(a -> Integer.toString(a.port())).toList())
-        + word("dbname", database)
-        + word("user", user)
-        + word("password", password)
+        + formatKeyValue("dbname", database)
+        + formatKeyValue("user", user)
+        + formatKeyValue("password", password)
         + REST;
   }
 
   /** Returns a URL for the PostgreSQL JDBC driver. */
-  public String jdbc() {
-    return "jdbc:postgresql://%s/%s?%s".formatted(hosts(","), escaped(database), JDBC) + login();
+  public String toJdbcUrl() {
+    return "jdbc:postgresql://%s/%s?%s".formatted(joinHosts(","), urlEncode(database), JDBC)
+        + formatLogin();
   }
 
   /**
    * Returns a URI for Go's pgx. It would send libpq's keepalive options to the server, which
    * refuses them.
    */
-  public String pgx() {
-    return uri(FIND_PRIMARY);
+  public String toPgxUri() {
+    return toUri(FIND_PRIMARY);
   }
 
   /** Returns a URI for libpq. */
-  public String uri() {
-    return uri(REST);
+  public String toUri() {
+    return toUri(REST);
   }
 
-  private String uri(String options) {
+  private String toUri(String options) {
     return "postgresql://%s/%s?%s"
-            .formatted(hosts(","), escaped(database), options.strip().replace(' ', '&'))
-        + login();
+            .formatted(joinHosts(","), urlEncode(database), options.strip().replace(' ', '&'))
+        + formatLogin();
   }
 
   /** Returns a URL for SQLAlchemy, which takes several hosts only as parameters. */
-  public String sqlAlchemy() {
+  public String toSqlAlchemyUrl() {
     return "postgresql+psycopg2:///%s?host=%s%s"
-            .formatted(escaped(database), hosts("&host="), REST.replace(' ', '&'))
-        + login();
+            .formatted(urlEncode(database), joinHosts("&host="), REST.replace(' ', '&'))
+        + formatLogin();
   }
 
   /** Returns what to append so that a driver verifies its server. All use the same keys. */
-  public static String verification(String caFile, boolean forUrl) {
+  public static String formatTlsOptions(String caFile, boolean forUrl) {
     return forUrl
-        ? "&sslmode=verify-full&sslrootcert=" + escaped(caFile)
-        : " sslmode=verify-full" + word("sslrootcert", caFile);
+        ? "&sslmode=verify-full&sslrootcert=" + urlEncode(caFile)
+        : " sslmode=verify-full" + formatKeyValue("sslrootcert", caFile);
   }
 
-  private String hosts(String separator) {
+  private String joinHosts(String separator) {
     return String.join(separator, addresses.stream().map(Address::toString).toList());
   }
 
-  private String login() {
-    return (user.isEmpty() ? "" : "&user=" + escaped(user))
-        + (password.isEmpty() ? "" : "&password=" + escaped(password));
+  private String formatLogin() {
+    return (user.isEmpty() ? "" : "&user=" + urlEncode(user))
+        + (password.isEmpty() ? "" : "&password=" + urlEncode(password));
   }
 
-  private static String escaped(String text) {
+  private static String urlEncode(String text) {
     return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
   }
 
-  private static String word(String key, String value) {
+  private static String formatKeyValue(String key, String value) {
     if (value.isEmpty()) {
       return "";
     }

@@ -56,8 +56,8 @@ public final class ManagerClient implements AutoCloseable {
   // Short, because the next manager may answer. It doubles whenever all of them were too slow.
   private static final Duration FIRST_TRY = Duration.ofSeconds(2);
   private static final Duration REPAIR = Duration.ofSeconds(20);
-  private static final Duration PAUSE = Duration.ofMillis(200);
-  private static final Duration LONG_PAUSE = Duration.ofSeconds(1);
+  private static final Duration INTERVAL = Duration.ofMillis(200);
+  private static final Duration LONG_INTERVAL = Duration.ofSeconds(1);
   private static final int LARGEST_ANSWER = 64 << 20;
   private static final int MOST_NAMES = 20;
 
@@ -115,8 +115,8 @@ public final class ManagerClient implements AutoCloseable {
     this.addresses = List.copyOf(addresses);
     this.timeout = timeout;
     this.askingOrder = new ArrayList<>(addresses);
-    this.oneTry = withinTimeout(FIRST_TRY);
-    this.credentials = ConnectionSecurity.toManager(tls);
+    this.oneTry = capAtTimeout(FIRST_TRY);
+    this.credentials = ConnectionSecurity.createChannelCredentials(tls);
   }
 
   /** Sets the cluster that is meant if a command names none. */
@@ -137,7 +137,7 @@ public final class ManagerClient implements AutoCloseable {
 
   /** Sends a request that changes nothing, so that it may be repeated. */
   public <T> T query(Function<OperatorServiceBlockingStub, T> question) {
-    return ask(channel -> question.apply(operators(channel)), Kind.QUESTION);
+    return ask(channel -> question.apply(createOperatorStub(channel)), Kind.QUESTION);
   }
 
   /**
@@ -145,31 +145,33 @@ public final class ManagerClient implements AutoCloseable {
    * of the group, or else to any manager that answers. A manager that has just started or is cut
    * off may return an old state.
    */
-  public <T> T leader(Function<OperatorServiceBlockingStub, T> question) {
-    return askLeader(channel -> question.apply(operators(channel)));
+  public <T> T queryLeader(Function<OperatorServiceBlockingStub, T> question) {
+    return askLeader(channel -> question.apply(createOperatorStub(channel)));
   }
 
   private <T> T askLeader(Function<ManagedChannel, T> asked) {
-    return leading()
-        .flatMap(address -> answer(ask(address, asked, Kind.QUESTION)))
+    return findLeaderAddress()
+        .flatMap(address -> extractAnswer(ask(address, asked, Kind.QUESTION)))
         .orElseGet(() -> ask(asked, Kind.QUESTION));
   }
 
-  private StatusResponse status(ManagedChannel channel) {
-    return operators(channel).status(StatusRequest.newBuilder().setManagersOnly(true).build());
+  private StatusResponse fetchStatus(ManagedChannel channel) {
+    return createOperatorStub(channel)
+        .status(StatusRequest.newBuilder().setManagersOnly(true).build());
   }
 
-  private Optional<Address> leading() {
+  private Optional<Address> findLeaderAddress() {
 
     Optional<Address> member = Optional.empty();
     for (Address address : List.copyOf(askingOrder)) {
-      Optional<StatusResponse> reported = answer(ask(address, this::status, Kind.QUESTION));
+      Optional<StatusResponse> reported =
+          extractAnswer(ask(address, this::fetchStatus, Kind.QUESTION));
       if (reported.filter(ManagerClient::isFromLeader).isPresent()) {
         return Optional.of(address);
       }
       Optional<Address> named =
           reported.stream()
-              .flatMap(ManagerClient::leaders)
+              .flatMap(ManagerClient::listLeaders)
               .flatMap(m -> Address.parse(m.getAddress()).stream())
               .findFirst();
       if (named.isPresent()) {
@@ -188,15 +190,15 @@ public final class ManagerClient implements AutoCloseable {
                 && m.getRole() == ManagerRole.MANAGER_ROLE_FOLLOWER);
   }
 
-  private static <T> Optional<T> answer(Try<T> tried) {
+  private static <T> Optional<T> extractAnswer(Try<T> tried) {
     return tried instanceof Try.Answered<T>(T reported) ? Optional.of(reported) : Optional.empty();
   }
 
   private static boolean isFromLeader(StatusResponse status) {
-    return leaders(status).anyMatch(m -> m.getId().equals(status.getAnsweredBy()));
+    return listLeaders(status).anyMatch(m -> m.getId().equals(status.getAnsweredBy()));
   }
 
-  private static Stream<ManagerStatus> leaders(StatusResponse status) {
+  private static Stream<ManagerStatus> listLeaders(StatusResponse status) {
     return status.getManagersList().stream()
         .filter(m -> m.getRole() == ManagerRole.MANAGER_ROLE_LEADER);
   }
@@ -205,11 +207,12 @@ public final class ManagerClient implements AutoCloseable {
    * Sends a request that changes something. Once a manager may have received it, it is not sent to
    * another one.
    */
-  public <T> T change(Function<OperatorServiceBlockingStub, T> request) {
+  public <T> T sendChange(Function<OperatorServiceBlockingStub, T> request) {
     return ask(
         channel ->
             request.apply(
-                operators(channel).withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS)),
+                createOperatorStub(channel)
+                    .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS)),
         Kind.CHANGE);
   }
 
@@ -217,21 +220,21 @@ public final class ManagerClient implements AutoCloseable {
    * Sends a request that repairs the group of managers. It takes longer than other requests. It may
    * be repeated, because completed steps are not done again.
    */
-  public <T> T recovery(Function<RecoveryServiceBlockingStub, T> request) {
-    return ask(channel -> request.apply(recoveryStub(channel)), Kind.REPEATABLE_CHANGE);
+  public <T> T sendRecovery(Function<RecoveryServiceBlockingStub, T> request) {
+    return ask(channel -> request.apply(createRecoveryStub(channel)), Kind.REPEATABLE_CHANGE);
   }
 
   /** Sends a dry run of such a request, which changes nothing. */
-  public <T> T recoveryDryRun(Function<RecoveryServiceBlockingStub, T> request) {
-    return ask(channel -> request.apply(recoveryStub(channel)), Kind.QUESTION);
+  public <T> T sendRecoveryDryRun(Function<RecoveryServiceBlockingStub, T> request) {
+    return ask(channel -> request.apply(createRecoveryStub(channel)), Kind.QUESTION);
   }
 
-  private static RecoveryServiceBlockingStub recoveryStub(ManagedChannel channel) {
+  private static RecoveryServiceBlockingStub createRecoveryStub(ManagedChannel channel) {
     return RecoveryServiceGrpc.newBlockingStub(channel)
         .withDeadlineAfter(REPAIR.toSeconds(), TimeUnit.SECONDS);
   }
 
-  private OperatorServiceBlockingStub operators(ManagedChannel channel) {
+  private OperatorServiceBlockingStub createOperatorStub(ManagedChannel channel) {
     return OperatorServiceGrpc.newBlockingStub(channel)
         .withDeadlineAfter(oneTry.toNanos(), TimeUnit.NANOSECONDS);
   }
@@ -239,22 +242,25 @@ public final class ManagerClient implements AutoCloseable {
   /** Revokes a certificate. A repetition does no harm. */
   public RevokeCertificateResponse revoke(String certificate) {
     var request = RevokeCertificateRequest.newBuilder().setCertificate(certificate).build();
-    return ask(channel -> certificates(channel).revokeCertificate(request), Kind.REPEATABLE_CHANGE);
+    return ask(
+        channel -> createCertificateStub(channel).revokeCertificate(request),
+        Kind.REPEATABLE_CHANGE);
   }
 
   /** Returns the certificates as the leader knows them, or else any manager. */
-  public ListCertificatesResponse certificates() {
+  public ListCertificatesResponse listCertificates() {
     return askLeader(channel ->
-        certificates(channel).listCertificates(ListCertificatesRequest.getDefaultInstance()));
+        createCertificateStub(channel)
+            .listCertificates(ListCertificatesRequest.getDefaultInstance()));
   }
 
-  private CertificateServiceBlockingStub certificates(ManagedChannel channel) {
+  private CertificateServiceBlockingStub createCertificateStub(ManagedChannel channel) {
     return CertificateServiceGrpc.newBlockingStub(channel)
         .withDeadlineAfter(oneTry.toNanos(), TimeUnit.NANOSECONDS);
   }
 
   /** Returns the topology of the named cluster, or of all clusters if the name is empty. */
-  public GetTopologyResponse topology(String cluster) {
+  public GetTopologyResponse fetchTopology(String cluster) {
     GetTopologyRequest request = GetTopologyRequest.newBuilder().setCluster(cluster).build();
     return ask(
         channel ->
@@ -265,8 +271,9 @@ public final class ManagerClient implements AutoCloseable {
   }
 
   /** Returns the named cluster, or else the default one, or else the only one. */
-  public Topology cluster(Optional<String> name) {
-    List<Topology> clusters = topology(name.or(() -> defaultCluster).orElse("")).getClustersList();
+  public Topology resolveCluster(Optional<String> name) {
+    List<Topology> clusters =
+        fetchTopology(name.or(() -> defaultCluster).orElse("")).getClustersList();
     if (clusters.size() == 1) {
       return clusters.getFirst();
     }
@@ -287,7 +294,7 @@ public final class ManagerClient implements AutoCloseable {
   private <T> T ask(Function<ManagedChannel, T> question, Kind kind) {
     long deadline = System.nanoTime() + timeout.toNanos();
     Optional<String> unknown = Optional.empty();
-    long quietUntil = System.nanoTime() + LONG_PAUSE.toNanos();
+    long quietUntil = System.nanoTime() + LONG_INTERVAL.toNanos();
     Set<String> said = new TreeSet<>();
     while (true) {
       List<String> unreachable = new ArrayList<>();
@@ -326,33 +333,35 @@ public final class ManagerClient implements AutoCloseable {
           break; // every manager would pass on the same answer of the leader
         }
       }
-      boolean isOver = deadline - System.nanoTime() < PAUSE.toNanos();
+      boolean isOver = deadline - System.nanoTime() < INTERVAL.toNanos();
       if (isOver && unknown.isPresent()) {
         // Later attempts have changed nothing, but an earlier one may have.
         throw new CommandFailure(Exit.STILL_RUNNING, unknown.get());
       }
       if (notNow.isEmpty() && unknown.isEmpty() && (isOver || !isSilent)) {
-        oneTry = withinTimeout(FIRST_TRY);
-        throw noManager(unreachable, isSilent);
+        oneTry = capAtTimeout(FIRST_TRY);
+        throw buildNoManagerFailure(unreachable, isSilent);
       }
       if (isOver) {
         throw new CommandFailure(
-            Exit.FAILED, sentence(notNow.orElseThrow()) + (isEarly(notNow) ? toWaitLonger() : ""));
+            Exit.FAILED,
+            describeRefusal(notNow.orElseThrow())
+                + (isEarly(notNow) ? describeHowToWaitLonger() : ""));
       }
       if (isEarly(notNow) || System.nanoTime() - quietUntil > 0) {
         notNow
             .map(refusal ->
                 refusal.reason() == Refusal.Reason.NO_LEADER
                     ? "the managers have no leader yet"
-                    : sentence(refusal))
+                    : describeRefusal(refusal))
             .filter(said::add)
             .ifPresent(why ->
                 progress.accept("waiting for up to %d s: %s".formatted(timeout.toSeconds(), why)));
       }
       if (isSilent) {
-        oneTry = withinTimeout(oneTry.multipliedBy(2));
+        oneTry = capAtTimeout(oneTry.multipliedBy(2));
       }
-      pause(isEarly(notNow) ? LONG_PAUSE : PAUSE);
+      sleep(isEarly(notNow) ? LONG_INTERVAL : INTERVAL);
     }
   }
 
@@ -360,12 +369,12 @@ public final class ManagerClient implements AutoCloseable {
     return refusal.filter(each -> each.reason() == Refusal.Reason.TOO_EARLY).isPresent();
   }
 
-  private String toWaitLonger() {
+  private String describeHowToWaitLonger() {
     return "; to wait longer: --timeout %ds".formatted(timeout.toSeconds() * 4);
   }
 
   private <T> Try<T> ask(Address address, Function<ManagedChannel, T> question, Kind kind) {
-    ManagedChannel channel = channel(address);
+    ManagedChannel channel = getOrOpenChannel(address);
     if (kind != Kind.QUESTION && !awaitConnection(channel)) {
       return new Try.Unreachable<>("no answer in time", true);
     }
@@ -373,7 +382,7 @@ public final class ManagerClient implements AutoCloseable {
     // harm.
     if (kind != Kind.QUESTION
         && channel.getState(false) != ConnectivityState.READY
-        && ask(address, this::status, Kind.QUESTION)
+        && ask(address, this::fetchStatus, Kind.QUESTION)
             instanceof Try.Unreachable<StatusResponse>(String why, boolean isSilent)) {
       return new Try.Unreachable<>(why, isSilent);
     }
@@ -384,9 +393,9 @@ public final class ManagerClient implements AutoCloseable {
       }
       return new Try.Answered<>(answer);
     } catch (StatusRuntimeException e) {
-      Optional<Refusal> refusal = Refusal.in(e);
+      Optional<Refusal> refusal = Refusal.fromFailure(e);
       if (refusal.isPresent()) {
-        return refused(refusal.get());
+        return classifyRefusal(refusal.get());
       }
       if (kind != Kind.QUESTION && !Refusal.wasNotDelivered(e)) {
         return new Try.Unknown<>(
@@ -394,7 +403,7 @@ public final class ManagerClient implements AutoCloseable {
                 .formatted(address));
       }
       return switch (e.getStatus().getCode()) {
-        case UNAVAILABLE -> new Try.Unreachable<>(cause(e), false);
+        case UNAVAILABLE -> new Try.Unreachable<>(describeCause(e), false);
         case DEADLINE_EXCEEDED -> new Try.Unreachable<>("no answer in time", true);
         case CANCELLED -> new Try.Unreachable<>("it stopped before it answered", false);
         // In a new group, a manager serves only the other managers until all of them answer.
@@ -437,10 +446,10 @@ public final class ManagerClient implements AutoCloseable {
     return true;
   }
 
-  private static <T> Try<T> refused(Refusal refusal) {
+  private static <T> Try<T> classifyRefusal(Refusal refusal) {
     return switch (refusal.reason()) {
       case NO_LEADER, NOT_LEADER, OVERLOADED, TOO_EARLY -> new Try.NotNow<>(refusal);
-      case OUTCOME_UNKNOWN -> new Try.Unknown<>(sentence(refusal));
+      case OUTCOME_UNKNOWN -> new Try.Unknown<>(describeRefusal(refusal));
       case UNKNOWN_CLUSTER,
           UNKNOWN_NODE,
           UNKNOWN_OPERATION,
@@ -455,26 +464,27 @@ public final class ManagerClient implements AutoCloseable {
           STALE,
           UNSUPPORTED,
           OTHER ->
-          throw new CommandFailure(Exit.FAILED, sentence(refusal));
+          throw new CommandFailure(Exit.FAILED, describeRefusal(refusal));
     };
   }
 
-  private static String sentence(Refusal refusal) {
+  private static String describeRefusal(Refusal refusal) {
     return refusal.message().isBlank() ? refusal.reason().toString() : refusal.message();
   }
 
-  private static String cause(StatusRuntimeException e) {
+  private static String describeCause(StatusRuntimeException e) {
     Throwable cause = e.getCause();
     String text = cause == null ? e.getStatus().getDescription() : cause.getMessage();
     return text == null ? "unavailable" : text.replaceAll(": /?[^ ]*$", "");
   }
 
-  private CommandFailure noManager(List<String> unreachable, boolean isSilent) {
+  private CommandFailure buildNoManagerFailure(List<String> unreachable, boolean isSilent) {
     if (isSilent) {
       return new CommandFailure(
           Exit.NO_MANAGER,
           "no manager answers within %d s: %s; they may well be running, if their hosts, this host or the network are slow%s"
-              .formatted(timeout.toSeconds(), String.join(", ", unreachable), toWaitLonger()));
+              .formatted(
+                  timeout.toSeconds(), String.join(", ", unreachable), describeHowToWaitLonger()));
     }
     String tls =
         credentials instanceof TlsChannelCredentials
@@ -487,11 +497,11 @@ public final class ManagerClient implements AutoCloseable {
             + tls);
   }
 
-  private Duration withinTimeout(Duration time) {
+  private Duration capAtTimeout(Duration time) {
     return time.compareTo(timeout) < 0 ? time : timeout;
   }
 
-  private ManagedChannel channel(Address address) {
+  private ManagedChannel getOrOpenChannel(Address address) {
     ManagedChannel channel =
         channels.computeIfAbsent(
             address.toString(),
@@ -506,7 +516,7 @@ public final class ManagerClient implements AutoCloseable {
     return channel;
   }
 
-  private static void pause(Duration time) {
+  private static void sleep(Duration time) {
     try {
       Thread.sleep(time);
     } catch (InterruptedException e) {
@@ -520,7 +530,7 @@ public final class ManagerClient implements AutoCloseable {
     channels.values().forEach(ManagedChannel::shutdownNow);
     try {
       for (ManagedChannel channel : channels.values()) {
-        var _ = channel.awaitTermination(PAUSE.toMillis(), TimeUnit.MILLISECONDS);
+        var _ = channel.awaitTermination(INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -30,11 +30,12 @@ final class PrivateCaTest {
     Path file =
         PrivateCa.create(directory).issue(AGENT, List.of("pg-1.example", "10.0.0.1", "::1"), 2);
 
-    assertThat(TlsFiles.open(directory, AGENT, _ -> {}).remaining().toHours()).isEqualTo(46);
-    X509Certificate certificate = PemFile.read(file).certificates().getFirst();
+    assertThat(TlsFiles.open(directory, AGENT, _ -> {}).remainingValidity().toHours())
+        .isEqualTo(46);
+    X509Certificate certificate = PemFile.read(file).parseCertificates().getFirst();
     assertThat(certificate.getSubjectAlternativeNames())
         .containsExactly(
-            List.of(6, AGENT.uri("local")),
+            List.of(6, AGENT.toUri("local")),
             List.of(2, "pg-1.example"),
             List.of(7, "10.0.0.1"),
             List.of(7, "0:0:0:0:0:0:0:1"));
@@ -51,7 +52,7 @@ final class PrivateCaTest {
     PrivateCa ca = PrivateCa.create(directory);
     for (CertificateRole role : List.of(CertificateRole.CLIENT, CertificateRole.OPERATOR)) {
       Path file = ca.issue(new CertificateHolder(role, "shop"), List.of("pg1"), 2);
-      assertThat(PemFile.read(file).certificates().getFirst().getExtendedKeyUsage())
+      assertThat(PemFile.read(file).parseCertificates().getFirst().getExtendedKeyUsage())
           .containsExactly("1.3.6.1.5.5.7.3.2");
     }
   }
@@ -63,9 +64,9 @@ final class PrivateCaTest {
 
     Files.delete(directory.resolve(PrivateCa.FILE));
     PrivateCa next = PrivateCa.create(directory);
-    assertThat(TlsFiles.open(directory, AGENT, _ -> {}).remaining().toDays()).isEqualTo(1);
+    assertThat(TlsFiles.open(directory, AGENT, _ -> {}).remainingValidity().toDays()).isEqualTo(1);
     next.issue(AGENT, List.of(), 9);
-    assertThat(TlsFiles.open(directory, AGENT, _ -> {}).remaining().toDays()).isEqualTo(8);
+    assertThat(TlsFiles.open(directory, AGENT, _ -> {}).remainingValidity().toDays()).isEqualTo(8);
   }
 
   @ParameterizedTest

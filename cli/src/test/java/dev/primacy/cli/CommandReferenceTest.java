@@ -26,7 +26,7 @@ final class CommandReferenceTest {
   @Test
   void thePageShowsTheHelpOfEveryCommand() throws IOException {
     CommandLine primacy =
-        Main.commandLine(CommandContext.of(System.out, System.err, Map.of(), false));
+        Main.buildCommandLine(CommandContext.of(System.out, System.err, Map.of(), false));
     String page = HEAD + sections(primacy.setUsageHelpAutoWidth(false).setUsageHelpWidth(120));
     if (Boolean.getBoolean("approve")) {
       Files.writeString(PAGE, page);

@@ -28,7 +28,8 @@ final class HabitsTest extends CommandFixture {
 
   private static final Duration SOON = Duration.ofMinutes(1);
   private static final List<CommandSpec> COMMANDS =
-      below(Main.commandLine(CommandContext.of(System.out, System.err, Map.of(), false))).toList();
+      below(Main.buildCommandLine(CommandContext.of(System.out, System.err, Map.of(), false)))
+          .toList();
 
   private static Stream<CommandSpec> below(CommandLine command) {
     return Stream.concat(
@@ -66,7 +67,7 @@ final class HabitsTest extends CommandFixture {
     List<String> sentences = new ArrayList<>();
     for (CommandSpec command : COMMANDS) {
       Stream.concat(command.subcommands().keySet().stream(), command.optionsMap().keySet().stream())
-          .forEach(word -> sentences.add(UnknownWord.sentence(word + "x", command)));
+          .forEach(word -> sentences.add(UnknownWord.describe(word + "x", command)));
     }
     assertThat(sentences)
         .anyMatch(sentence -> sentence.endsWith("mean 'switchover'?"))

@@ -16,7 +16,8 @@ import picocli.CommandLine.Model.OptionSpec;
 /** What an operator has learned about an option of one command holds for all commands. */
 final class OptionSpellingTest {
   private final List<CommandLine> commands =
-      listCommands(Main.commandLine(CommandContext.of(System.out, System.err, Map.of(), false)))
+      listCommands(
+              Main.buildCommandLine(CommandContext.of(System.out, System.err, Map.of(), false)))
           .toList();
   private final List<OptionSpec> options =
       commands.stream().flatMap(command -> command.getCommandSpec().options().stream()).toList();

@@ -29,7 +29,7 @@ final class ClusterReadinessCheckTest {
   }
 
   private static List<String> missing(ClusterReadinessCheck wanted, ClusterStatus.Builder cluster) {
-    return wanted.missing(List.of(cluster.build()));
+    return wanted.listUnmetConditions(List.of(cluster.build()));
   }
 
   @Test
@@ -48,7 +48,7 @@ final class ClusterReadinessCheckTest {
   void aPrimaryThatIsNotConfirmedIsNone() {
     assertThat(missing(THREE, well().setPhase(Phase.PHASE_PROMOTING)))
         .containsExactly("no confirmed primary");
-    assertThat(THREE.missing(List.of())).containsExactly("no cluster yet");
+    assertThat(THREE.listUnmetConditions(List.of())).containsExactly("no cluster yet");
   }
 
   @Test

@@ -76,7 +76,7 @@ final class LocalClusterLayoutTest {
 
   @Test
   void withoutAnyFreePortItSaysSo() {
-    assertThatThrownBy(() -> new Ports(_ -> false).take(17_400))
+    assertThatThrownBy(() -> new Ports(_ -> false).allocate(17_400))
         .isInstanceOf(CommandFailure.class)
         .hasMessageContaining("no port from 17400");
   }
@@ -86,8 +86,8 @@ final class LocalClusterLayoutTest {
     LocalClusterLayout plan = plan(Set.of());
     LocalClusterConfigurationFiles files = new LocalClusterConfigurationFiles(plan);
     files.write();
-    files.giveAway();
-    List<Path> secrets = Stream.of("replication", "app").map(plan::secret).toList();
+    files.transferOwnership();
+    List<Path> secrets = Stream.of("replication", "app").map(plan::secretFile).toList();
     assertThat(secrets.stream().map(LocalClusterLayoutTest::text)).doesNotHaveDuplicates();
     for (Path secret : secrets) {
       assertThat(text(secret).strip()).hasSizeGreaterThan(20);

@@ -15,22 +15,23 @@ final class OsUserTest {
 
   @Test
   void rootHandsItsRightsOverToPostgresql() {
-    OsUser user = OsUser.insteadOfRoot(List.of(ROOT, NOBODY, POSTGRES), true);
+    OsUser user = OsUser.findUnprivilegedUser(List.of(ROOT, NOBODY, POSTGRES), true);
     assertThat(user.name()).isEqualTo("postgres");
-    assertThat(user.run(List.of("id")))
+    assertThat(user.wrapCommand(List.of("id")))
         .startsWith("setpriv", "--reuid=postgres", "--regid=113", "--clear-groups")
         .endsWith("--", "id");
   }
 
   @Test
   void nobodyWillDoWherePostgresqlIsNotOfThePackage() {
-    OsUser user = OsUser.insteadOfRoot(List.of(ROOT, NOBODY), false);
-    assertThat(user.run(List.of("id"))).containsExactly("runuser", "-u", "nobody", "--", "id");
+    OsUser user = OsUser.findUnprivilegedUser(List.of(ROOT, NOBODY), false);
+    assertThat(user.wrapCommand(List.of("id")))
+        .containsExactly("runuser", "-u", "nobody", "--", "id");
   }
 
   @Test
   void withoutAnUnprivilegedUserItSaysWhatToDo() {
-    assertThatThrownBy(() -> OsUser.insteadOfRoot(List.of(ROOT), true))
+    assertThatThrownBy(() -> OsUser.findUnprivilegedUser(List.of(ROOT), true))
         .isInstanceOf(CommandFailure.class)
         .hasMessageContaining("PostgreSQL refuses to run as root");
   }
@@ -39,6 +40,6 @@ final class OsUserTest {
   void anOrdinaryUserRunsThingsAsThemselves() {
     OsUser user = new OsUser("ann", List.of());
     assertThat(user.isCaller()).isTrue();
-    assertThat(user.run(List.of("id"))).containsExactly("id");
+    assertThat(user.wrapCommand(List.of("id"))).containsExactly("id");
   }
 }

@@ -38,7 +38,7 @@ final class PlaygroundDiscoveryDirectoryTest {
   @Test
   void aMarkerReadsAsItWasWritten() {
     PlaygroundDiscoveryFile marker = marker(SELF, "p");
-    assertThat(PlaygroundDiscoveryFile.parse(marker.text())).hasValue(marker);
+    assertThat(PlaygroundDiscoveryFile.parse(marker.format())).hasValue(marker);
   }
 
   @Test
@@ -47,26 +47,26 @@ final class PlaygroundDiscoveryDirectoryTest {
     assertThat(PlaygroundDiscoveryFile.parse("")).isEmpty();
     Files.createDirectories(home.resolve("markers"));
     Files.writeString(home.resolve("markers/1.playground"), "nonsense");
-    assertThat(markers().running()).isEmpty();
+    assertThat(markers().listRunning()).isEmpty();
   }
 
   @Test
   void aRunningPlaygroundIsFoundAndAnEndedOneIsStale() throws IOException {
     PlaygroundDiscoveryDirectory markers = markers();
     markers.write(marker(SELF, "running"));
-    assertThat(markers.running()).containsExactly(marker(SELF, "running"));
-    assertThat(markers.stale()).isEmpty();
+    assertThat(markers.listRunning()).containsExactly(marker(SELF, "running"));
+    assertThat(markers.listStale()).isEmpty();
     markers.write(marker(REUSED, "ended"));
-    assertThat(markers.running()).isEmpty();
-    assertThat(markers.stale())
+    assertThat(markers.listRunning()).isEmpty();
+    assertThat(markers.listStale())
         .extracting(found -> found.marker().directory().getFileName().toString())
         .containsExactly("ended");
   }
 
   @Test
   void aNumberThatAnotherProcessHasNowIsNotTheOldOne() {
-    assertThat(SELF.handle()).isPresent();
-    assertThat(REUSED.handle()).isEmpty();
+    assertThat(SELF.findProcess()).isPresent();
+    assertThat(REUSED.findProcess()).isEmpty();
   }
 
   @Test
@@ -84,7 +84,7 @@ final class PlaygroundDiscoveryDirectoryTest {
     PlaygroundCleaner.clean(markers, new OsUser("ann", List.of()), said::add);
     assertThat(left).doesNotExist();
     assertThat(precious).exists();
-    assertThat(markers.stale()).isEmpty();
+    assertThat(markers.listStale()).isEmpty();
     assertThat(said).singleElement().asString().contains(left.toString());
   }
 

@@ -23,9 +23,9 @@ final class PostgresProgramsTest {
     Path nine = bin("/usr/lib/postgresql/9.6");
     Path thirteen = bin("/usr/lib/postgresql/13");
     Path seventeen = bin("/usr/pgsql-17");
-    assertThat(PostgresPrograms.newest(List.of(thirteen, seventeen, nine))).hasValue(seventeen);
-    assertThat(PostgresPrograms.newest(List.of(nine))).isEmpty();
-    assertThat(PostgresPrograms.newest(List.of())).isEmpty();
+    assertThat(PostgresPrograms.findNewest(List.of(thirteen, seventeen, nine))).hasValue(seventeen);
+    assertThat(PostgresPrograms.findNewest(List.of(nine))).isEmpty();
+    assertThat(PostgresPrograms.findNewest(List.of())).isEmpty();
   }
 
   @Test

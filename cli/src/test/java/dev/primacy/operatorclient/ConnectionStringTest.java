@@ -31,7 +31,8 @@ final class ConnectionStringTest {
   void givesKeepalivesOnlyToDriversThatKnowThem() {
     ConnectionString dsn = new ConnectionString(TWO, "", "", "");
 
-    assertThat(List.of(dsn.uri(), dsn.sqlAlchemy())).allMatch(s -> s.contains("&keepalives_idle="));
-    assertThat(dsn.pgx()).doesNotContain("keepalives", "tcp_user_timeout");
+    assertThat(List.of(dsn.toUri(), dsn.toSqlAlchemyUrl()))
+        .allMatch(s -> s.contains("&keepalives_idle="));
+    assertThat(dsn.toPgxUri()).doesNotContain("keepalives", "tcp_user_timeout");
   }
 }

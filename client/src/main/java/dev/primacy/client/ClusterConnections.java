@@ -25,12 +25,12 @@ import org.postgresql.PGProperty;
 
 /** Opens connections as the topology of a cluster says, and cuts them when their epoch is over. */
 final class ClusterConnections implements AutoCloseable {
-  static final Duration RETRY_PAUSE = Duration.ofMillis(100);
+  static final Duration RETRY_INTERVAL = Duration.ofMillis(100);
 
   private static final System.Logger LOGGER = System.getLogger(PrimacyDataSource.class.getName());
   // The driver blocks on a silent host, also while it closes a connection with TLS.
   private static final Executor THREADS =
-      Executors.newCachedThreadPool(TopologyClient.daemons("primacy-jdbc"));
+      Executors.newCachedThreadPool(TopologyClient.createDaemonThreadFactory("primacy-jdbc"));
 
   private final TopologyClient managers;
   private final String cluster;
@@ -42,11 +42,11 @@ final class ClusterConnections implements AutoCloseable {
   ClusterConnections(TopologyClient managers, String cluster) {
     this.managers = managers;
     this.cluster = cluster;
-    var unused = managers.listen(topology -> changed());
+    var unused = managers.listen(topology -> onTopologyChanged());
   }
 
-  private void changed() {
-    open.values().forEach(this::cutIfOutdated);
+  private void onTopologyChanged() {
+    open.values().forEach(this::abortIfOutdated);
     waiting.forEach(Semaphore::release);
   }
 
@@ -59,16 +59,19 @@ final class ClusterConnections implements AutoCloseable {
     try {
       while (!closed && deadline - System.nanoTime() > 0) {
         Optional<KnownTopology> known = managers.known(cluster);
-        for (String address : known.map(choice::addresses).orElse(List.of())) {
+        for (String address : known.map(choice::listAddresses).orElse(List.of())) {
           try {
             Topology topology = known.orElseThrow().topology();
             Connection jdbc =
                 await(
-                    dial(address, topology, login), () -> offers(choice, address), news, deadline);
+                    connectAsync(address, topology, login),
+                    () -> isEligibleAddress(choice, address),
+                    news,
+                    deadline);
             RoutedConnection connection =
                 new RoutedConnection(jdbc, address, topology, choice, login);
             open.put(jdbc, connection);
-            if (!cutIfOutdated(connection)) {
+            if (!abortIfOutdated(connection)) {
               return connection;
             }
           } catch (SQLException e) {
@@ -80,7 +83,7 @@ final class ClusterConnections implements AutoCloseable {
         }
         news.drainPermits();
         if (isNewest(known)) {
-          var unused = news.tryAcquire(RETRY_PAUSE.toNanos(), TimeUnit.NANOSECONDS);
+          var unused = news.tryAcquire(RETRY_INTERVAL.toNanos(), TimeUnit.NANOSECONDS);
         }
       }
     } catch (InterruptedException e) {
@@ -91,13 +94,13 @@ final class ClusterConnections implements AutoCloseable {
     }
     throw new SQLTransientConnectionException(
         "cluster %s: found no %s within %d s; %s"
-            .formatted(cluster, choice, limit.toSeconds(), situation()),
+            .formatted(cluster, choice, limit.toSeconds(), describeSituation()),
         "08001",
         last);
   }
 
   /** Adds settings to a login. They win over those of the server, the database and the role. */
-  static Properties withOptions(Properties login, String options) {
+  static Properties addOptions(Properties login, String options) {
     Properties copy = (Properties) login.clone();
     PGProperty.OPTIONS.set(
         copy, (login.getProperty(PGProperty.OPTIONS.getName(), "") + " " + options).strip());
@@ -110,13 +113,13 @@ final class ClusterConnections implements AutoCloseable {
         .equals(managers.known(cluster).map(KnownTopology::topology));
   }
 
-  private String situation() {
+  private String describeSituation() {
     if (closed) {
       return "the data source is closed";
     }
     return managers.manager().isPresent()
         ? "to see why: primacy status " + cluster
-        : "no manager tells its topology (" + managers.trouble().orElse("no answer yet") + ")";
+        : "no manager tells its topology (" + managers.lastProblem().orElse("no answer yet") + ")";
   }
 
   /** Whether the server is gone, full, stops or starts. 08004 is a login that cannot work. */
@@ -127,7 +130,7 @@ final class ClusterConnections implements AutoCloseable {
         || state.equals("53300");
   }
 
-  private static CompletableFuture<Connection> dial(
+  private static CompletableFuture<Connection> connectAsync(
       String address, Topology topology, Properties login) {
     Properties properties = (Properties) login.clone();
     // A former primary may be a standby before this process hears of it.
@@ -170,21 +173,21 @@ final class ClusterConnections implements AutoCloseable {
       throw e.getCause() instanceof SQLException refusal ? refusal : new SQLException(e.getCause());
     } finally {
       if (!taken) {
-        var unusedLater = attempt.thenAccept(ClusterConnections::cut);
+        var unusedLater = attempt.thenAccept(ClusterConnections::abort);
       }
     }
   }
 
   /** Whether a new connection could lead to this address now. */
-  boolean offers(ServerChoice choice, String address) {
+  boolean isEligibleAddress(ServerChoice choice, String address) {
     return !closed
         && managers
             .known(cluster)
-            .filter(known -> choice.addresses(known).contains(address))
+            .filter(known -> choice.listAddresses(known).contains(address))
             .isPresent();
   }
 
-  private boolean cutIfOutdated(RoutedConnection connection) {
+  private boolean abortIfOutdated(RoutedConnection connection) {
     boolean outdated =
         closed
             || managers
@@ -193,12 +196,12 @@ final class ClusterConnections implements AutoCloseable {
                 .filter(connection::isOutdatedBy)
                 .isPresent();
     if (outdated && open.remove(connection.jdbc()) != null) {
-      cut(connection.jdbc());
+      abort(connection.jdbc());
     }
     return outdated;
   }
 
-  private static void cut(Connection jdbc) {
+  private static void abort(Connection jdbc) {
     try {
       jdbc.abort(THREADS);
     } catch (SQLException e) {
@@ -215,6 +218,6 @@ final class ClusterConnections implements AutoCloseable {
   public void close() {
     closed = true;
     managers.close();
-    changed();
+    onTopologyChanged();
   }
 }

@@ -36,7 +36,7 @@ record ConnectionProxy(
       case "equals" -> proxy == arguments[0];
       // So a pool replaces its connections to a standby that has fallen behind.
       case "isValid" ->
-          cluster.offers(connection.choice(), connection.address())
+          cluster.isEligibleAddress(connection.choice(), connection.address())
               && connection.jdbc().isValid((int) arguments[0]);
       case "commit" -> {
         commit();
@@ -92,7 +92,7 @@ record ConnectionProxy(
           e,
           limit ->
               transaction.isPresent()
-                  ? transaction.get().outcome(cluster, connection.login(), limit)
+                  ? transaction.get().resolveOutcome(cluster, connection.login(), limit)
                   : CommitOutcome.UNKNOWN);
     }
   }

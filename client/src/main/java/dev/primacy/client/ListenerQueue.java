@@ -28,7 +28,7 @@ final class ListenerQueue {
   /** Queues a topology for delivery. It never blocks. */
   synchronized void offer(Topology topology) {
     pending.put(topology.cluster(), topology);
-    start();
+    startDelivery();
   }
 
   /** Ends the delivery. Only a call that has already begun is completed. */
@@ -37,7 +37,7 @@ final class ListenerQueue {
     pending.clear();
   }
 
-  private synchronized void start() {
+  private synchronized void startDelivery() {
     if (running || closed || pending.isEmpty()) {
       return;
     }
@@ -51,21 +51,21 @@ final class ListenerQueue {
 
   private void deliverAll() {
     try {
-      for (Topology next = next(); next != null; next = next()) {
+      for (Topology next = takeNext(); next != null; next = takeNext()) {
         consumer.accept(next);
       }
     } finally {
       // This also runs if the listener threw; its thread's handler reports the exception.
-      again();
+      restartDelivery();
     }
   }
 
-  private synchronized @Nullable Topology next() {
+  private synchronized @Nullable Topology takeNext() {
     return pending.isEmpty() ? null : pending.remove(pending.firstKey());
   }
 
-  private synchronized void again() {
+  private synchronized void restartDelivery() {
     running = false;
-    start();
+    startDelivery();
   }
 }

@@ -11,7 +11,7 @@ import java.util.Set;
  * Chooses which manager to ask next, and how long to wait before.
  *
  * <p>Each subscriber uses a random order of its own, so that the subscribers of a lost manager
- * spread over the others. The first round is quick, and then the pauses double.
+ * spread over the others. The first round is quick, and then the backoffs double.
  *
  * <p>The managers themselves say which managers there are now. The configured ones that are not
  * among them come last.
@@ -49,7 +49,7 @@ final class ManagerRotation {
    *
    * @param all empty if that manager does not know all of them
    */
-  void learn(List<String> all) {
+  void updateManagers(List<String> all) {
     if (all.isEmpty() || Set.copyOf(managers.subList(0, current)).equals(Set.copyOf(all))) {
       return;
     }
@@ -70,8 +70,8 @@ final class ManagerRotation {
     return managers.size() > 1;
   }
 
-  /** Resets the pauses, because the current manager is useful. */
-  void arrived() {
+  /** Resets the backoffs, because the current manager is useful. */
+  void resetBackoff() {
     failures = 0;
     if (next >= current) {
       next = 0;
@@ -82,10 +82,11 @@ final class ManagerRotation {
    * Notes that the current manager is of no use, and returns how long to wait before the next one
    * is asked.
    */
-  Duration pause() {
+  Duration computeNextBackoff() {
     failures++;
     int rounds = failures / managers.size();
-    // The shift is capped so that the value does not overflow. The longest pause is reached before.
+    // The shift is capped so that the value does not overflow. The longest backoff is reached
+    // before.
     long most = Math.min(longestMillis, QUICK_MILLIS << Math.min(rounds, 30));
     long least = rounds == 0 ? 0 : most / 2;
     return Duration.ofMillis(least + random.nextLong(most - least + 1));

@@ -84,14 +84,15 @@ public final class PrimacyDataSource extends PGSimpleDataSource implements AutoC
   public Connection getConnection(@Nullable String user, @Nullable String password)
       throws SQLException {
     ServerChoice choice = ServerChoice.of(String.valueOf(getTargetServerType()), maxLagBytes);
-    Properties login = login(user, password);
-    ClusterConnections all = started();
+    Properties login = buildLoginProperties(user, password);
+    ClusterConnections all = ensureStarted();
     int seconds = getLoginTimeout() > 0 ? getLoginTimeout() : DEFAULT_WAIT_SECONDS;
     RoutedConnection connection = all.open(choice, login, Duration.ofSeconds(seconds));
     return new ConnectionProxy(connection, all, trackCommits && connection.isToPrimary()).create();
   }
 
-  private Properties login(@Nullable String user, @Nullable String password) throws SQLException {
+  private Properties buildLoginProperties(@Nullable String user, @Nullable String password)
+      throws SQLException {
     Properties login = new Properties();
     for (PGProperty property : PGProperty.values()) {
       String value = getProperty(property);
@@ -107,10 +108,10 @@ public final class PrimacyDataSource extends PGSimpleDataSource implements AutoC
     PGProperty.PASSWORD.set(login, password);
     // A warning is the only sign of a cancelled wait for the standbys. This is PostgreSQL's
     // default.
-    return ClusterConnections.withOptions(login, "-c client_min_messages=notice");
+    return ClusterConnections.addOptions(login, "-c client_min_messages=notice");
   }
 
-  private synchronized ClusterConnections started() throws SQLException {
+  private synchronized ClusterConnections ensureStarted() throws SQLException {
     if (closed) {
       throw new SQLException("the data source is closed", "08003");
     }

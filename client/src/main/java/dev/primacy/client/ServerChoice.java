@@ -31,7 +31,7 @@ record ServerChoice(boolean primary, boolean standbys, long maxLagBytes) {
   }
 
   /** Returns {@code host:port} of each acceptable server, in the order in which to try them. */
-  List<String> addresses(KnownTopology known) {
+  List<String> listAddresses(KnownTopology known) {
     List<String> addresses = new ArrayList<>();
     for (Topology.Node node : known.topology().readableStandbys()) {
       if (standbys && isWithinLag(node, known)) {

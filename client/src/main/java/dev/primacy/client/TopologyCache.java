@@ -32,8 +32,8 @@ final class TopologyCache {
   }
 
   /** Takes a topology that a manager sent. */
-  void learn(Topology received) {
-    locked(() -> {
+  void update(Topology received) {
+    runLocked(() -> {
       Topology known = newest.get(received.cluster());
       if (known == null || !(received.isOlderThan(known) || received.equals(known))) {
         newest.put(received.cluster(), received);
@@ -44,7 +44,7 @@ final class TopologyCache {
   }
 
   /** The highest revision of any cluster. */
-  long revision() {
+  long highestRevision() {
     return all().stream().mapToLong(Topology::revision).max().orElse(0);
   }
 
@@ -53,7 +53,7 @@ final class TopologyCache {
    * its log reaches at least as far.
    */
   void confirmCurrent() {
-    locked(() -> confirmedAtNanos = OptionalLong.of(nanoClock.getAsLong()));
+    runLocked(() -> confirmedAtNanos = OptionalLong.of(nanoClock.getAsLong()));
   }
 
   List<Topology> all() {
@@ -65,7 +65,7 @@ final class TopologyCache {
     }
   }
 
-  Optional<KnownTopology> of(String cluster) {
+  Optional<KnownTopology> find(String cluster) {
     lock.lock();
     try {
       return Optional.ofNullable(newest.get(cluster)).map(t -> new KnownTopology(t, age()));
@@ -76,14 +76,14 @@ final class TopologyCache {
 
   /** Adds a listener, which first gets all topologies that are already known. */
   void add(ListenerQueue listener) {
-    locked(() -> {
+    runLocked(() -> {
       listeners.add(listener);
       newest.values().forEach(listener::offer);
     });
   }
 
   void remove(ListenerQueue listener) {
-    locked(() -> listeners.remove(listener));
+    runLocked(() -> listeners.remove(listener));
   }
 
   Topology await(String cluster, Predicate<Topology> wanted, Duration timeout)
@@ -112,7 +112,7 @@ final class TopologyCache {
 
   /** Ends all waiting calls with this reason. */
   void close(String why) {
-    locked(() -> {
+    runLocked(() -> {
       closed = Optional.of(why);
       changed.signalAll();
     });
@@ -124,7 +124,7 @@ final class TopologyCache {
         : Optional.empty();
   }
 
-  private void locked(Runnable change) {
+  private void runLocked(Runnable change) {
     lock.lock();
     try {
       change.run();

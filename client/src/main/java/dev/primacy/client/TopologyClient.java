@@ -41,19 +41,21 @@ public final class TopologyClient implements AutoCloseable {
 
   private TopologyClient(Builder settings) {
     cache = new TopologyCache(System::nanoTime);
-    listening = Executors.newCachedThreadPool(daemons("primacy-listener"));
+    listening = Executors.newCachedThreadPool(createDaemonThreadFactory("primacy-listener"));
     thread =
         new ScheduledThreadPoolExecutor(
-            1, daemons("primacy-topology"), new ThreadPoolExecutor.DiscardPolicy());
+            1,
+            createDaemonThreadFactory("primacy-topology"),
+            new ThreadPoolExecutor.DiscardPolicy());
     List<String> inUse = new ArrayList<>();
     for (int i = 0; i < settings.subscriptions; i++) {
       followers.add(
           new TopologyFollower(
               settings.cluster,
               settings.silence,
-              ConnectionSecurity.toManager(settings.tls),
+              ConnectionSecurity.createChannelCredentials(settings.tls),
               cache,
-              new ManagerRotation(settings.managers, settings.longestPause, new Random()),
+              new ManagerRotation(settings.managers, settings.longestBackoff, new Random()),
               thread,
               inUse));
     }
@@ -70,7 +72,7 @@ public final class TopologyClient implements AutoCloseable {
 
   /** The newest known topology of a cluster; empty until a manager has sent one. */
   public Optional<KnownTopology> known(String cluster) {
-    return cache.of(cluster);
+    return cache.find(cluster);
   }
 
   /** The newest known topology of every cluster, ordered by name. */
@@ -84,7 +86,7 @@ public final class TopologyClient implements AutoCloseable {
   }
 
   /** Why the client left the last manager, for people. */
-  public Optional<String> trouble() {
+  public Optional<String> lastProblem() {
     return followers.stream().flatMap(follower -> follower.trouble().stream()).findFirst();
   }
 
@@ -113,7 +115,7 @@ public final class TopologyClient implements AutoCloseable {
       return cache.await(cluster, wanted, timeout);
     } catch (TimeoutException e) {
       TimeoutException more =
-          new TimeoutException(e.getMessage() + trouble().map(t -> "; " + t).orElse(""));
+          new TimeoutException(e.getMessage() + lastProblem().map(t -> "; " + t).orElse(""));
       more.initCause(e);
       throw more;
     }
@@ -130,7 +132,7 @@ public final class TopologyClient implements AutoCloseable {
     listening.shutdown();
   }
 
-  static ThreadFactory daemons(String name) {
+  static ThreadFactory createDaemonThreadFactory(String name) {
     AtomicInteger count = new AtomicInteger();
     return task -> {
       Thread thread = new Thread(task, name + "-" + count.incrementAndGet());
@@ -156,7 +158,7 @@ public final class TopologyClient implements AutoCloseable {
     private Optional<String> cluster = Optional.empty();
     private Optional<TlsFiles> tls = Optional.empty();
     private Duration silence = Duration.ofSeconds(3);
-    private Duration longestPause = Duration.ofSeconds(5);
+    private Duration longestBackoff = Duration.ofSeconds(5);
     private int subscriptions = 1;
 
     private Builder(List<String> managers) {
@@ -190,7 +192,7 @@ public final class TopologyClient implements AutoCloseable {
      * Sets after how long without a message the client leaves a manager. Managers send something
      * every second.
      */
-    public Builder silence(Duration limit) {
+    public Builder silenceTimeout(Duration limit) {
       silence = limit;
       return this;
     }
@@ -204,9 +206,9 @@ public final class TopologyClient implements AutoCloseable {
       return this;
     }
 
-    /** Sets the longest pause between attempts while no manager answers. */
-    public Builder longestPause(Duration limit) {
-      longestPause = limit;
+    /** Sets the longest backoff between attempts while no manager answers. */
+    public Builder maxBackoff(Duration limit) {
+      longestBackoff = limit;
       return this;
     }
 

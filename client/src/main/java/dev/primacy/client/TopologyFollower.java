@@ -61,16 +61,17 @@ final class TopologyFollower implements TopologySubscription.Owner {
   }
 
   void start() {
-    thread.execute(guarded(this::connectToNext));
+    thread.execute(closeOnException(this::connectToNext));
     long period = Math.max(1, silenceNanos / 4);
     var unused =
-        thread.scheduleWithFixedDelay(guarded(this::check), period, period, TimeUnit.NANOSECONDS);
+        thread.scheduleWithFixedDelay(
+            closeOnException(this::check), period, period, TimeUnit.NANOSECONDS);
   }
 
   /** Ends the subscription for good. Only the follower's thread may call this. */
   void stop() {
     if (stream != null) {
-      stream.end();
+      stream.close();
       stream = null;
     }
   }
@@ -107,7 +108,11 @@ final class TopologyFollower implements TopologySubscription.Owner {
     received.clear();
     stream =
         TopologySubscription.open(
-            next, credentials, request.build(), this, task -> thread.execute(guarded(task)));
+            next,
+            credentials,
+            request.build(),
+            this,
+            task -> thread.execute(closeOnException(task)));
   }
 
   @Override
@@ -120,7 +125,7 @@ final class TopologyFollower implements TopologySubscription.Owner {
       case TOPOLOGY -> {
         Topology topology = TopologyMessageReader.read(response.getTopology());
         received.put(topology.cluster(), topology);
-        passOn(from, topology);
+        forwardUpdate(from, topology);
         if (managerIsCurrent) {
           confirmCurrent(from);
         }
@@ -128,8 +133,8 @@ final class TopologyFollower implements TopologySubscription.Owner {
       case HEARTBEAT -> {
         managerIsCurrent = isCurrent(response.getHeartbeat());
         if (managerIsCurrent) {
-          received.values().forEach(topology -> passOn(from, topology));
-          rotation.learn(response.getHeartbeat().getManagersList());
+          received.values().forEach(topology -> forwardUpdate(from, topology));
+          rotation.updateManagers(response.getHeartbeat().getManagersList());
           confirmCurrent(from);
         } else {
           manager = Optional.empty();
@@ -140,29 +145,32 @@ final class TopologyFollower implements TopologySubscription.Owner {
   }
 
   @Override
-  public void ended(TopologySubscription which, String why) {
+  public void onEnded(TopologySubscription which, String why) {
     if (which == stream) {
-      leave(which, why);
+      leaveManager(which, why);
     }
   }
 
   /** Each manager observes the standbys by itself. Only the oldest subscription's view counts. */
-  private void passOn(TopologySubscription from, Topology update) {
+  private void forwardUpdate(TopologySubscription from, Topology update) {
     boolean isNewer =
-        cache.of(update.cluster()).map(known -> known.topology().isOlderThan(update)).orElse(true);
+        cache
+            .find(update.cluster())
+            .map(known -> known.topology().isOlderThan(update))
+            .orElse(true);
     if (isNewer || inUse.get(0).equals(from.manager())) {
-      cache.learn(update);
+      cache.update(update);
     }
   }
 
   private boolean isCurrent(TopologyHeartbeat heartbeat) {
-    return heartbeat.getHasLeader() && heartbeat.getRevision() >= cache.revision();
+    return heartbeat.getHasLeader() && heartbeat.getRevision() >= cache.highestRevision();
   }
 
   private void confirmCurrent(TopologySubscription by) {
     confirmedAtNanos = heardAtNanos;
     manager = Optional.of(by.manager());
-    rotation.arrived();
+    rotation.resetBackoff();
     cache.confirmCurrent();
   }
 
@@ -173,27 +181,29 @@ final class TopologyFollower implements TopologySubscription.Owner {
     }
     long now = System.nanoTime();
     if (now - heardAtNanos > silenceNanos) {
-      leave(present, "silent");
+      leaveManager(present, "silent");
     } else if (now - confirmedAtNanos > 2 * silenceNanos && rotation.hasOthers()) {
-      leave(present, "without a leader, or behind");
+      leaveManager(present, "without a leader, or behind");
     }
   }
 
-  private void leave(TopologySubscription present, String why) {
+  private void leaveManager(TopologySubscription present, String why) {
     trouble = Optional.of(present.manager() + ": " + why);
     manager = Optional.empty();
     stream = null;
-    present.end();
+    present.close();
     inUse.remove(present.manager());
     var unused =
         thread.schedule(
-            guarded(this::connectToNext), rotation.pause().toMillis(), TimeUnit.MILLISECONDS);
+            closeOnException(this::connectToNext),
+            rotation.computeNextBackoff().toMillis(),
+            TimeUnit.MILLISECONDS);
   }
 
   /**
    * Closes the client after an unexpected exception, so that it does not silently stop following.
    */
-  private Runnable guarded(Runnable task) {
+  private Runnable closeOnException(Runnable task) {
     return () -> {
       try {
         task.run();

@@ -15,12 +15,12 @@ final class TopologyMessageReader {
         message.getEpoch(),
         message.getBegunEpoch(),
         message.getRevision(),
-        phase(message.getPhase()),
-        message.hasPrimary() ? Optional.of(primary(message)) : Optional.empty(),
-        message.getNodesList().stream().map(TopologyMessageReader::node).toList());
+        readPhase(message.getPhase()),
+        message.hasPrimary() ? Optional.of(readPrimary(message)) : Optional.empty(),
+        message.getNodesList().stream().map(TopologyMessageReader::readNode).toList());
   }
 
-  private static Topology.Primary primary(dev.primacy.api.v1.Topology message) {
+  private static Topology.Primary readPrimary(dev.primacy.api.v1.Topology message) {
     return new Topology.Primary(
         message.getPrimary().getNode(),
         message.getPrimary().getAddress(),
@@ -30,7 +30,7 @@ final class TopologyMessageReader {
             .toList());
   }
 
-  private static Topology.Node node(TopologyNode node) {
+  private static Topology.Node readNode(TopologyNode node) {
     return new Topology.Node(
         node.getName(),
         node.getAddress(),
@@ -39,7 +39,7 @@ final class TopologyMessageReader {
         node.getZone());
   }
 
-  private static Topology.Phase phase(dev.primacy.api.v1.Phase phase) {
+  private static Topology.Phase readPhase(dev.primacy.api.v1.Phase phase) {
     return switch (phase) {
       case PHASE_CREATED, PHASE_OBSERVING, PHASE_ADOPTING -> Topology.Phase.CREATED;
       case PHASE_BOOTSTRAPPING -> Topology.Phase.BOOTSTRAPPING;

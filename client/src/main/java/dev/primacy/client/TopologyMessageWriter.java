@@ -14,14 +14,14 @@ public final class TopologyMessageWriter {
 
   private TopologyMessageWriter() {}
 
-  public static dev.primacy.api.v1.Topology of(Topology topology) {
+  public static dev.primacy.api.v1.Topology write(Topology topology) {
     var message =
         dev.primacy.api.v1.Topology.newBuilder()
             .setCluster(topology.cluster())
             .setEpoch(topology.epoch())
             .setBegunEpoch(topology.begunEpoch())
             .setRevision(topology.revision())
-            .setPhase(phase(topology.phase()));
+            .setPhase(writePhase(topology.phase()));
     topology
         .primary()
         .ifPresent(primary ->
@@ -31,12 +31,14 @@ public final class TopologyMessageWriter {
                     .setAddress(primary.address())
                     .setCertain(primary.certain())
                     .addAllTimelineEnds(
-                        primary.timelineEnds().stream().map(TopologyMessageWriter::end).toList())));
-    topology.nodes().forEach(node -> message.addNodes(node(node, topology)));
+                        primary.timelineEnds().stream()
+                            .map(TopologyMessageWriter::writeTimelineEnd)
+                            .toList())));
+    topology.nodes().forEach(node -> message.addNodes(writeNode(node, topology)));
     return message.build();
   }
 
-  private static TopologyNode node(Topology.Node node, Topology topology) {
+  private static TopologyNode writeNode(Topology.Node node, Topology topology) {
     boolean isPrimary = topology.primary().filter(p -> p.node().equals(node.name())).isPresent();
     TopologyNode.Builder message =
         TopologyNode.newBuilder()
@@ -49,7 +51,7 @@ public final class TopologyMessageWriter {
     return message.build();
   }
 
-  private static Phase phase(Topology.Phase phase) {
+  private static Phase writePhase(Topology.Phase phase) {
     return switch (phase) {
       case CREATED -> Phase.PHASE_CREATED;
       case BOOTSTRAPPING -> Phase.PHASE_BOOTSTRAPPING;
@@ -62,7 +64,7 @@ public final class TopologyMessageWriter {
     };
   }
 
-  private static TimelineEnd end(Topology.TimelineEnd end) {
+  private static TimelineEnd writeTimelineEnd(Topology.TimelineEnd end) {
     return TimelineEnd.newBuilder().setTimeline(end.timeline()).setLsn(end.lsn()).build();
   }
 }

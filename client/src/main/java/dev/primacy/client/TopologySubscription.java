@@ -24,7 +24,7 @@ final class TopologySubscription {
   interface Owner {
     void onResponse(TopologySubscription stream, WatchTopologyResponse response);
 
-    void ended(TopologySubscription stream, String why);
+    void onEnded(TopologySubscription stream, String why);
   }
 
   private final String manager;
@@ -55,7 +55,7 @@ final class TopologySubscription {
     return manager;
   }
 
-  void end() {
+  void close() {
     channel.shutdownNow();
   }
 
@@ -92,12 +92,13 @@ final class TopologySubscription {
 
     @Override
     public void onError(Throwable failure) {
-      dispatch(() -> owner.ended(TopologySubscription.this, String.valueOf(failure.getMessage())));
+      dispatch(
+          () -> owner.onEnded(TopologySubscription.this, String.valueOf(failure.getMessage())));
     }
 
     @Override
     public void onCompleted() {
-      dispatch(() -> owner.ended(TopologySubscription.this, "the manager hung up"));
+      dispatch(() -> owner.onEnded(TopologySubscription.this, "the manager hung up"));
     }
 
     private void dispatch(Runnable task) {

@@ -38,15 +38,15 @@ record TransactionIdentity(long id, long timeline, long lsn) {
           ? Optional.empty()
           : Optional.of(
               new TransactionIdentity(
-                  row.getLong(1), timelineOf(row.getString(2)), row.getLong(3)));
+                  row.getLong(1), parseTimeline(row.getString(2)), row.getLong(3)));
     }
   }
 
-  private static long timelineOf(String walFile) {
+  private static long parseTimeline(String walFile) {
     return Long.parseLong(walFile.substring(0, 8), 16);
   }
 
-  CommitOutcome outcome(ClusterConnections cluster, Properties login, Duration limit)
+  CommitOutcome resolveOutcome(ClusterConnections cluster, Properties login, Duration limit)
       throws SQLException {
     long deadline = System.nanoTime() + limit.toNanos();
     for (long left = limit.toNanos(); left > 0; left = deadline - System.nanoTime()) {
@@ -54,14 +54,14 @@ record TransactionIdentity(long id, long timeline, long lsn) {
         RoutedConnection primary =
             cluster.open(
                 ServerChoice.PRIMARY,
-                ClusterConnections.withOptions(login, INQUIRY_OPTIONS),
+                ClusterConnections.addOptions(login, INQUIRY_OPTIONS),
                 Duration.ofNanos(left));
         try (Connection jdbc = primary.jdbc();
             Statement statement = jdbc.createStatement()) {
           long millis = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
           jdbc.setNetworkTimeout(
               Runnable::run, (int) Math.max(1, Math.min(millis, Integer.MAX_VALUE)));
-          CommitOutcome seen = ask(statement, primary.topology().primary().orElseThrow());
+          CommitOutcome seen = queryOutcome(statement, primary.topology().primary().orElseThrow());
           if (seen != CommitOutcome.UNKNOWN && isAcknowledged(statement)) {
             return seen;
           }
@@ -73,14 +73,15 @@ record TransactionIdentity(long id, long timeline, long lsn) {
           throw e;
         }
       }
-      LockSupport.parkNanos(ClusterConnections.RETRY_PAUSE.toNanos());
+      LockSupport.parkNanos(ClusterConnections.RETRY_INTERVAL.toNanos());
     }
     return CommitOutcome.UNKNOWN;
   }
 
-  private CommitOutcome ask(Statement statement, Topology.Primary primary) throws SQLException {
+  private CommitOutcome queryOutcome(Statement statement, Topology.Primary primary)
+      throws SQLException {
     // A primary never starts again on its timeline, so an ID is unique there.
-    if (timelineOf(select(statement, WAL_FILE)) != timeline) {
+    if (parseTimeline(select(statement, WAL_FILE)) != timeline) {
       Optional<Topology.TimelineEnd> end =
           primary.timelineEnds().stream().filter(ended -> ended.timeline() == timeline).findAny();
       if (end.isEmpty()) {

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 public final class UnansweredCommitException extends SQLException {
   /** Asks the cluster. */
   interface Inquiry {
-    CommitOutcome within(Duration limit) throws SQLException;
+    CommitOutcome resolveWithin(Duration limit) throws SQLException;
   }
 
   // Null in a deserialized copy.
@@ -34,6 +34,6 @@ public final class UnansweredCommitException extends SQLException {
    *     interrupted
    */
   public CommitOutcome outcome(Duration limit) throws SQLException {
-    return inquiry == null ? CommitOutcome.UNKNOWN : inquiry.within(limit);
+    return inquiry == null ? CommitOutcome.UNKNOWN : inquiry.resolveWithin(limit);
   }
 }

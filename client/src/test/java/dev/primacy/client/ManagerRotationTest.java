@@ -36,13 +36,13 @@ class ManagerRotationTest {
     for (long seed = 0; seed < 50; seed++) {
       ManagerRotation itinerary = new ManagerRotation(MANAGERS, LONGEST, new Random(seed));
       for (int failure = 1; failure <= 100; failure++) {
-        long millis = itinerary.pause().toMillis();
+        long millis = itinerary.computeNextBackoff().toMillis();
         int rounds = failure / 3;
         long most = rounds > 4 ? 2000 : Math.min(2000, 100L << rounds);
         assertThat(millis).isBetween(rounds == 0 ? 0 : most / 2, most);
       }
-      itinerary.arrived();
-      assertThat(itinerary.pause().toMillis()).isLessThanOrEqualTo(100);
+      itinerary.resetBackoff();
+      assertThat(itinerary.computeNextBackoff().toMillis()).isLessThanOrEqualTo(100);
     }
   }
 
@@ -50,7 +50,7 @@ class ManagerRotationTest {
   void twoSubscribersOfALostManagerDoNotComeBackTogether() {
     Set<Duration> pauses = new HashSet<>();
     for (long seed = 0; seed < 50; seed++) {
-      pauses.add(new ManagerRotation(MANAGERS, LONGEST, new Random(seed)).pause());
+      pauses.add(new ManagerRotation(MANAGERS, LONGEST, new Random(seed)).computeNextBackoff());
     }
     assertThat(pauses).hasSizeGreaterThan(20);
   }
@@ -61,8 +61,8 @@ class ManagerRotationTest {
     for (long seed = 0; seed < 50; seed++) {
       ManagerRotation itinerary = new ManagerRotation(MANAGERS, LONGEST, new Random(seed));
       String present = itinerary.next();
-      itinerary.learn(List.of(present, "d", "e"));
-      itinerary.arrived();
+      itinerary.updateManagers(List.of(present, "d", "e"));
+      itinerary.resetBackoff();
       assertThat(List.of(itinerary.next(), itinerary.next())).containsExactlyInAnyOrder("d", "e");
       assertThat(itinerary.next()).isEqualTo(present);
       assertThat(MANAGERS).contains(itinerary.next(), itinerary.next());
@@ -72,7 +72,7 @@ class ManagerRotationTest {
   @Test
   void aManagerThatDoesNotKnowAllChangesNothing() {
     ManagerRotation itinerary = new ManagerRotation(MANAGERS, LONGEST, new Random(1));
-    itinerary.learn(List.of());
+    itinerary.updateManagers(List.of());
     assertThat(List.of(itinerary.next(), itinerary.next(), itinerary.next()))
         .containsExactlyInAnyOrderElementsOf(MANAGERS);
   }

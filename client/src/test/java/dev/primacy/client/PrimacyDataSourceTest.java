@@ -62,11 +62,11 @@ class PrimacyDataSourceTest {
     KnownTopology recent = new KnownTopology(topology, Optional.of(Duration.ZERO));
     KnownTopology old = new KnownTopology(topology, Optional.of(Duration.ofMinutes(1)));
 
-    assertThat(new ServerChoice(true, true, 7).addresses(recent))
+    assertThat(new ServerChoice(true, true, 7).listAddresses(recent))
         .containsExactly("n2.example:5432", "n1.example:5432");
-    assertThat(new ServerChoice(false, true, 6).addresses(recent)).isEmpty();
-    assertThat(new ServerChoice(false, true, 7).addresses(old)).isEmpty();
-    assertThat(new ServerChoice(false, true, -1).addresses(old)).hasSize(1);
+    assertThat(new ServerChoice(false, true, 6).listAddresses(recent)).isEmpty();
+    assertThat(new ServerChoice(false, true, 7).listAddresses(old)).isEmpty();
+    assertThat(new ServerChoice(false, true, -1).listAddresses(old)).hasSize(1);
   }
 
   @Test
@@ -75,7 +75,7 @@ class PrimacyDataSourceTest {
         TopologyMessageReader.read(
             ScriptedPeer.topology("orders", 1, 1, "n1", false).getTopology());
 
-    assertThat(ServerChoice.PRIMARY.addresses(new KnownTopology(topology, Optional.empty())))
+    assertThat(ServerChoice.PRIMARY.listAddresses(new KnownTopology(topology, Optional.empty())))
         .isEmpty();
   }
 

@@ -33,10 +33,10 @@ class TopologyCacheTest {
   void learnsNothingOlder(long epoch, long revision, boolean learned) {
     Topology known = topology("orders", 5, 50, "n1");
     Topology received = topology("orders", epoch, revision, "n2");
-    cache.learn(known);
+    cache.update(known);
     cache.add(new ListenerQueue(heard::add, Runnable::run));
 
-    cache.learn(received);
+    cache.update(received);
 
     assertThat(cache.all()).containsExactly(learned ? received : known);
     assertThat(heard).isEqualTo(learned ? List.of(known, received) : List.of(known));
@@ -45,27 +45,27 @@ class TopologyCacheTest {
   @Test
   void tellsNobodyTheSameTwice() {
     cache.add(new ListenerQueue(heard::add, Runnable::run));
-    cache.learn(topology("orders", 5, 50, "n1"));
-    cache.learn(topology("orders", 5, 50, "n1"));
+    cache.update(topology("orders", 5, 50, "n1"));
+    cache.update(topology("orders", 5, 50, "n1"));
     assertThat(heard).hasSize(1);
   }
 
   @Test
   void eachClusterHasItsOwnEpochs() {
-    cache.learn(topology("a", 9, 90, "n1"));
-    cache.learn(topology("b", 1, 10, "n1"));
-    assertThat(cache.of("b").orElseThrow().topology().epoch()).isEqualTo(1);
-    assertThat(cache.revision()).isEqualTo(90);
+    cache.update(topology("a", 9, 90, "n1"));
+    cache.update(topology("b", 1, 10, "n1"));
+    assertThat(cache.find("b").orElseThrow().topology().epoch()).isEqualTo(1);
+    assertThat(cache.highestRevision()).isEqualTo(90);
   }
 
   @Test
   void ageIsCountedFromTheLastConfirmation() {
-    cache.learn(topology("orders", 5, 50, "n1"));
-    assertThat(cache.of("orders").orElseThrow().age()).isEmpty();
+    cache.update(topology("orders", 5, 50, "n1"));
+    assertThat(cache.find("orders").orElseThrow().age()).isEmpty();
     nanos.set(1_000);
     cache.confirmCurrent();
     nanos.set(5_000);
-    KnownTopology known = cache.of("orders").orElseThrow();
+    KnownTopology known = cache.find("orders").orElseThrow();
     assertThat(known.age()).contains(Duration.ofNanos(4_000));
     assertThat(known.isYoungerThan(Duration.ofNanos(4_001))).isTrue();
     assertThat(known.isYoungerThan(Duration.ofNanos(4_000))).isFalse();

@@ -49,11 +49,11 @@ class TopologyClientTest {
     for (int i = 0; i < managers.length; i++) {
       addresses[i] = managers[i].address();
     }
-    return client(TopologyClient.at(addresses).cluster("orders").silence(silence));
+    return client(TopologyClient.at(addresses).cluster("orders").silenceTimeout(silence));
   }
 
   private TopologyClient client(TopologyClient.Builder settings) {
-    TopologyClient client = settings.longestPause(Duration.ofMillis(200)).connect();
+    TopologyClient client = settings.maxBackoff(Duration.ofMillis(200)).connect();
     opened.add(client);
     return client;
   }
@@ -145,7 +145,7 @@ class TopologyClientTest {
     ScriptedPeer m1 = manager().greetsWith(topology(2, 20, "n1"), heartbeat(20, true));
     TopologyClient client = client(m1);
     await().atMost(LONG).until(() -> m1.requests().size() >= 2);
-    assertThat(client.trouble()).hasValueSatisfying(why -> assertThat(why).contains("silent"));
+    assertThat(client.lastProblem()).hasValueSatisfying(why -> assertThat(why).contains("silent"));
   }
 
   @Test
@@ -214,7 +214,7 @@ class TopologyClientTest {
     ScriptedPeer m1 = manager().greetsWith(topology(2, 20, "n1"), heartbeat(20, false));
     TopologyClient client = client(m1);
     reached(client, 2);
-    await().atMost(LONG).until(() -> client.trouble().isPresent());
+    await().atMost(LONG).until(() -> client.lastProblem().isPresent());
     assertThat(client.known("orders").orElseThrow().age()).isEmpty();
     assertThat(client.manager()).isEmpty();
   }
@@ -305,7 +305,7 @@ class TopologyClientTest {
     TopologyClient client =
         client(
             TopologyClient.at(m1.address(), m2.address())
-                .silence(Duration.ofHours(1))
+                .silenceTimeout(Duration.ofHours(1))
                 .twoManagers());
     await().atMost(LONG).until(() -> m1.requests().size() == 1 && m2.requests().size() == 1);
 

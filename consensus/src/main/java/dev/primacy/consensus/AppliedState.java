@@ -44,13 +44,13 @@ public record AppliedState<S>(S state, long entries, int level, List<Checkpoint>
   }
 
   public static <S> AppliedState<S> initial(ReplicatedStateMachine<?, S, ?> machine) {
-    return new AppliedState<>(machine.initial(), 0, StateMachineCodec.LEVEL, List.of());
+    return new AppliedState<>(machine.initialState(), 0, StateMachineCodec.LEVEL, List.of());
   }
 
   /**
    * Counts one entry, which led to {@code next}. After every hundredth entry, the state is hashed.
    */
-  AppliedState<S> moved(ReplicatedStateMachine<?, S, ?> machine, S next, int levelOfEntry) {
+  AppliedState<S> advance(ReplicatedStateMachine<?, S, ?> machine, S next, int levelOfEntry) {
     long count = entries + 1;
     int highest = Math.max(level, levelOfEntry);
     if (count % INTERVAL != 0) {

@@ -16,7 +16,7 @@ public record ElectionTimeout(Duration value) {
   }
 
   /** Like {@link #scale}, for a limit that must not shrink. */
-  public long stretch(long millis) {
+  public long scaleUpOnly(long millis) {
     return Math.max(millis, scale(millis));
   }
 }

@@ -31,7 +31,7 @@ public record LogStatus(
   /**
    * Whether this incarnation of the manager is a member of the group, as far as this manager knows.
    */
-  public boolean counts(ManagerId id, long incarnation) {
+  public boolean isMember(ManagerId id, long incarnation) {
     return members.stream().anyMatch(m -> m.id().equals(id) && m.incarnation() == incarnation);
   }
 

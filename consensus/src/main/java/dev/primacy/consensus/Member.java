@@ -30,28 +30,28 @@ public record Member(ManagerId id, long incarnation, String address, String api)
   }
 
   /** Creates a member of a group that is being bootstrapped. */
-  public static Member first(ManagerId id, String address, String api) {
+  public static Member forBootstrap(ManagerId id, String address, String api) {
     return new Member(id, 1, address, api);
   }
 
   public static Member of(RaftPeer peer) {
     String api = peer.getClientAddress();
     return new Member(
-        manager(peer.getId()),
-        incarnation(peer.getId()),
+        parseManagerId(peer.getId()),
+        parseIncarnation(peer.getId()),
         peer.getAddress(),
         api == null ? "" : api);
   }
 
-  public static ManagerId manager(RaftPeerId peer) {
-    return new ManagerId(match(peer).group(1));
+  public static ManagerId parseManagerId(RaftPeerId peer) {
+    return new ManagerId(matchPeerId(peer).group(1));
   }
 
-  static long incarnation(RaftPeerId peer) {
-    return Long.parseLong(match(peer).group(2));
+  static long parseIncarnation(RaftPeerId peer) {
+    return Long.parseLong(matchPeerId(peer).group(2));
   }
 
-  private static Matcher match(RaftPeerId peer) {
+  private static Matcher matchPeerId(RaftPeerId peer) {
     Matcher matcher = PEER.matcher(peer.toString());
     if (!matcher.matches()) {
       throw new IllegalArgumentException("peer '" + peer + "' is not of the form m1.1");
@@ -73,7 +73,7 @@ public record Member(ManagerId id, long incarnation, String address, String api)
     return Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));
   }
 
-  public RaftPeer peer() {
+  public RaftPeer toRaftPeer() {
     // Equal priorities: a member that returns does not take leadership over by itself.
     // Ratis itself does not use the client address: RaftPortSecurity refuses such clients.
     return RaftPeer.newBuilder()

@@ -31,17 +31,17 @@ public final class RaftSettings {
 
   public static RaftSettings of(Member self, Path storage, Path removed, ElectionTimeout timeout) {
     RaftSettings settings = new RaftSettings();
-    settings.place(self, storage, removed);
-    settings.elect(timeout);
-    settings.prove();
-    settings.write();
-    settings.snapshot();
-    settings.bound();
+    settings.configureStorageAndAddress(self, storage, removed);
+    settings.configureElections(timeout);
+    settings.configureLeadershipProof();
+    settings.configureLogWrites();
+    settings.configureSnapshots();
+    settings.configureQueueLimits();
     settings.requireSizesFit();
     return settings;
   }
 
-  private void place(Member self, Path storage, Path removed) {
+  private void configureStorageAndAddress(Member self, Path storage, Path removed) {
     set("raft.server.storage.dir", storage, "one directory, ours");
     set("raft.server.removed.groups.dir", removed, "the default lies in /tmp");
     set(
@@ -60,7 +60,7 @@ public final class RaftSettings {
         "a full disk is found out by the failed write");
   }
 
-  private void elect(ElectionTimeout timeout) {
+  private void configureElections(ElectionTimeout timeout) {
     // These timeouts are for silent leaders. LeaderCrashDetector notices sooner when a leader's
     // process ends.
     set(
@@ -75,12 +75,15 @@ public final class RaftSettings {
     set("raft.server.rpc.first-election.timeout.max", timeout.scale(1100) + "ms", "as above");
     set(
         "raft.server.rpc.request.timeout",
-        timeout.stretch(1_000) + "ms",
+        timeout.scaleUpOnly(1_000) + "ms",
         "a silent peer must not hold a candidate for 3 s");
-    set("raft.server.rpc.slowness.timeout", timeout.stretch(5_000) + "ms", "only a notification");
+    set(
+        "raft.server.rpc.slowness.timeout",
+        timeout.scaleUpOnly(5_000) + "ms",
+        "only a notification");
     set(
         "raft.server.notification.no-leader.timeout",
-        timeout.stretch(3_000) + "ms",
+        timeout.scaleUpOnly(3_000) + "ms",
         "only a notification");
     set(
         "raft.server.leaderelection.pre-vote",
@@ -88,7 +91,7 @@ public final class RaftSettings {
         "a returning member must not depose the leader");
     set(
         "raft.server.leaderelection.leader.step-down.wait-time",
-        timeout.stretch(2_000) + "ms",
+        timeout.scaleUpOnly(2_000) + "ms",
         "a leader that was paused longer steps down; one without a majority may stand again so soon");
     set(
         "raft.server.leaderelection.member.majority-add",
@@ -100,7 +103,7 @@ public final class RaftSettings {
         "a new member votes when it has all but the last entries");
     set(
         "raft.server.staging.timeout",
-        timeout.stretch(10_000) + "ms",
+        timeout.scaleUpOnly(10_000) + "ms",
         "a new member has just been started");
     set("raft.server.sleep.deviation.threshold", "300ms", "what counts as a stall of the process");
     set(
@@ -109,7 +112,7 @@ public final class RaftSettings {
         "stalled so long, the server closes; the process ends then");
   }
 
-  private void prove() {
+  private void configureLeadershipProof() {
     set("raft.server.read.option", "LINEARIZABLE", "not used; never the weaker one by accident");
     set(
         "raft.server.read.leader.lease.enabled",
@@ -123,7 +126,7 @@ public final class RaftSettings {
         "how long a repeated call finds its first answer");
   }
 
-  private void write() {
+  private void configureLogWrites() {
     set("raft.server.log.corruption.policy", "EXCEPTION", "never drop acknowledged entries");
     set("raft.server.log.unsafe-flush.enabled", false, "acknowledge only what is on disk");
     set("raft.server.log.async-flush.enabled", false, "as above");
@@ -144,7 +147,7 @@ public final class RaftSettings {
     set("raft.server.log.purge.preservation.log.num", 1000, "a member back soon needs no snapshot");
   }
 
-  private void snapshot() {
+  private void configureSnapshots() {
     set("raft.server.snapshot.auto.trigger.enabled", true, "else the log grows forever");
     set("raft.server.snapshot.auto.trigger.threshold", 2000, "a restart replays at most so many");
     set("raft.server.snapshot.creation.gap", 1, "one that is asked for is taken");
@@ -164,7 +167,7 @@ public final class RaftSettings {
         "64 MB, far above any state");
   }
 
-  private void bound() {
+  private void configureQueueLimits() {
     set("raft.server.write.byte-limit", "4MB", "every queue is bounded");
     set("raft.server.write.element-limit", PENDING_LIMIT, "as above");
     set("raft.server.threadpool.proxy.size", 4, "threads are bounded");
@@ -183,21 +186,21 @@ public final class RaftSettings {
 
   /** Checks the sizes that Ratis needs to start, to give a message that names the wrong setting. */
   private void requireSizesFit() {
-    long append = bytes("raft.server.log.appender.buffer.byte-limit");
+    long append = getBytes("raft.server.log.appender.buffer.byte-limit");
     requireAtLeast("raft.server.log.write.buffer.size", append + 8);
     requireAtLeast("raft.grpc.message.size.max", append + SizeInBytes.ONE_MB.getSize());
     requireAtLeast("raft.server.log.segment.size.max", append + 8);
   }
 
   private void requireAtLeast(String key, long bytes) {
-    if (bytes(key) < bytes) {
+    if (getBytes(key) < bytes) {
       throw new IllegalStateException(
           "%s is %d bytes and must be at least %d for the longest entry"
-              .formatted(key, bytes(key), bytes));
+              .formatted(key, getBytes(key), bytes));
     }
   }
 
-  private long bytes(String key) {
+  private long getBytes(String key) {
     return settings.stream()
         .filter(setting -> setting.key().equals(key))
         .map(setting -> SizeInBytes.valueOf(setting.value()).getSize())
@@ -209,7 +212,7 @@ public final class RaftSettings {
     return List.copyOf(settings);
   }
 
-  public RaftProperties properties() {
+  public RaftProperties toProperties() {
     RaftProperties properties = new RaftProperties();
     settings.forEach(setting -> properties.set(setting.key(), setting.value()));
     return properties;

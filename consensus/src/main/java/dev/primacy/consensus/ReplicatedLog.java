@@ -43,20 +43,20 @@ public interface ReplicatedLog<E, S, R> extends AutoCloseable {
    * Transfers leadership to another manager, if this one is the leader. The stage always completes
    * normally, within two seconds. Meanwhile commands may be refused, for at most half a second.
    */
-  CompletionStage<GroupChangeResult> handOver(ManagerId to);
+  CompletionStage<GroupChangeResult> transferLeadership(ManagerId to);
 
   /**
    * Adds {@code newcomer} to the group in place of every earlier incarnation of the same manager,
    * if this manager is the leader. The new member votes only after it has received the log. The
    * stage always completes normally, within half a minute.
    */
-  CompletionStage<GroupChangeResult> add(Member newcomer);
+  CompletionStage<GroupChangeResult> addMember(Member newcomer);
 
   /**
    * Removes a manager from the group, if this manager is the leader and not the one to remove. The
    * stage always completes normally, within half a minute.
    */
-  CompletionStage<GroupChangeResult> remove(ManagerId manager);
+  CompletionStage<GroupChangeResult> removeMember(ManagerId manager);
 
   /**
    * The latest state that this manager has applied. It exists on every manager, even without a

@@ -12,7 +12,7 @@ package dev.primacy.consensus;
 public interface ReplicatedStateMachine<E, S, R> {
 
   /** The state before the first command. */
-  S initial();
+  S initialState();
 
   /**
    * Returns the state after {@code command}, the log entry at {@code index}. It must accept every

@@ -55,7 +55,7 @@ public final class StateMachineCodec<E, S, R> {
    * @param term the term in which the command was decided; {@link ReplicatedLog#ANY_TERM} if it is
    *     valid in any term
    */
-  public byte[] command(E command, long term) {
+  public byte[] encodeCommand(E command, long term) {
     return LogEntry.newBuilder()
         .setLevel(Math.max(LEVEL, machine.levelOf(command)))
         .setCommand(ByteString.copyFrom(machine.writeCommand(command)))
@@ -64,7 +64,7 @@ public final class StateMachineCodec<E, S, R> {
         .toByteArray();
   }
 
-  public byte[] confirmation() {
+  public byte[] encodeConfirmation() {
     return LogEntry.newBuilder()
         .setLevel(LEVEL)
         .setConfirm(Confirm.getDefaultInstance())
@@ -72,7 +72,7 @@ public final class StateMachineCodec<E, S, R> {
         .toByteArray();
   }
 
-  public byte[] stateHash(Checkpoint checkpoint) {
+  public byte[] encodeStateHash(Checkpoint checkpoint) {
     return LogEntry.newBuilder()
         .setLevel(LEVEL)
         .setStateHash(write(checkpoint))
@@ -87,7 +87,7 @@ public final class StateMachineCodec<E, S, R> {
    * @param term the term in which it was committed
    * @param index its log index
    */
-  public Step<S> step(AppliedState<S> before, byte[] bytes, long term, long index) {
+  public Step<S> applyEntry(AppliedState<S> before, byte[] bytes, long term, long index) {
     LogEntry entry;
     @Nullable E command = null;
     try {
@@ -106,11 +106,11 @@ public final class StateMachineCodec<E, S, R> {
     return switch (entry.getBodyCase()) {
       case COMMAND ->
           isOutdated(entry, term)
-              ? new Step.Outdated<>(before.moved(machine, before.state(), entry.getLevel()))
+              ? new Step.Outdated<>(before.advance(machine, before.state(), entry.getLevel()))
               : apply(before, Objects.requireNonNull(command), entry.getLevel(), index);
       case CONFIRM ->
-          moved(before, new After<>(before.state(), Proof.OF_LEADERSHIP), entry.getLevel());
-      case STATE_HASH -> compare(before, read(entry.getStateHash()));
+          advanceState(before, new After<>(before.state(), Proof.OF_LEADERSHIP), entry.getLevel());
+      case STATE_HASH -> compareStateHash(before, read(entry.getStateHash()));
       case BODY_NOT_SET ->
           new Step.Stopped<>(
               "a log entry is of a kind that this version does not know; install the"
@@ -130,17 +130,17 @@ public final class StateMachineCodec<E, S, R> {
     } catch (RuntimeException bug) {
       // If this exception were thrown further, it would end every manager, and again after each
       // restart.
-      return new Step.Failed<>(before.moved(machine, before.state(), level), bug);
+      return new Step.Failed<>(before.advance(machine, before.state(), level), bug);
     }
-    return moved(before, change, level);
+    return advanceState(before, change, level);
   }
 
-  private Step<S> moved(AppliedState<S> before, After<S, ?> change, int level) {
-    AppliedState<S> after = before.moved(machine, change.state(), level);
+  private Step<S> advanceState(AppliedState<S> before, After<S, ?> change, int level) {
+    AppliedState<S> after = before.advance(machine, change.state(), level);
     return new Step.Moved<>(after, change.result(), after.isAtCheckpoint());
   }
 
-  private Step<S> compare(AppliedState<S> before, Checkpoint theirs) {
+  private Step<S> compareStateHash(AppliedState<S> before, Checkpoint theirs) {
     for (Checkpoint ours : before.recent()) {
       if (ours.entries() == theirs.entries() && ours.hash() != theirs.hash()) {
         return new Step.Stopped<>(
@@ -152,7 +152,7 @@ public final class StateMachineCodec<E, S, R> {
     return new Step.Moved<>(before, theirs, false);
   }
 
-  public byte[] snapshot(AppliedState<S> progress) {
+  public byte[] encodeSnapshot(AppliedState<S> progress) {
     Snapshot.Builder snapshot =
         Snapshot.newBuilder()
             .setLevel(progress.level())

@@ -19,7 +19,7 @@ public record CounterMachine(int level, long skew, int width)
   static final CounterMachine WRONG = new CounterMachine(1, 1, 1);
 
   @Override
-  public Long initial() {
+  public Long initialState() {
     return 0L;
   }
 

@@ -25,7 +25,7 @@ final class RaftSettingsTest {
 
   private final RaftSettings settings =
       RaftSettings.of(
-          Member.first(new ManagerId("m1"), "127.0.0.1:7401", "127.0.0.1:7400"),
+          Member.forBootstrap(new ManagerId("m1"), "127.0.0.1:7401", "127.0.0.1:7400"),
           Path.of("/data"),
           Path.of("/gone"),
           ElectionTimeout.DEFAULT);
@@ -81,7 +81,7 @@ final class RaftSettingsTest {
   /** A word that Ratis cannot parse silently becomes its default. */
   @Test
   void ratisUnderstandsWhatSafetyDependsOn() {
-    RaftProperties p = settings.properties();
+    RaftProperties p = settings.toProperties();
 
     assertThat(RaftServerConfigKeys.Log.corruptionPolicy(p))
         .isEqualTo(RaftServerConfigKeys.Log.CorruptionPolicy.EXCEPTION);
@@ -101,11 +101,11 @@ final class RaftSettingsTest {
   void theLimitsGrowWithTheElectionTimeout() {
     RaftProperties p =
         RaftSettings.of(
-                Member.first(new ManagerId("m1"), "127.0.0.1:7401", "127.0.0.1:7400"),
+                Member.forBootstrap(new ManagerId("m1"), "127.0.0.1:7401", "127.0.0.1:7400"),
                 directory,
                 directory,
                 new ElectionTimeout(Duration.ofSeconds(7)))
-            .properties();
+            .toProperties();
 
     assertThat(
             Stream.of(

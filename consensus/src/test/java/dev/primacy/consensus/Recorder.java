@@ -19,32 +19,32 @@ public final class Recorder<S> implements LogListener<S> {
   public volatile Optional<String> failure = Optional.empty();
 
   @Override
-  public void applied(S next, long at, long term) {
+  public void onApplied(S next, long at, long term) {
     state = next;
     index = at;
   }
 
   @Override
-  public void leads(long term) {
+  public void onLeadershipGained(long term) {
     stateWhenItLed = state;
     leadsIn = OptionalLong.of(term);
     heard.add("leads " + term);
   }
 
   @Override
-  public void follows() {
+  public void onLeadershipLost() {
     leadsIn = OptionalLong.empty();
     heard.add("follows");
   }
 
   @Override
-  public void leader(Optional<ManagerId> known) {
+  public void onLeaderChanged(Optional<ManagerId> known) {
     leader = known;
     heard.add("leader " + known.map(ManagerId::name).orElse("nobody"));
   }
 
   @Override
-  public void failed(String reason) {
+  public void onFailure(String reason) {
     failure = Optional.of(reason);
     heard.add("failed");
   }

@@ -30,7 +30,7 @@ final class StateMachineCodecTest {
   /** A leader that was replaced and came back decided without what others did in between. */
   @Test
   void whatWasDecidedInAnotherTermChangesNothing() {
-    Step<Long> step = entries.step(start, entries.command(7L, 3), 5, 1);
+    Step<Long> step = entries.applyEntry(start, entries.encodeCommand(7L, 3), 5, 1);
     assertThat(step)
         .isInstanceOfSatisfying(
             Step.Outdated.class,
@@ -39,12 +39,13 @@ final class StateMachineCodecTest {
               assertThat(after.state()).isEqualTo(start.state());
               assertThat(after.entries()).isEqualTo(start.entries() + 1);
             });
-    assertThat(entries.step(start, entries.command(7L, 5), 5, 1)).isInstanceOf(Moved.class);
+    assertThat(entries.applyEntry(start, entries.encodeCommand(7L, 5), 5, 1))
+        .isInstanceOf(Moved.class);
   }
 
   @Test
   void appliesACommandAndTellsItsResult() {
-    Step<Long> step = entries.step(start, entries.command(7L, ANY_TERM), 1, 1);
+    Step<Long> step = entries.applyEntry(start, entries.encodeCommand(7L, ANY_TERM), 1, 1);
 
     assertThat(step)
         .isInstanceOfSatisfying(
@@ -57,7 +58,7 @@ final class StateMachineCodecTest {
 
   @Test
   void aCommandWhoseApplicationFailsChangesNothingAndIsCounted() {
-    Step<Long> step = entries.step(start, entries.command(0L, ANY_TERM), 1, 1);
+    Step<Long> step = entries.applyEntry(start, entries.encodeCommand(0L, ANY_TERM), 1, 1);
 
     assertThat(step)
         .isInstanceOfSatisfying(
@@ -70,9 +71,9 @@ final class StateMachineCodecTest {
 
   @Test
   void stopsBeforeACommandThatNeedsAHigherLevel() {
-    byte[] future = new StateMachineCodec<>(CounterMachine.NEWER).command(5000L, ANY_TERM);
+    byte[] future = new StateMachineCodec<>(CounterMachine.NEWER).encodeCommand(5000L, ANY_TERM);
 
-    assertThat(entries.step(start, future, 1, 1)).isInstanceOf(Stopped.class);
+    assertThat(entries.applyEntry(start, future, 1, 1)).isInstanceOf(Stopped.class);
   }
 
   @Test
@@ -80,18 +81,18 @@ final class StateMachineCodecTest {
     byte[] future =
         LogEntry.newBuilder().setLevel(1).setUnknownFields(FROM_THE_FUTURE).build().toByteArray();
 
-    assertThat(entries.step(start, future, 1, 1)).isInstanceOf(Stopped.class);
+    assertThat(entries.applyEntry(start, future, 1, 1)).isInstanceOf(Stopped.class);
   }
 
   @Test
   void stopsBeforeAKnownCommandWithAnUnknownField() throws Exception {
     byte[] future =
-        LogEntry.parseFrom(entries.command(7L, ANY_TERM)).toBuilder()
+        LogEntry.parseFrom(entries.encodeCommand(7L, ANY_TERM)).toBuilder()
             .setUnknownFields(FROM_THE_FUTURE)
             .build()
             .toByteArray();
 
-    assertThat(entries.step(start, future, 1, 1)).isInstanceOf(Stopped.class);
+    assertThat(entries.applyEntry(start, future, 1, 1)).isInstanceOf(Stopped.class);
   }
 
   @Test
@@ -103,19 +104,20 @@ final class StateMachineCodecTest {
             .build()
             .toByteArray();
 
-    assertThat(entries.step(start, strange, 1, 1)).isInstanceOf(Stopped.class);
+    assertThat(entries.applyEntry(start, strange, 1, 1)).isInstanceOf(Stopped.class);
   }
 
   @Test
   void stopsBeforeBytesThatAreNoEntry() {
-    assertThat(entries.step(start, new byte[] {-1, -1, -1}, 1, 1)).isInstanceOf(Stopped.class);
+    assertThat(entries.applyEntry(start, new byte[] {-1, -1, -1}, 1, 1))
+        .isInstanceOf(Stopped.class);
   }
 
   @Test
   void hashesTheStateEveryHundredCommandsAndConfirmations() {
     AppliedState<Long> progress = after(start, 99);
 
-    Step<Long> step = entries.step(progress, entries.confirmation(), 1, 100);
+    Step<Long> step = entries.applyEntry(progress, entries.encodeConfirmation(), 1, 100);
 
     assertThat(step).isInstanceOfSatisfying(Moved.class, m -> assertThat(m.hashed()).isTrue());
   }
@@ -125,7 +127,7 @@ final class StateMachineCodecTest {
     AppliedState<Long> progress = after(start, 100);
 
     Step<Long> step =
-        entries.step(progress, entries.stateHash(progress.latestCheckpoint()), 1, 101);
+        entries.applyEntry(progress, entries.encodeStateHash(progress.latestCheckpoint()), 1, 101);
 
     assertThat(step)
         .isInstanceOfSatisfying(
@@ -141,7 +143,7 @@ final class StateMachineCodecTest {
     AppliedState<Long> progress = after(start, 100);
     Checkpoint theirs = new Checkpoint(100, progress.latestCheckpoint().hash() + 1);
 
-    assertThat(entries.step(progress, entries.stateHash(theirs), 1, 101))
+    assertThat(entries.applyEntry(progress, entries.encodeStateHash(theirs), 1, 101))
         .isInstanceOfSatisfying(
             Stopped.class, stopped -> assertThat(stopped.reason()).contains("diverged"));
   }
@@ -151,10 +153,10 @@ final class StateMachineCodecTest {
     AppliedState<Long> progress = after(start, 105);
     Checkpoint theirs = new Checkpoint(100, progress.latestCheckpoint().hash() + 1);
 
-    AppliedState<Long> restarted = entries.readSnapshot(entries.snapshot(progress));
+    AppliedState<Long> restarted = entries.readSnapshot(entries.encodeSnapshot(progress));
 
     assertThat(restarted).isEqualTo(progress);
-    assertThat(entries.step(restarted, entries.stateHash(theirs), 1, 106))
+    assertThat(entries.applyEntry(restarted, entries.encodeStateHash(theirs), 1, 106))
         .isInstanceOf(Stopped.class);
   }
 
@@ -166,8 +168,8 @@ final class StateMachineCodecTest {
   @Test
   void refusesASnapshotThatNeedsAHigherLevel() {
     StateMachineCodec<Long, Long, Boolean> newer = new StateMachineCodec<>(CounterMachine.NEWER);
-    Step<Long> step = newer.step(start, newer.command(5000L, ANY_TERM), 1, 1);
-    byte[] snapshot = newer.snapshot(((Moved<Long>) step).progress());
+    Step<Long> step = newer.applyEntry(start, newer.encodeCommand(5000L, ANY_TERM), 1, 1);
+    byte[] snapshot = newer.encodeSnapshot(((Moved<Long>) step).progress());
 
     assertThatThrownBy(() -> entries.readSnapshot(snapshot))
         .isInstanceOf(UnreadableException.class);
@@ -176,7 +178,7 @@ final class StateMachineCodecTest {
   @Test
   void anOlderBuildReadsTheSnapshotOfANewerOneThatUsedNothingNew() throws Exception {
     StateMachineCodec<Long, Long, Boolean> newer = new StateMachineCodec<>(CounterMachine.NEWER);
-    byte[] snapshot = newer.snapshot(after(start, 5));
+    byte[] snapshot = newer.encodeSnapshot(after(start, 5));
 
     assertThat(entries.readSnapshot(snapshot).state()).isEqualTo(5L);
   }
@@ -184,7 +186,7 @@ final class StateMachineCodecTest {
   @Test
   void refusesASnapshotWithAnUnknownField() throws Exception {
     byte[] snapshot =
-        Snapshot.parseFrom(entries.snapshot(start)).toBuilder()
+        Snapshot.parseFrom(entries.encodeSnapshot(start)).toBuilder()
             .setUnknownFields(FROM_THE_FUTURE)
             .build()
             .toByteArray();
@@ -200,9 +202,9 @@ final class StateMachineCodecTest {
     byte[] hash = HexFormat.of().parseHex("0801220b086411efcdab8967452301");
     byte[] snapshot = HexFormat.of().parseHex("080110691a03313035220b086411efcdab8967452301");
 
-    assertThat(entries.command(7L, ANY_TERM)).isEqualTo(command);
-    assertThat(entries.confirmation()).isEqualTo(confirmation);
-    assertThat(entries.stateHash(new Checkpoint(100, 0x0123456789abcdefL))).isEqualTo(hash);
+    assertThat(entries.encodeCommand(7L, ANY_TERM)).isEqualTo(command);
+    assertThat(entries.encodeConfirmation()).isEqualTo(confirmation);
+    assertThat(entries.encodeStateHash(new Checkpoint(100, 0x0123456789abcdefL))).isEqualTo(hash);
     assertThat(entries.readSnapshot(snapshot))
         .isEqualTo(
             new AppliedState<>(105L, 105, 1, List.of(new Checkpoint(100, 0x0123456789abcdefL))));
@@ -211,7 +213,9 @@ final class StateMachineCodecTest {
   private AppliedState<Long> after(AppliedState<Long> progress, int count) {
     AppliedState<Long> next = progress;
     for (int i = 1; i <= count; i++) {
-      next = ((Moved<Long>) entries.step(next, entries.command(1L, ANY_TERM), 1, i)).progress();
+      next =
+          ((Moved<Long>) entries.applyEntry(next, entries.encodeCommand(1L, ANY_TERM), 1, i))
+              .progress();
     }
     return next;
   }

@@ -33,6 +33,10 @@ final class HouseRules {
                   "a test that may be skipped: let it fail, and name what it needs in .ci/tools",
                   ".*\\borg\\.(junit|assertj|opentest4j)\\..*(Assumptions|Disabled|Enabled|ExecutionCondition|TestAborted).*")
               .in(HouseRules::isTest),
+          line(
+                  "a method that acts, named by a participle: use a verb",
+                  ".*\\bvoid [a-z]+[a-df-z]ed\\(.*")
+              .in(HouseRules::isProduct),
           line("an author: the history knows", "\\s*\\*? ?@author .*"),
           line(
               "commented-out code",
@@ -75,6 +79,10 @@ final class HouseRules {
         .filter(rule -> type.matches(rule.pattern) && !NAMED_AFTER_THE_PROCESS.contains(type))
         .map(rule -> path + ": " + rule.what)
         .toList();
+  }
+
+  private static boolean isProduct(String path) {
+    return path.contains("/src/main/") && !path.startsWith("testing/");
   }
 
   private static boolean isTest(String path) {

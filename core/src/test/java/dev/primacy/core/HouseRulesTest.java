@@ -74,6 +74,7 @@ final class HouseRulesTest {
           an author                  | core/src/main/java/A.java       | * @aut~hor somebody
           code in a comment          | core/src/main/java/A.java       | // retu~rn total;
           a default in core          | core/src/main/java/A.java       | defau~lt -> this;
+          a participle that acts     | core/src/main/java/A.java       | void renewed(Lease lease) {
           a vague class              | api/src/main/java/a/StringUtils.java   | class
           a vague package            | api/src/main/java/a/common/Names.java  | class
           a manager of something     | agent/src/main/java/a/SlotManager.java | class

@@ -66,7 +66,7 @@ public final class AgentStateFile implements AutoCloseable {
         directory,
         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     Optional<DirectoryLock> lock =
-        DirectoryLock.tryTake(directory.resolve(AgentFile.PROMISE.fileName("lock")));
+        DirectoryLock.tryAcquire(directory.resolve(AgentFile.PROMISE.fileName("lock")));
     if (lock.isEmpty()) {
       throw new IOException(
           directory
@@ -82,15 +82,15 @@ public final class AgentStateFile implements AutoCloseable {
    */
   public AgentMemory load() throws IOException {
     known = read();
-    long first = AgentStateText.number(known.get(0));
-    long second = AgentStateText.number(known.get(1));
+    long first = AgentStateText.parseSequenceNumber(known.get(0));
+    long second = AgentStateText.parseSequenceNumber(known.get(1));
     saves = Math.max(first, second);
     durable = first >= second ? 0 : 1;
     if (saves == 0) {
       return AgentMemory.UNENROLLED;
     }
     String newest = known.get(durable);
-    AgentMemory memory = AgentStateText.read(newest, cluster, node);
+    AgentMemory memory = AgentStateText.parse(newest, cluster, node);
     // The process that wrote it may have ended before it had synced both copies. This one must be
     // durable before the other is overwritten.
     try (FileChannel copy = FileChannel.open(copies.get(durable), StandardOpenOption.WRITE)) {
@@ -116,10 +116,13 @@ public final class AgentStateFile implements AutoCloseable {
       throws IOException {
     String first = read(directory.resolve(AgentFile.PROMISE.fileName("1")));
     String second = read(directory.resolve(AgentFile.PROMISE.fileName("2")));
-    String newest = AgentStateText.number(first) >= AgentStateText.number(second) ? first : second;
-    return AgentStateText.number(newest) == 0
+    String newest =
+        AgentStateText.parseSequenceNumber(first) >= AgentStateText.parseSequenceNumber(second)
+            ? first
+            : second;
+    return AgentStateText.parseSequenceNumber(newest) == 0
         ? AgentMemory.UNENROLLED
-        : AgentStateText.read(newest, cluster, node);
+        : AgentStateText.parse(newest, cluster, node);
   }
 
   private List<String> read() throws IOException {
@@ -148,7 +151,7 @@ public final class AgentStateFile implements AutoCloseable {
               + " start the agent again");
     }
     saves++;
-    String text = AgentStateText.write(saves, memory, cluster, node);
+    String text = AgentStateText.format(saves, memory, cluster, node);
     int older = 1 - durable;
     write(copies.get(older), text, true);
     // From here on the state is safe. The other copy protects it against damage of the first.

@@ -39,7 +39,7 @@ final class AgentStateText {
    *
    * @param number counts the saves, so that the newer of two texts is known
    */
-  static String write(long number, AgentMemory memory, ClusterId cluster, NodeId node) {
+  static String format(long number, AgentMemory memory, ClusterId cluster, NodeId node) {
     byte[] state = AgentMemoryMapper.write(memory, cluster, node).toByteArray();
     String body =
         String.join(
@@ -49,14 +49,16 @@ final class AgentStateText {
             Long.toString(number),
             Base64.getEncoder().encodeToString(state),
             "");
-    return body + checksum(body);
+    return body + computeChecksum(body);
   }
 
   /** Returns the text's number; 0 if the text is damaged or empty. */
-  static long number(String text) {
+  static long parseSequenceNumber(String text) {
     List<String> lines = text.lines().toList();
     return lines.size() == LINES
-            && lines.getLast().equals(checksum(text.substring(0, text.lastIndexOf('\n') + 1)))
+            && lines
+                .getLast()
+                .equals(computeChecksum(text.substring(0, text.lastIndexOf('\n') + 1)))
         ? Long.parseLong(lines.get(NUMBER))
         : 0;
   }
@@ -66,7 +68,7 @@ final class AgentStateText {
    *
    * @throws IOException if it is of another agent or a newer version
    */
-  static AgentMemory read(String text, ClusterId cluster, NodeId node) throws IOException {
+  static AgentMemory parse(String text, ClusterId cluster, NodeId node) throws IOException {
     byte[] bytes = Base64.getDecoder().decode(text.lines().toList().get(STATE));
     AgentState state = AgentState.parseFrom(bytes);
     requireOwner(state, cluster, node);
@@ -90,7 +92,7 @@ final class AgentStateText {
     }
   }
 
-  private static String checksum(String body) {
+  private static String computeChecksum(String body) {
     CRC32C crc = new CRC32C();
     crc.update(body.getBytes(StandardCharsets.UTF_8));
     return "crc32c=%08x".formatted(crc.getValue());

@@ -54,21 +54,22 @@ public record FenceCommand(
    * many programs exit with 2 after a mistake in their arguments.
    */
   public Optional<String> switchOff(Deadline deadline) {
-    return expect("off", SUCCESS, deadline).or(() -> expect("status", STATUS_OFF, deadline));
+    return runAndExpect("off", SUCCESS, deadline)
+        .or(() -> runAndExpect("status", STATUS_OFF, deadline));
   }
 
   /** Returns why the command would not work, or says that the host is off. Changes nothing. */
   public Optional<String> test() {
-    Deadline deadline = Deadline.in(timeout);
-    return expect("monitor", SUCCESS, deadline)
-        .or(() -> expect("status", SUCCESS, deadline))
+    Deadline deadline = Deadline.after(timeout);
+    return runAndExpect("monitor", SUCCESS, deadline)
+        .or(() -> runAndExpect("status", SUCCESS, deadline))
         .or(() ->
             secretsFile
-                .filter(FenceCommand::isPublic)
+                .filter(FenceCommand::isReadableByOthers)
                 .map(file -> "every user can read its passwords; chmod 0400 " + file));
   }
 
-  private static boolean isPublic(Path file) {
+  private static boolean isReadableByOthers(Path file) {
     try {
       return Files.getPosixFilePermissions(file).contains(PosixFilePermission.OTHERS_READ);
     } catch (IOException e) {
@@ -76,19 +77,19 @@ public record FenceCommand(
     }
   }
 
-  private Optional<String> expect(String action, int expected, Deadline deadline) {
+  private Optional<String> runAndExpect(String action, int expected, Deadline deadline) {
     String run = "%s with action=%s".formatted(program.getFileName(), action);
     List<String> secrets;
     try {
-      secrets = secrets();
+      secrets = readSecrets();
     } catch (IOException e) {
-      return Optional.of("its secrets_file is unusable: " + FailureText.of(e));
+      return Optional.of("its secrets_file is unusable: " + FailureText.describe(e));
     }
     if (deadline.hasPassed()) {
       return Optional.of(run + " was not started in time");
     }
     ProgramRunner.Ended ended =
-        ProgramRunner.run(List.of(program.toString()), input(secrets, action), deadline);
+        ProgramRunner.run(List.of(program.toString()), buildInput(secrets, action), deadline);
     if (ended.exitCode().isEmpty()) {
       return Optional.of("%s gave no answer (%s)".formatted(run, ended.output()));
     }
@@ -100,11 +101,11 @@ public record FenceCommand(
       return Optional.of(
           "%s says that the host is %s".formatted(run, code == SUCCESS ? "still on" : "off"));
     }
-    LOGGER.warn("{} exited with {}: {}", run, code, hide(secrets, ended.lastLine()));
+    LOGGER.warn("{} exited with {}: {}", run, code, redact(secrets, ended.lastLine()));
     return Optional.of("%s exited with %d".formatted(run, code));
   }
 
-  private List<String> secrets() throws IOException {
+  private List<String> readSecrets() throws IOException {
     if (secretsFile.isEmpty()) {
       return List.of();
     }
@@ -118,14 +119,14 @@ public record FenceCommand(
     return lines;
   }
 
-  private String input(List<String> secrets, String action) {
+  private String buildInput(List<String> secrets, String action) {
     StringBuilder lines = new StringBuilder();
     options.forEach((name, value) -> lines.append(name).append('=').append(value).append('\n'));
     secrets.forEach(line -> lines.append(line).append('\n'));
     return lines + "action=" + action + "\n";
   }
 
-  private static String hide(List<String> secrets, String output) {
+  private static String redact(List<String> secrets, String output) {
     return secrets.stream()
         .map(line -> line.substring(line.indexOf('=') + 1).strip())
         .filter(secret -> !secret.isEmpty())

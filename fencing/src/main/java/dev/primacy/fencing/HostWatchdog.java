@@ -31,7 +31,7 @@ public final class HostWatchdog implements AutoCloseable {
 
   private final WatchdogSettings settings;
   private final WatchdogDevice device;
-  private final BackgroundTask feeder = BackgroundTask.critical("watchdog");
+  private final BackgroundTask feeder = BackgroundTask.createCritical("watchdog");
 
   // All guarded by this.
   private Optional<Lease> lease;
@@ -58,12 +58,12 @@ public final class HostWatchdog implements AutoCloseable {
     feeder.repeat(Duration.ZERO, Duration.ofMillis(FEED_MILLIS), this::feed);
   }
 
-  public synchronized void keep(Optional<Lease> renewed) {
+  public synchronized void setLease(Optional<Lease> renewed) {
     lease = renewed;
   }
 
   /** Takes a goal that the agent has saved. A pause must not wait for a server that hangs. */
-  public synchronized void accepted(AgentMemory memory) {
+  public synchronized void onGoalAccepted(AgentMemory memory) {
     if (WatchdogDuty.isRuledOut(memory)) {
       disarm();
     }
@@ -74,14 +74,14 @@ public final class HostWatchdog implements AutoCloseable {
    *
    * @return its timeout, if it is armed and the managers may rely on it
    */
-  public synchronized Optional<Duration> follow(AgentMemory memory, ObservedServer server) {
-    accepted(memory);
+  public synchronized Optional<Duration> armOrDisarm(AgentMemory memory, ObservedServer server) {
+    onGoalAccepted(memory);
     WatchdogDuty duty = WatchdogDuty.of(memory, server);
     if (duty == WatchdogDuty.DISARM || (isWithdrawn() && WatchdogDuty.mayWithdraw(memory))) {
       disarm();
     }
     if (!device.isOpen() && !inherited) {
-      test();
+      testDeviceIfDue();
       if (duty == WatchdogDuty.ARM && !leaving && obstacle.isEmpty() && !now().isBefore(armAt)) {
         validLease().ifPresent(this::arm);
       }
@@ -97,16 +97,16 @@ public final class HostWatchdog implements AutoCloseable {
                 || lease.filter(held -> !settings.timeoutFor(held).equals(asked)).isPresent()));
   }
 
-  private void test() {
+  private void testDeviceIfDue() {
     if (!now().isBefore(testAt)) {
       testAt = now().plus(BETWEEN_TESTS);
-      Optional<String> found = device.obstacle();
+      Optional<String> found = device.findObstacle();
       found
           .filter(_ -> !found.equals(obstacle))
           .ifPresent(why ->
               LOGGER
                   .atLevel(settings.optional() ? Level.INFO : Level.WARN)
-                  .log("{}", sentence(why)));
+                  .log("{}", describeFailure(why)));
       obstacle = found;
     }
   }
@@ -118,7 +118,7 @@ public final class HostWatchdog implements AutoCloseable {
     }
     if (held.isLongerThan(granted)) {
       device.disarm();
-      fail(
+      recordFailure(
           "its timeout of %s is shorter than the lease, so a harmless stall would reset the host; lower failover.delay, or use another device"
               .formatted(Units.formatTime(granted)));
       return;
@@ -136,14 +136,14 @@ public final class HostWatchdog implements AutoCloseable {
       failure = Optional.empty();
       return true;
     } catch (IOException e) {
-      fail(String.valueOf(e.getMessage()));
+      recordFailure(String.valueOf(e.getMessage()));
       return false;
     }
   }
 
-  private void fail(String why) {
+  private void recordFailure(String why) {
     if (failure.filter(why::equals).isEmpty()) {
-      LOGGER.warn("{}", sentence(why));
+      LOGGER.warn("{}", describeFailure(why));
     }
     failure = Optional.of(why);
     armAt = now().plus(BETWEEN_TESTS);
@@ -154,17 +154,17 @@ public final class HostWatchdog implements AutoCloseable {
     if (validLease().isEmpty()) {
       return;
     }
-    takeOver();
+    takeOverArmedDevice();
     if (device.isOpen() && !device.feed()) {
       fed = false;
-      fail("it cannot be fed; see: dmesg");
+      recordFailure("it cannot be fed; see: dmesg");
     }
   }
 
   /**
    * Opens a device that an earlier agent has armed. The managers know its timeout, so that stays.
    */
-  private void takeOver() {
+  private void takeOverArmedDevice() {
     if (inherited) {
       inherited = false;
       if (open(Optional.empty())) {
@@ -175,7 +175,7 @@ public final class HostWatchdog implements AutoCloseable {
   }
 
   private void disarm() {
-    takeOver();
+    takeOverArmedDevice();
     if (!device.isOpen()) {
       return;
     }
@@ -188,11 +188,11 @@ public final class HostWatchdog implements AutoCloseable {
   }
 
   private Optional<Lease> validLease() {
-    return lease.filter(held -> !held.isOver(now()));
+    return lease.filter(held -> !held.isExpired(now()));
   }
 
   /** Begins a planned end of the agent: the device is disarmed as soon as that is safe. */
-  public synchronized void leave() {
+  public synchronized void beginShutdown() {
     leaving = true;
   }
 
@@ -211,13 +211,13 @@ public final class HostWatchdog implements AutoCloseable {
             Findings.problem(
                 ServerFindingKind.SERVER_FINDING_KIND_WATCHDOG_UNUSABLE,
                 "",
-                sentence(why),
+                describeFailure(why),
                 "to do without it, remove agent.watchdog and restart the agent"))
         .ifPresentOrElse(
             details::addFindings, () -> details.setWatchdog(settings.device().toString()));
   }
 
-  private String sentence(String why) {
+  private String describeFailure(String why) {
     return "the watchdog %s cannot back a lease: %s".formatted(settings.device(), why);
   }
 

@@ -34,7 +34,7 @@ public final class LeaseFile {
   }
 
   LeaseFile(Path directory, Path bootId) {
-    this.file = AgentFile.LEASE.in(directory);
+    this.file = AgentFile.LEASE.pathIn(directory);
     this.bootId = bootId;
   }
 
@@ -59,7 +59,7 @@ public final class LeaseFile {
    * Reads the lease for a starting agent, and marks it as inherited on disk. Otherwise an agent
    * that fails again and again would get time to start each time, and never stop its server.
    */
-  public Optional<Lease> takeOver() throws IOException {
+  public Optional<Lease> inherit() throws IOException {
     Optional<Lease> found = load();
     Optional<Lease> marked = found.map(Lease::asInherited);
     try {
@@ -81,15 +81,19 @@ public final class LeaseFile {
         file,
         "%s\n%s\n%d\n%d\n%d\n"
             .formatted(
-                VERSION, boot(), held.agent(), held.asked().nanos(), held.length().toNanos()));
+                VERSION,
+                readBootId(),
+                held.agent(),
+                held.asked().nanos(),
+                held.length().toNanos()));
   }
 
   private boolean isThisBoot(String written) throws IOException {
-    String now = boot();
+    String now = readBootId();
     return !now.isEmpty() && now.equals(written);
   }
 
-  private String boot() throws IOException {
+  private String readBootId() throws IOException {
     try {
       return Files.readString(bootId, StandardCharsets.UTF_8).strip();
     } catch (NoSuchFileException e) {

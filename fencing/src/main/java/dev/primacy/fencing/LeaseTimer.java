@@ -22,10 +22,10 @@ public final class LeaseTimer implements AutoCloseable {
 
   private final LeaseFile file;
   private final Runnable quit;
-  private final BackgroundTask clock = BackgroundTask.critical("lease");
+  private final BackgroundTask clock = BackgroundTask.createCritical("lease");
   // Separate tasks, because a hung disk must block neither the agent's loop nor the timer.
-  private final BackgroundTask log = BackgroundTask.named("lease-log");
-  private final BackgroundTask disk = BackgroundTask.named("lease-file");
+  private final BackgroundTask log = BackgroundTask.create("lease-log");
+  private final BackgroundTask disk = BackgroundTask.create("lease-file");
 
   private volatile Optional<Lease> kept = Optional.empty();
 
@@ -38,7 +38,7 @@ public final class LeaseTimer implements AutoCloseable {
   }
 
   /** Replaces the lease. Does nothing if it is unchanged. */
-  public void keep(Optional<Lease> lease) {
+  public void setLease(Optional<Lease> lease) {
     if (lease.equals(kept)) {
       return;
     }
@@ -46,12 +46,12 @@ public final class LeaseTimer implements AutoCloseable {
     disk.request(this::save);
     lease.ifPresent(held -> {
       long left = held.length().toNanos() - now().since(held.asked()).toNanos();
-      clock.schedule(Duration.ofNanos(Math.max(0, left)), this::endIfOver);
+      clock.schedule(Duration.ofNanos(Math.max(0, left)), this::stopServerIfExpired);
     });
   }
 
   /** Returns the lease if it should have been renewed by now. */
-  public Optional<Lease> overdue() {
+  public Optional<Lease> findOverdueLease() {
     return kept.filter(lease -> lease.isOverdue(now()));
   }
 
@@ -62,7 +62,7 @@ public final class LeaseTimer implements AutoCloseable {
       // The next agent would find an older lease and stop the server too early, which is safe.
       LOGGER.warn(
           "cannot save the lease; an agent that restarts may stop PostgreSQL too early: {}",
-          FailureText.of(e));
+          FailureText.describe(e));
     }
   }
 
@@ -70,15 +70,15 @@ public final class LeaseTimer implements AutoCloseable {
    * Stops the server if the lease has expired. Repeats this until the agent's loop has seen the
    * server down and dropped the lease, or a new lease has arrived.
    */
-  private void endIfOver() {
-    if (kept.filter(lease -> lease.isOver(now())).isEmpty()) {
+  private void stopServerIfExpired() {
+    if (kept.filter(lease -> lease.isExpired(now())).isEmpty()) {
       return;
     }
     log.request(() ->
         LOGGER.error(
             "no manager renewed the lease in time, and not all other nodes confirmed this primary, so PostgreSQL is stopped and writes fail; a primary"
                 + " is chosen again when a majority of the managers answers"));
-    clock.schedule(Duration.ofMillis(AGAIN_MILLIS), this::endIfOver);
+    clock.schedule(Duration.ofMillis(AGAIN_MILLIS), this::stopServerIfExpired);
     quit.run();
   }
 

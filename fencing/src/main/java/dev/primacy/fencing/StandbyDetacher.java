@@ -37,64 +37,67 @@ public final class StandbyDetacher {
     this.observations = observations;
   }
 
-  public EffectOutcome run(Deadline deadline) throws SQLException, IOException {
+  public EffectOutcome detach(Deadline deadline) throws SQLException, IOException {
     SettingsWriter settings = new SettingsWriter(instance);
     Map<String, String> table =
-        OwnedSettings.detached(instance.config(), instance.directory().majorVersion());
+        OwnedSettings.buildDetachedSettings(
+            instance.config(), instance.directory().readMajorVersion());
     // It has no effect without an upstream, and changing it twice would slow a failover down.
     table.remove(OwnedSettings.PRIMARY_SLOT);
-    Optional<Postmaster> running = instance.postmaster();
+    Optional<Postmaster> running = instance.findPostmaster();
     if (running.isEmpty()) {
       settings.write(table);
       return EffectOutcome.DONE;
     }
     if (!running.get().acceptsSessions()) {
-      return withoutAnswer(running.get(), settings, table);
+      return detachWithoutSession(running.get(), settings, table);
     }
-    ServerState state = instance.state();
+    ServerState state = instance.readState();
     if (!state.inRecovery()) {
       return EffectOutcome.failed("the server runs as a primary");
     }
     observations.observe(state);
     boolean silent =
-        !state.receiver() && !state.restores() && state.settings().primaryConninfo().isBlank();
-    EffectOutcome loaded = settings.put(table, deadline);
+        !state.receiver()
+            && !state.mayRestoreFromArchive()
+            && state.settings().primaryConninfo().isBlank();
+    EffectOutcome loaded = settings.writeAndReload(table, deadline);
     if (loaded instanceof EffectOutcome.Failed || silent) {
       return loaded;
     }
-    return end(running.get(), deadline);
+    return terminateWalReceivers(running.get(), deadline);
   }
 
   /**
    * Does everything that is possible without a session. It reports a failure, because success
    * cannot be checked.
    */
-  private static EffectOutcome withoutAnswer(
+  private static EffectOutcome detachWithoutSession(
       Postmaster postmaster, SettingsWriter settings, Map<String, String> table)
       throws IOException {
     settings.write(table);
     SettingsWriter.reload(postmaster);
-    for (int pid : postmaster.receivers()) {
+    for (int pid : postmaster.listWalReceiverPids()) {
       Libc.kill(pid, Libc.SIGTERM);
     }
     return EffectOutcome.failed(
         "PostgreSQL accepts no connections; its status is '" + postmaster.status() + "'");
   }
 
-  private EffectOutcome end(Postmaster postmaster, Deadline deadline)
+  private EffectOutcome terminateWalReceivers(Postmaster postmaster, Deadline deadline)
       throws SQLException, IOException {
     SuperuserSession session = instance.session();
     boolean gone =
         deadline.await(
             INTERVAL,
             () -> {
-              List<Integer> receivers = receivers(session);
+              List<Integer> receivers = listWalReceiverPids(session);
               receivers.forEach(pid -> Libc.kill(pid, Libc.SIGTERM));
-              return receivers.isEmpty() && postmaster.receivers().isEmpty();
+              return receivers.isEmpty() && postmaster.listWalReceiverPids().isEmpty();
             });
     if (gone) {
-      endSlotSync(session);
-      new WalEndAtFollow(instance.directory()).restore(new WalOriginals(instance)::keep);
+      terminateSlotSyncWorker(session);
+      new WalEndAtFollow(instance.directory()).restore(new WalOriginals(instance)::saveCopy);
     }
     return EffectOutcome.doneIf(gone, "the WAL receiver process does not exit");
   }
@@ -103,7 +106,7 @@ public final class StandbyDetacher {
    * A slot sync worker that waits for a silent primary ignores the reload. It would never turn to
    * the next primary, and a promotion would wait for its end.
    */
-  private static void endSlotSync(SuperuserSession session) throws SQLException {
+  private static void terminateSlotSyncWorker(SuperuserSession session) throws SQLException {
     session
         .query(
             "select pid from pg_stat_get_activity(null) where backend_type = 'slotsync worker'",
@@ -112,7 +115,7 @@ public final class StandbyDetacher {
   }
 
   /** Lists all receivers, including one that is still connecting. */
-  private static List<Integer> receivers(SuperuserSession session) throws SQLException {
+  private static List<Integer> listWalReceiverPids(SuperuserSession session) throws SQLException {
     return session.query(
         "select pid from pg_stat_get_activity(null) where backend_type = 'walreceiver'",
         row -> row.getInt(1));

@@ -32,11 +32,11 @@ final class WatchdogDevice {
   }
 
   /** Returns why the device could not be armed now. Does not open it. */
-  Optional<String> obstacle() {
-    return lastingObstacle().or(() -> isArmed() ? Optional.of(BUSY) : Optional.empty());
+  Optional<String> findObstacle() {
+    return findLastingObstacle().or(() -> isArmed() ? Optional.of(BUSY) : Optional.empty());
   }
 
-  private Optional<String> lastingObstacle() {
+  private Optional<String> findLastingObstacle() {
     if (!Files.exists(device)) {
       return Optional.of("it does not exist; load its driver, or: modprobe softdog");
     }
@@ -44,7 +44,7 @@ final class WatchdogDevice {
       return Optional.of(
           "the agent may not write to it; give it to the agent's user with a udev rule, and allow it in the unit (DeviceAllow)");
     }
-    return switch (attribute("nowayout")) {
+    return switch (readSysfsAttribute("nowayout")) {
       case "0" -> Optional.empty();
       case "1" ->
           Optional.of(
@@ -57,10 +57,10 @@ final class WatchdogDevice {
 
   /** Whether any process has armed it, even one that has died since. */
   boolean isArmed() {
-    return attribute("state").equals("active");
+    return readSysfsAttribute("state").equals("active");
   }
 
-  private String attribute(String name) {
+  private String readSysfsAttribute(String name) {
     try {
       Path real = device.toRealPath();
       String file = String.valueOf(real.getFileName());
@@ -84,7 +84,7 @@ final class WatchdogDevice {
    * @throws IOException if it is unusable, with the reason and the fix; it is then closed
    */
   Duration open(Optional<Duration> timeout) throws IOException {
-    Optional<String> obstacle = lastingObstacle();
+    Optional<String> obstacle = findLastingObstacle();
     if (obstacle.isPresent()) {
       throw new IOException(obstacle.get());
     }

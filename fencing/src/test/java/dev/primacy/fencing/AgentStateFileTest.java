@@ -50,7 +50,7 @@ class AgentStateFileTest {
   @TempDir Path directory;
 
   static Stream<Goal> everyGoal() {
-    Lineage lineage = Lineage.FIRST.forkedAt(Lsn.parse("0/3000060"), new Timeline(5, 4005));
+    Lineage lineage = Lineage.FIRST.forkAt(Lsn.parse("0/3000060"), new Timeline(5, 4005));
     SyncStandbyGrant grant = new SyncStandbyGrant(N1, 17);
     Position from = new Position(new Timeline(5, 4006), Lsn.parse("0/4000000"));
     return Stream.of(
@@ -62,7 +62,7 @@ class AgentStateFileTest {
             new Timeline(6, 4007),
             from,
             41,
-            DurabilityRule.any(1, List.of(grant, new SyncStandbyGrant(new NodeId("n3"), 18))),
+            DurabilityRule.anyOf(1, List.of(grant, new SyncStandbyGrant(new NodeId("n3"), 18))),
             40,
             Optional.empty(),
             Optional.empty(),
@@ -93,7 +93,7 @@ class AgentStateFileTest {
                 new Timeline(6, 4009),
                 from,
                 41,
-                DurabilityRule.any(1, List.of(grant)),
+                DurabilityRule.anyOf(1, List.of(grant)),
                 40,
                 Optional.empty(),
                 Optional.empty(),

@@ -50,7 +50,7 @@ final class FenceCommandTest {
 
   @Test
   void theHostIsOffIfTheStatusAfterTheOrderSaysSo() throws IOException {
-    assertThat(command("exit 0", "exit 2").switchOff(Deadline.in(LONG))).isEmpty();
+    assertThat(command("exit 0", "exit 2").switchOff(Deadline.after(LONG))).isEmpty();
     assertThat(input())
         .containsExactly(
             "plug=7", "password=a=b c", "action=off", "plug=7", "password=a=b c", "action=status");
@@ -64,13 +64,14 @@ final class FenceCommandTest {
     "exit 2, exit 2, action=off exited with 2"
   })
   void anythingElseIsAFailure(String off, String status, String failure) throws IOException {
-    assertThat(command(off, status).switchOff(Deadline.in(LONG)))
+    assertThat(command(off, status).switchOff(Deadline.after(LONG)))
         .contains("fence_test with " + failure);
   }
 
   @Test
   void aProgramThatHangsHasFailed() throws IOException {
-    assertThat(command("exec sleep 600", "exit 2").switchOff(Deadline.in(Duration.ofMillis(200))))
+    assertThat(
+            command("exec sleep 600", "exit 2").switchOff(Deadline.after(Duration.ofMillis(200))))
         .isPresent();
   }
 

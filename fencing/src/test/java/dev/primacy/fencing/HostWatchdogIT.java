@@ -107,17 +107,17 @@ final class HostWatchdogIT {
     StandInWatchdog device = device();
     HostWatchdog watchdog = agent(device, Optional.empty());
     Optional<Lease> lease = lease(Duration.ofMillis(2500));
-    watchdog.keep(lease);
-    Optional<Duration> timeout = watchdog.follow(UNBACKED, PRIMARY);
+    watchdog.setLease(lease);
+    Optional<Duration> timeout = watchdog.armOrDisarm(UNBACKED, PRIMARY);
     assertThat(timeout).contains(Duration.ofSeconds(3));
-    var _ = watchdog.follow(BACKED, new ObservedServer.Down(true));
+    var _ = watchdog.armOrDisarm(BACKED, new ObservedServer.Down(true));
     awaitEvents(device, "armed", "fired");
     Duration after = new MonoTime(device.lastEventNanos()).since(lease.orElseThrow().asked());
-    LeaseTerms terms = new LeaseTerms(lease.orElseThrow().length(), SECOND).backedBy(timeout);
+    LeaseTerms terms = new LeaseTerms(lease.orElseThrow().length(), SECOND).withWatchdog(timeout);
     assertThat(after)
         .as("it was fed")
         .isGreaterThan(Duration.ofSeconds(4))
-        .isLessThan(terms.withMargin());
+        .isLessThan(terms.lengthWithMargin());
   }
 
   @Test
@@ -130,26 +130,27 @@ final class HostWatchdogIT {
     HostWatchdog watchdog = agent(device, null);
     var soon = await().dontCatchUncaughtExceptions().atMost(Duration.ofSeconds(20));
     soon.until(
-        () -> tasks.statuses(System.nanoTime()).stream().anyMatch(task -> task.failures() > 0));
+        () -> tasks.listStatuses(System.nanoTime()).stream().anyMatch(task -> task.failures() > 0));
 
-    watchdog.keep(lease(LONG));
+    watchdog.setLease(lease(LONG));
 
     // Only the feeding task takes over a device that is armed already.
-    soon.until(() -> watchdog.follow(BACKED, PRIMARY).isPresent());
+    soon.until(() -> watchdog.armOrDisarm(BACKED, PRIMARY).isPresent());
   }
 
   @Test
   void isArmedOnlyUnderALeaseAndDisarmedWhenNoProcessIsLeft() throws IOException {
     StandInWatchdog device = device("grants=90");
     HostWatchdog watchdog = agent(device, Optional.empty());
-    assertThat(watchdog.follow(UNBACKED, PRIMARY)).isEmpty();
-    watchdog.keep(lease(LONG));
-    assertThat(watchdog.follow(UNBACKED, aStandby().build())).isEmpty();
-    assertThat(watchdog.follow(UNBACKED, PRIMARY))
+    assertThat(watchdog.armOrDisarm(UNBACKED, PRIMARY)).isEmpty();
+    watchdog.setLease(lease(LONG));
+    assertThat(watchdog.armOrDisarm(UNBACKED, aStandby().build())).isEmpty();
+    assertThat(watchdog.armOrDisarm(UNBACKED, PRIMARY))
         .as("what the driver grants")
         .contains(Duration.ofSeconds(90));
-    assertThat(watchdog.follow(BACKED, new ObservedServer.Unresponsive("it hangs"))).isPresent();
-    assertThat(watchdog.follow(BACKED, new ObservedServer.Down(false))).isEmpty();
+    assertThat(watchdog.armOrDisarm(BACKED, new ObservedServer.Unresponsive("it hangs")))
+        .isPresent();
+    assertThat(watchdog.armOrDisarm(BACKED, new ObservedServer.Down(false))).isEmpty();
     awaitEvents(device, "armed", "disarmed");
   }
 
@@ -157,11 +158,11 @@ final class HostWatchdogIT {
   void anAgentThatLeavesDisarmsOnlyWhenTheManagersKnowIt() throws IOException {
     StandInWatchdog device = device();
     HostWatchdog watchdog = agent(device, lease(LONG));
-    assertThat(watchdog.follow(BACKED, PRIMARY)).isPresent();
-    watchdog.leave();
-    assertThat(watchdog.follow(BACKED, PRIMARY)).isEmpty();
+    assertThat(watchdog.armOrDisarm(BACKED, PRIMARY)).isPresent();
+    watchdog.beginShutdown();
+    assertThat(watchdog.armOrDisarm(BACKED, PRIMARY)).isEmpty();
     assertThat(watchdog.isArmed()).isTrue();
-    assertThat(watchdog.follow(UNBACKED, PRIMARY)).isEmpty();
+    assertThat(watchdog.armOrDisarm(UNBACKED, PRIMARY)).isEmpty();
     awaitEvents(device, "armed", "disarmed");
   }
 
@@ -169,8 +170,8 @@ final class HostWatchdogIT {
   void aPauseDisarmsItWithoutALookAtTheServer() throws IOException {
     StandInWatchdog device = device();
     HostWatchdog watchdog = agent(device, lease(LONG));
-    assertThat(watchdog.follow(BACKED, PRIMARY)).isPresent();
-    watchdog.accepted(aMemory().goal(new Goal.Paused(Goal.Paused.Serving.WRITES)).build());
+    assertThat(watchdog.armOrDisarm(BACKED, PRIMARY)).isPresent();
+    watchdog.onGoalAccepted(aMemory().goal(new Goal.Paused(Goal.Paused.Serving.WRITES)).build());
     awaitEvents(device, "armed", "disarmed");
   }
 
@@ -179,9 +180,9 @@ final class HostWatchdogIT {
     StandInWatchdog device = device();
     Files.write(device.device(), new byte[1], StandardOpenOption.WRITE);
     HostWatchdog watchdog = agent(device, Optional.empty());
-    assertThat(watchdog.follow(BACKED, PRIMARY)).isEmpty();
+    assertThat(watchdog.armOrDisarm(BACKED, PRIMARY)).isEmpty();
     assertThat(watchdog.isArmed()).isTrue();
-    assertThat(watchdog.follow(BACKED, new ObservedServer.Down(false))).isEmpty();
+    assertThat(watchdog.armOrDisarm(BACKED, new ObservedServer.Down(false))).isEmpty();
     awaitEvents(device, "armed", "disarmed");
   }
 
@@ -190,7 +191,9 @@ final class HostWatchdogIT {
     StandInWatchdog device = device();
     Files.write(device.device(), new byte[1], StandardOpenOption.WRITE);
     HostWatchdog watchdog = agent(device, lease(LONG));
-    await().atMost(LONG).until(() -> watchdog.follow(BACKED, PRIMARY).equals(Optional.of(LONG)));
+    await()
+        .atMost(LONG)
+        .until(() -> watchdog.armOrDisarm(BACKED, PRIMARY).equals(Optional.of(LONG)));
     awaitEvents(device, "armed");
   }
 
@@ -198,7 +201,7 @@ final class HostWatchdogIT {
   void oneThatCannotBeDisarmedIsNeverOpened() throws IOException {
     StandInWatchdog device = device("nowayout=1");
     HostWatchdog watchdog = agent(device, lease(LONG));
-    assertThat(watchdog.follow(UNBACKED, PRIMARY)).isEmpty();
+    assertThat(watchdog.armOrDisarm(UNBACKED, PRIMARY)).isEmpty();
     assertThat(problem(watchdog)).contains("nowayout=0");
     assertThat(new WatchdogDevice(device.device()).isArmed()).isFalse();
   }
@@ -208,7 +211,7 @@ final class HostWatchdogIT {
   void anUnfitDriverBacksNoLease(String option, String problem) throws IOException {
     StandInWatchdog device = device(option);
     HostWatchdog watchdog = agent(device, lease(LONG));
-    assertThat(watchdog.follow(UNBACKED, PRIMARY)).isEmpty();
+    assertThat(watchdog.armOrDisarm(UNBACKED, PRIMARY)).isEmpty();
     assertThat(problem(watchdog)).contains(problem);
     awaitEvents(device, "armed", "disarmed");
   }
@@ -218,7 +221,7 @@ final class HostWatchdogIT {
     StandInWatchdog device = device();
     opened.push(Files.newOutputStream(device.device(), StandardOpenOption.WRITE));
     HostWatchdog watchdog = agent(device, Optional.empty());
-    assertThat(watchdog.follow(UNBACKED, aStandby().build())).isEmpty();
+    assertThat(watchdog.armOrDisarm(UNBACKED, aStandby().build())).isEmpty();
     assertThat(problem(watchdog)).contains("another program");
     awaitEvents(device, "armed");
   }

@@ -72,7 +72,7 @@ final class LeaseFileTest {
   @Test
   void onlyTheFirstAgentFindsItAsItWasGranted() throws IOException {
     file.save(Optional.of(LEASE));
-    assertThat(file.takeOver()).hasValue(LEASE);
-    assertThat(file.takeOver()).hasValue(LEASE.asInherited());
+    assertThat(file.inherit()).hasValue(LEASE);
+    assertThat(file.inherit()).hasValue(LEASE.asInherited());
   }
 }

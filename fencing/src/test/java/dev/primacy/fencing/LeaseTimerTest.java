@@ -43,7 +43,7 @@ final class LeaseTimerTest {
   @Test
   void endsTheServerByItselfWhenTheLeaseIsOver() throws Exception {
     long asked = System.nanoTime();
-    keeper.keep(Optional.of(lease(asked, 100)));
+    keeper.setLease(Optional.of(lease(asked, 100)));
     long at = quit.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
     assertThat(at - asked).isGreaterThanOrEqualTo(TimeUnit.MILLISECONDS.toNanos(100));
   }
@@ -59,17 +59,17 @@ final class LeaseTimerTest {
               attempts.incrementAndGet();
               throw new IllegalStateException("no");
             })) {
-      stubborn.keep(Optional.of(lease(System.nanoTime(), 1)));
+      stubborn.setLease(Optional.of(lease(System.nanoTime(), 1)));
       await().dontCatchUncaughtExceptions().until(() -> attempts.get() > 1);
-      stubborn.keep(Optional.empty());
+      stubborn.setLease(Optional.empty());
     }
   }
 
   @Test
   void goesByTheNewestLeaseAlone() throws Exception {
     long asked = System.nanoTime();
-    keeper.keep(Optional.of(lease(asked, 50)));
-    keeper.keep(Optional.of(lease(asked, 400)));
+    keeper.setLease(Optional.of(lease(asked, 50)));
+    keeper.setLease(Optional.of(lease(asked, 400)));
     long at = quit.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
     assertThat(at - asked).isGreaterThanOrEqualTo(TimeUnit.MILLISECONDS.toNanos(400));
   }
@@ -77,9 +77,9 @@ final class LeaseTimerTest {
   @Test
   void isFoundByTheNextAgentUntilItIsLaidDown() throws IOException {
     Lease lease = lease(System.nanoTime(), 60_000);
-    keeper.keep(Optional.of(lease));
+    keeper.setLease(Optional.of(lease));
     await().until(() -> new LeaseFile(directory).load().filter(lease::equals).isPresent());
-    keeper.keep(Optional.empty());
+    keeper.setLease(Optional.empty());
     await().until(() -> new LeaseFile(directory).load().isEmpty());
   }
 }

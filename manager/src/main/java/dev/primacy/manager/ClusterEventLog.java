@@ -20,7 +20,7 @@ final class ClusterEventLog {
 
   private final Map<ClusterId, ClusterEvents> clusters = new HashMap<>();
 
-  void published(ControlLoop.Snapshot snapshot) {
+  void onSnapshot(ControlLoop.Snapshot snapshot) {
     ClusterView view = snapshot.view();
     clusters
         .computeIfAbsent(
@@ -31,10 +31,10 @@ final class ClusterEventLog {
                         NoActionText.describe(ApiEnums.NO_ACTION_REASON.write(reason), id.name()),
                     line -> log(id, line),
                     view.now()))
-        .see(view, snapshot.waiting());
+        .logChanges(view, snapshot.waiting());
   }
 
-  void removed(ClusterId cluster) {
+  void onClusterRemoved(ClusterId cluster) {
     clusters.remove(cluster);
     log(cluster, new LogLine(false, "the cluster was deleted"));
   }

@@ -75,32 +75,40 @@ final class ControllerOutputRunner implements ControlLoop.Effects {
   public void run(ClusterId cluster, ControllerOutput output) {
     switch (output) {
       case ControllerOutput.Propose propose -> propose(cluster, propose);
-      case ControllerOutput.Prove(long ticket) -> prove(cluster, ticket);
+      case ControllerOutput.Prove(long ticket) -> proveLeadership(cluster, ticket);
       case ControllerOutput.Send(var node, var order, var record) ->
           agents.send(
-              cluster, node, order.with(copies.of(record, audit.millis())), record.configuration());
+              cluster,
+              node,
+              order.withRecordCopy(copies.getOrEncode(record, audit.millis())),
+              record.configuration());
       case ControllerOutput.ProbeNow(var node) -> probe(cluster, node);
       case ControllerOutput.Ask(var standby, var node) ->
-          address(cluster, node).ifPresent(a -> agents.ask(cluster, standby, node, a));
+          findAddress(cluster, node)
+              .ifPresent(a -> agents.requestPeerProbe(cluster, standby, node, a));
       case ControllerOutput.SwitchOff request -> fences.start(cluster, request);
       case ControllerOutput.CancelSwitchOff(var request) -> fences.cancel(cluster, request);
       case ControllerOutput.Waiting(var reason) ->
           LOGGER.debug("cluster={} waiting={}", cluster, reason);
-      case ControllerOutput.Judged(var node, var judgement) -> judged(cluster, node, judgement);
+      case ControllerOutput.Judged(var node, var judgement) -> onVerdict(cluster, node, judgement);
     }
   }
 
   @Override
-  public SortedMap<NodeId, Duration> fenceCommands(ClusterId cluster) {
+  public SortedMap<NodeId, Duration> fenceCommandTimeouts(ClusterId cluster) {
     return fences.timeouts(cluster);
   }
 
-  private void judged(ClusterId cluster, NodeId node, VerdictWithEvidence judgement) {
+  private void onVerdict(ClusterId cluster, NodeId node, VerdictWithEvidence judgement) {
     log.state()
         .find(cluster)
         .ifPresent(state ->
-            state.nodes().ids().forEach(id -> address(cluster, id).ifPresent(prober::expect)));
-    metrics.count(ManagerMetric.VERDICTS, cluster.name(), ApiEnums.label(judgement.verdict()));
+            state
+                .nodes()
+                .ids()
+                .forEach(id -> findAddress(cluster, id).ifPresent(prober::prefetchAddress)));
+    metrics.increment(
+        ManagerMetric.VERDICTS, cluster.name(), ApiEnums.toMetricLabel(judgement.verdict()));
     LOGGER.debug(
         "cluster={} node={} verdict={} evidence={}",
         cluster,
@@ -130,7 +138,7 @@ final class ControllerOutputRunner implements ControlLoop.Effects {
             });
   }
 
-  private void prove(ClusterId cluster, long ticket) {
+  private void proveLeadership(ClusterId cluster, long ticket) {
     var _ =
         log.confirmLeadership()
             .whenComplete((answer, _) ->
@@ -148,31 +156,31 @@ final class ControllerOutputRunner implements ControlLoop.Effects {
             .map(state -> ConnectionProbe.forDelay(state.policy().times().silent()))
             .orElse(ConnectionProbe.DEFAULT);
     long since = System.nanoTime();
-    address(cluster, node)
+    findAddress(cluster, node)
         .ifPresent(address ->
             prober.probe(
                 address,
                 limits,
                 result -> {
-                  metrics.time(
+                  metrics.recordDuration(
                       ManagerMetric.PROBE,
                       Duration.ofNanos(System.nanoTime() - since),
                       cluster.name(),
-                      ApiEnums.label(result.answer()));
-                  probed(cluster, node, result);
+                      ApiEnums.toMetricLabel(result.answer()));
+                  onProbeResult(cluster, node, result);
                 }));
   }
 
-  private Optional<Address> address(ClusterId cluster, NodeId node) {
+  private Optional<Address> findAddress(ClusterId cluster, NodeId node) {
     return log.state()
         .find(cluster)
         .flatMap(state -> state.nodes().find(node))
         .flatMap(n -> Address.parse(n.settings().replicationAddress()));
   }
 
-  private void probed(ClusterId cluster, NodeId node, ProbeResult probe) {
+  private void onProbeResult(ClusterId cluster, NodeId node, ProbeResult probe) {
     inbox.post(cluster, new ControllerInput.Probed(node, probe));
-    peers.share(
+    peers.shareProbe(
         ShareProbesRequest.newBuilder()
             .setObserver(self.name())
             .addProbes(

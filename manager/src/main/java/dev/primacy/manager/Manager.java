@@ -17,8 +17,8 @@ import dev.primacy.manager.control.LeadershipMover;
 import dev.primacy.manager.control.ReplicatedClusters;
 import dev.primacy.manager.fences.FenceRunner;
 import dev.primacy.manager.fences.FenceTests;
+import dev.primacy.manager.group.DissolveGroupHandler;
 import dev.primacy.manager.group.GroupJoiner;
-import dev.primacy.manager.group.LeaveGroupHandler;
 import dev.primacy.manager.group.MembershipWatch;
 import dev.primacy.manager.group.PeerService;
 import dev.primacy.manager.metrics.DiagnosticGauges;
@@ -88,7 +88,7 @@ public final class Manager implements AutoCloseable {
       ManagerSettings settings, PeerManagers peers, JoinedGroup member, Runnable onIteration)
       throws IOException {
     this.peers = peers;
-    peers.follow(member);
+    peers.useGroupMembers(member);
     ClusterEventLog events = new ClusterEventLog();
     Clock audit = WallClock.clock();
     Metrics metrics = Metrics.ofManager(settings.id().name());
@@ -109,17 +109,17 @@ public final class Manager implements AutoCloseable {
     FenceTests fenceTests = new FenceTests(settings, peers);
     loop =
         new ControlLoop(
-            peers::count,
+            peers::countManagers,
             marks.load(),
             new ControllerOutputRunner(
                 settings.id(), log, agents, prober, fences, peers, this::post, metrics, audit),
             snapshot -> {
-              published(snapshot, operations);
-              events.published(snapshot);
+              onSnapshot(snapshot, operations);
+              events.onSnapshot(snapshot);
             },
             cluster -> {
               topology.withdraw(cluster);
-              events.removed(cluster);
+              events.onClusterRemoved(cluster);
             },
             this::fail,
             onIteration);
@@ -127,8 +127,8 @@ public final class Manager implements AutoCloseable {
     ReplicatedClusters clusters = new ReplicatedClusters(log, loop::snapshots, peers::ping);
     StatusQueries questions =
         new StatusQueries(settings, log, clusters, peers, agents, poolers, fenceTests);
-    LeaveGroupHandler leaveGroup =
-        new LeaveGroupHandler(
+    DissolveGroupHandler leaveGroup =
+        new DissolveGroupHandler(
             settings, member, peers, reason -> ended.complete(new End(reason, true)));
     RequestRouter router = new RequestRouter(settings.id(), log::status, peers);
     List<BindableService> services = new ArrayList<>(List.of(agents, poolers, topology));
@@ -151,16 +151,16 @@ public final class Manager implements AutoCloseable {
             log::status,
             this::post,
             router,
-            leaveGroup::leaveHere,
-            fenceTests::here));
+            leaveGroup::leaveGroupLocally,
+            fenceTests::runLocally));
     history = new AuditQueue(request -> router.call(AuditServiceGrpc.getRecordMethod(), request));
-    server = serve(settings, services);
-    metrics.gauges(
+    server = startGrpcServer(settings, services);
+    metrics.setGaugeSource(
         new ManagerGauges(log::status, loop::snapshots, agents::details, Manager::now)
-            .andThen(page -> page.set(ManagerMetric.SUBSCRIBERS, topology.subscribers()))
+            .andThen(page -> page.set(ManagerMetric.SUBSCRIBERS, topology.countSubscribers()))
             .andThen(
                 new DiagnosticGauges(
-                    log::status, () -> questions.status("", CertificateLimits.NONE)))
+                    log::status, () -> questions.buildStatus("", CertificateLimits.NONE)))
             .andThen(poolers::addGauges)
             .andThen(page -> addCertificateGauge(page, settings)));
     http =
@@ -191,7 +191,7 @@ public final class Manager implements AutoCloseable {
             settings.tls().map(TlsFiles::revoked).orElseGet(RevokedCertificates::new));
     PeerManagers peers = new PeerManagers(settings);
     try {
-      JoinedGroup member = GroupJoiner.await(settings, peers, onIteration);
+      JoinedGroup member = GroupJoiner.awaitMembership(settings, peers, onIteration);
       member.log().addListener(revocations);
       Manager manager = new Manager(settings, peers, member, onIteration);
       manager.run();
@@ -202,21 +202,21 @@ public final class Manager implements AutoCloseable {
     }
   }
 
-  private Server serve(ManagerSettings settings, List<BindableService> services)
+  private Server startGrpcServer(ManagerSettings settings, List<BindableService> services)
       throws IOException {
     HealthStatusManager health = new HealthStatusManager();
     NettyServerBuilder builder =
-        ApiPort.server(settings, history::add, callers::add)
+        ApiPort.createServerBuilder(settings, history::add, callers::add)
             .addService(health.getHealthService())
             .addService(ProtoReflectionServiceV1.newInstance());
     services.forEach(builder::addService);
-    return PortOpener.on(settings.self().api(), "api", () -> builder.build().start());
+    return PortOpener.open(settings.self().api(), "api", () -> builder.build().start());
   }
 
   private void run() {
     Thread.ofPlatform().name("control").start(loop);
     log.addListener(loop);
-    marks.keep(loop::snapshots);
+    marks.startSavingPeriodically(loop::snapshots);
     placement.start(this::fail);
     pauseExpiry.start(this::fail);
     membership.start();
@@ -225,17 +225,17 @@ public final class Manager implements AutoCloseable {
   private static void addCertificateGauge(GaugeReadings page, ManagerSettings settings) {
     settings
         .tls()
-        .ifPresent(own -> page.set(ManagerMetric.CERTIFICATE, own.remaining().toSeconds()));
+        .ifPresent(own -> page.set(ManagerMetric.CERTIFICATE, own.remainingValidity().toSeconds()));
   }
 
   private static MonoTime now() {
     return new MonoTime(System.nanoTime());
   }
 
-  private void published(ControlLoop.Snapshot snapshot, OperationCounts operations) {
-    topology.published(snapshot); // first, so that a bug in the others keeps nothing from clients
+  private void onSnapshot(ControlLoop.Snapshot snapshot, OperationCounts operations) {
+    topology.onSnapshot(snapshot); // first, so that a bug in the others keeps nothing from clients
     if (!snapshot.isOutdated()) {
-      poolers.published(snapshot);
+      poolers.onSnapshot(snapshot);
     }
     operations.update(snapshot.view().state());
   }
@@ -248,7 +248,7 @@ public final class Manager implements AutoCloseable {
   private void fail(String reason) {
     ended.complete(
         membership
-            .outdated()
+            .detectStaleMembership()
             .map(removed -> new End(removed, true))
             .orElseGet(() -> new End(reason, false)));
   }

@@ -48,7 +48,7 @@ final class ManagerPages {
       HttpPort.Page statusPage)
       throws IOException {
     HttpServer http =
-        PortOpener.on(
+        PortOpener.open(
             address,
             "http",
             () -> HttpPort.open(new InetSocketAddress(address.host(), address.port()), tls));
@@ -58,21 +58,22 @@ final class ManagerPages {
             "/",
             statusPage,
             "/health",
-            (exchange, _) -> answer(exchange, status.get()),
+            (exchange, _) -> answerHealthCheck(exchange, status.get()),
             MetricsPage.PATH,
-            (exchange, limits) -> metrics(metrics, limits).handle(exchange));
-    pages.forEach((path, page) -> http.createContext(path, HttpPort.guarded(tls, page)));
+            (exchange, limits) -> createMetricsPage(metrics, limits).handle(exchange));
+    pages.forEach(
+        (path, page) -> http.createContext(path, HttpPort.guardAgainstRevoked(tls, page)));
     http.start();
     return http;
   }
 
-  private static MetricsPage metrics(Metrics metrics, CertificateLimits limits) {
-    return limits.reachesAllClusters()
+  private static MetricsPage createMetricsPage(Metrics metrics, CertificateLimits limits) {
+    return limits.allowsAllClusters()
         ? new MetricsPage(metrics)
-        : new MetricsPage(metrics, cluster -> cluster.isEmpty() || limits.reaches(cluster));
+        : new MetricsPage(metrics, cluster -> cluster.isEmpty() || limits.allowsCluster(cluster));
   }
 
-  private static void answer(HttpExchange exchange, LogStatus log) throws IOException {
+  private static void answerHealthCheck(HttpExchange exchange, LogStatus log) throws IOException {
     boolean healthy = log.alive() && log.leader().isPresent();
     JsonObject health = new JsonObject();
     health.addProperty("role", log.role().name().toLowerCase(Locale.ROOT));

@@ -44,12 +44,12 @@ public record StatusPage(
         name -> {
           boolean isKnown =
               Names.isName(name)
-                  && limits.reaches(name)
+                  && limits.allowsCluster(name)
                   && queries.clusters().snapshots().containsKey(new ClusterId(name));
-          StatusResponse status = queries.status(isKnown ? name : "", limits);
-          return ClusterSummaries.summarize(new LimitedAnswers(limits).of(status));
+          StatusResponse status = queries.buildStatus(isKnown ? name : "", limits);
+          return ClusterSummaries.summarize(new LimitedAnswers(limits).filter(status));
         },
-        queries::history);
+        queries::buildHistory);
   }
 
   @Override
@@ -58,17 +58,18 @@ public record StatusPage(
       String root = exchange.getHttpContext().getPath();
       String path = exchange.getRequestURI().getPath().substring(root.length());
       switch (exchange.getRequestMethod() + " /" + path) {
-        case "GET /" -> send(exchange, "text/html", file("page.html"));
-        case "GET /page.css" -> send(exchange, "text/css", file("page.css"));
-        case "GET /page.js" -> send(exchange, "text/javascript", file("page.js"));
+        case "GET /" -> send(exchange, "text/html", readResource("page.html"));
+        case "GET /page.css" -> send(exchange, "text/css", readResource("page.css"));
+        case "GET /page.js" -> send(exchange, "text/javascript", readResource("page.js"));
         case "GET /state" ->
-            send(exchange, "application/json", state(exchange.getRequestURI().getQuery()));
+            send(
+                exchange, "application/json", renderStateJson(exchange.getRequestURI().getQuery()));
         default -> exchange.sendResponseHeaders(NOT_FOUND, NO_BODY);
       }
     }
   }
 
-  private byte[] state(@Nullable String wanted) throws IOException {
+  private byte[] renderStateJson(@Nullable String wanted) throws IOException {
     StatusResponse status = statusOf.apply(wanted == null ? "" : wanted);
     JsonArray operations = new JsonArray();
     if (status.getClustersCount() > 0) {
@@ -84,7 +85,7 @@ public record StatusPage(
     return state.toString().getBytes(StandardCharsets.UTF_8);
   }
 
-  private static byte[] file(String name) throws IOException {
+  private static byte[] readResource(String name) throws IOException {
     try (InputStream in = Objects.requireNonNull(StatusPage.class.getResourceAsStream(name))) {
       return in.readAllBytes();
     }

@@ -79,7 +79,7 @@ public final class CallingAgent {
 
                   @Override
                   public void onError(Throwable failure) {
-                    Refusal.in(failure)
+                    Refusal.fromFailure(failure)
                         .ifPresentOrElse(
                             refused::complete, () -> refused.completeExceptionally(failure));
                     channel.shutdownNow();
@@ -95,7 +95,8 @@ public final class CallingAgent {
                     .setCluster(cluster.name())
                     .setNode(node)
                     .setInstance(instance)
-                    .setSettings(ValueMapper.write(NodeSettings.at("host" + instance + ":5432")))
+                    .setSettings(
+                        ValueMapper.write(NodeSettings.forAddress("host" + instance + ":5432")))
                     .setFeatureLevel(1))
             .build());
   }
@@ -104,7 +105,7 @@ public final class CallingAgent {
     AgentReport report =
         new AgentReport(
             new NodeId(node),
-            NodeSettings.at(node + ".example:5432"),
+            NodeSettings.forAddress(node + ".example:5432"),
             new Incarnation(instance, facts.incarnation()),
             memory,
             facts,

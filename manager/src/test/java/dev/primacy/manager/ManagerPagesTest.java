@@ -33,7 +33,7 @@ final class ManagerPagesTest {
 
   @BeforeEach
   void serve() throws Exception {
-    metrics.gauges(
+    metrics.setGaugeSource(
         new ManagerGauges(
             log::status, TreeMap::new, _ -> Map.of(), () -> new MonoTime(System.nanoTime())));
     http =

@@ -187,7 +187,7 @@ public enum AgentMetric implements Metric {
   }
 
   @Override
-  public String series() {
+  public String seriesName() {
     return series;
   }
 
@@ -202,7 +202,7 @@ public enum AgentMetric implements Metric {
   }
 
   @Override
-  public String meaning() {
+  public String helpText() {
     return meaning;
   }
 

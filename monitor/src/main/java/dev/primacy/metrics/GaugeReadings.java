@@ -24,7 +24,7 @@ public final class GaugeReadings {
     if (all == null) {
       throw new IllegalArgumentException(metric + " is no gauge of this process");
     }
-    all.add(Row.of(tags(metric, labels), value));
+    all.add(Row.of(buildTags(metric, labels), value));
   }
 
   public void set(Metric metric, long value, String... labels) {
@@ -35,7 +35,7 @@ public final class GaugeReadings {
     set(metric, value ? 1.0 : 0.0, labels);
   }
 
-  static Tags tags(Metric metric, String... labels) {
+  static Tags buildTags(Metric metric, String... labels) {
     List<String> names = metric.labels();
     if (names.size() != labels.length) {
       throw new IllegalArgumentException(metric + " is labelled by " + names);

@@ -369,7 +369,7 @@ public enum ManagerMetric implements Metric {
   }
 
   @Override
-  public String series() {
+  public String seriesName() {
     return series;
   }
 
@@ -384,7 +384,7 @@ public enum ManagerMetric implements Metric {
   }
 
   @Override
-  public String meaning() {
+  public String helpText() {
     return meaning;
   }
 

@@ -9,7 +9,7 @@ import java.util.List;
 public sealed interface Metric permits ManagerMetric, AgentMetric {
 
   /** The metric's name in Prometheus. A counter's name ends in {@code _total}. */
-  String series();
+  String seriesName();
 
   Kind kind();
 
@@ -17,7 +17,7 @@ public sealed interface Metric permits ManagerMetric, AgentMetric {
   List<String> labels();
 
   /** The help text for operators: what the value means. */
-  String meaning();
+  String helpText();
 
   /** Which processes export the metric. */
   Exporter exporter();

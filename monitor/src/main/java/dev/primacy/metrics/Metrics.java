@@ -38,7 +38,9 @@ public final class Metrics {
       if (metric.kind() == Metric.Kind.GAUGE) {
         gauges.put(
             metric,
-            MultiGauge.builder(metric.series()).description(metric.meaning()).register(registry));
+            MultiGauge.builder(metric.seriesName())
+                .description(metric.helpText())
+                .register(registry));
       }
     }
   }
@@ -55,43 +57,43 @@ public final class Metrics {
    * Sets the source of the gauges. It is called for each request of the page, on the request's
    * thread.
    */
-  public void gauges(Consumer<GaugeReadings> gaugeSource) {
+  public void setGaugeSource(Consumer<GaugeReadings> gaugeSource) {
     source = gaugeSource;
   }
 
-  public void count(Metric metric, String... labels) {
-    String series = metric.series();
+  public void increment(Metric metric, String... labels) {
+    String series = metric.seriesName();
     Counter.builder(series.substring(0, series.length() - "_total".length()))
-        .description(metric.meaning())
-        .tags(GaugeReadings.tags(metric, labels))
+        .description(metric.helpText())
+        .tags(GaugeReadings.buildTags(metric, labels))
         .register(registry)
         .increment();
   }
 
-  public void time(Metric metric, Duration took, String... labels) {
-    histogram(metric, labels).record(took);
+  public void recordDuration(Metric metric, Duration took, String... labels) {
+    getOrCreateHistogram(metric, labels).record(took);
   }
 
   /**
    * Exports a histogram from now on, even before its first value. This also does the slow
    * first-time setup early, for cases in which the first measured call must be fast.
    */
-  public void expect(Metric metric, String... labels) {
-    var _ = histogram(metric, labels);
+  public void registerHistogram(Metric metric, String... labels) {
+    var _ = getOrCreateHistogram(metric, labels);
   }
 
-  private Timer histogram(Metric metric, String... labels) {
+  private Timer getOrCreateHistogram(Metric metric, String... labels) {
     return histograms.computeIfAbsent(
         new Series(metric, List.of(labels)),
         _ ->
-            Timer.builder(metric.series())
-                .description(metric.meaning())
-                .tags(GaugeReadings.tags(metric, labels))
-                .serviceLevelObjectives(bounds(metric.kind()))
+            Timer.builder(metric.seriesName())
+                .description(metric.helpText())
+                .tags(GaugeReadings.buildTags(metric, labels))
+                .serviceLevelObjectives(chooseBuckets(metric.kind()))
                 .register(registry));
   }
 
-  private static Duration[] bounds(Metric.Kind kind) {
+  private static Duration[] chooseBuckets(Metric.Kind kind) {
     int[] millis =
         switch (kind) {
           case GAUGE, COUNTER -> throw new IllegalArgumentException(kind + " has no buckets");
@@ -104,7 +106,7 @@ public final class Metrics {
   }
 
   /** Returns all metrics in the text format of Prometheus, version 0.0.4. */
-  public synchronized String page() {
+  public synchronized String renderPage() {
     Map<Metric, List<Row<?>>> rows = new LinkedHashMap<>();
     gauges.keySet().forEach(metric -> rows.put(metric, new ArrayList<>()));
     source.accept(new GaugeReadings(rows));

@@ -21,7 +21,7 @@ public final class MetricsPage implements HttpHandler {
   private final Supplier<String> text;
 
   public MetricsPage(Metrics metrics) {
-    text = metrics::page;
+    text = metrics::renderPage;
   }
 
   /** Leaves out the series of each cluster that is not shown. */
@@ -29,7 +29,7 @@ public final class MetricsPage implements HttpHandler {
     text =
         () ->
             metrics
-                .page()
+                .renderPage()
                 .lines()
                 .filter(line ->
                     CLUSTER.matcher(line).results().allMatch(label -> isShown.test(label.group(1))))

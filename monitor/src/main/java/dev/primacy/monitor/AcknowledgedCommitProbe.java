@@ -23,7 +23,7 @@ public final class AcknowledgedCommitProbe implements AutoCloseable {
 
   private final LocalServerSettings config;
   private final LongConsumer acknowledged;
-  private final BackgroundTask task = BackgroundTask.named("health-commit");
+  private final BackgroundTask task = BackgroundTask.create("health-commit");
   private volatile @Nullable SuperuserSession session;
 
   /**
@@ -36,7 +36,7 @@ public final class AcknowledgedCommitProbe implements AutoCloseable {
   }
 
   /** Asks for a commit that begins after this call, and returns at once. */
-  public void request() {
+  public void requestCommit() {
     task.request(() -> {
       // The kept session may be from before a restart of the server.
       boolean wasKept = session != null;

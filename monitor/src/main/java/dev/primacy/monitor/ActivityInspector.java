@@ -72,7 +72,7 @@ public final class ActivityInspector {
   public ActivityInspector(LocalServerSettings config, Duration longThreshold) {
     this.config = config;
     this.longThreshold = longThreshold;
-    this.inventory = new RecentInventory(() -> InventoryScan.of(config));
+    this.inventory = new RecentInventory(() -> InventoryScan.scan(config));
   }
 
   /** The activity that was found within about a second, or the reason why that failed. */
@@ -83,10 +83,10 @@ public final class ActivityInspector {
   }
 
   public Result inspect() {
-    Deadline due = Deadline.in(INVENTORY_WAIT);
+    Deadline due = Deadline.after(INVENTORY_WAIT);
     try (SuperuserSession session = SuperuserSession.open(config, QUERY_TIMEOUT)) {
       session.execute("set statement_timeout = " + QUERY_TIMEOUT.toMillis());
-      return new Result.Found(inspect(session).setInventory(inventory.by(due)).build());
+      return new Result.Found(inspect(session).setInventory(inventory.awaitOrGetLast(due)).build());
     } catch (SQLException e) {
       return new Result.Failed(String.valueOf(e.getMessage()));
     }
@@ -96,7 +96,7 @@ public final class ActivityInspector {
 
   private ServerActivity.Builder inspect(SuperuserSession session) throws SQLException {
     Counted found =
-        session.one(
+        session.queryOne(
             COUNTS.replace("${LONG}", String.valueOf(longThreshold.toSeconds())),
             ActivityInspector::read);
     if (found.version() >= FIRST_WITH_DATABASE_COLLATIONS) {

@@ -42,7 +42,7 @@ final class ClosedStandbyCheck {
 
   private final LocalInstance instance;
   private final IncarnationObservations observations;
-  private final BackgroundTask examination = BackgroundTask.named("closed-standby");
+  private final BackgroundTask examination = BackgroundTask.create("closed-standby");
   private long incarnation;
   private long lockedIncarnation;
   private long toExamine; // an incarnation, or 0
@@ -65,11 +65,11 @@ final class ClosedStandbyCheck {
   /** Returns empty unless the server is a standby whose sessions wait for a lock. */
   Optional<ObservedServer> findLocked(Postmaster running) throws IOException {
     boolean locked = instance.directory().runsAsStandby() && running.hasWaitingLocalSession();
-    observations.locked(locked);
+    observations.setLockedOut(locked);
     if (!locked) {
       return Optional.empty();
     }
-    Optional<Upstream> upstream = upstream(running);
+    Optional<Upstream> upstream = readUpstream(running);
     if (upstream.isPresent()) {
       return Optional.of(new ObservedServer.Unresponsive(LOCKED, upstream));
     }
@@ -77,23 +77,23 @@ final class ClosedStandbyCheck {
       lockedIncarnation = running.incarnation();
       examination.postpone(Duration.ZERO);
     }
-    Optional<Position> end = observations.closedEnd(running);
+    Optional<Position> end = observations.findClosedStandbyWalEnd(running);
     if (end.isEmpty()) {
       toExamine = running.incarnation();
       return Optional.of(new ObservedServer.Unresponsive(LOCKED));
     }
-    return Optional.of(detached(end.get()));
+    return Optional.of(buildDetachedStandby(end.get()));
   }
 
   /** Returns empty if the server has just started, or is no standby. */
-  Optional<ObservedServer> find(Postmaster running) throws IOException {
+  Optional<ObservedServer> observe(Postmaster running) throws IOException {
     if (!(running.status().equals(CLOSED) || running.isWarmStandby())
         || !instance.directory().startsAsStandby()) {
       return Optional.empty();
     }
-    Optional<Position> end = observations.closedEnd(running);
+    Optional<Position> end = observations.findClosedStandbyWalEnd(running);
     if (end.isEmpty()) {
-      String now = running.recoveryProgress();
+      String now = running.readRecoveryProgress();
       if (running.isWarmStandby()) {
         examination.postpone(Duration.ZERO); // it will not open by itself
       } else if (incarnation != running.incarnation() || now.isEmpty() || !progress.equals(now)) {
@@ -106,17 +106,17 @@ final class ClosedStandbyCheck {
     if (end.isEmpty()) {
       return Optional.empty();
     }
-    Optional<Upstream> upstream = upstream(running);
+    Optional<Upstream> upstream = readUpstream(running);
     return Optional.of(
         upstream.isEmpty()
-            ? detached(end.get())
+            ? buildDetachedStandby(end.get())
             : new ObservedServer.Unresponsive(EXPLANATION, upstream));
   }
 
-  private ObservedServer detached(Position end) throws IOException {
+  private ObservedServer buildDetachedStandby(Position end) throws IOException {
     return new ObservedServer.Standby(
         end,
-        instance.directory().history().lineage(end.timeline().number()),
+        instance.directory().historyFiles().readLineage(end.timeline().number()),
         true,
         Optional.empty(),
         false,
@@ -136,17 +136,17 @@ final class ClosedStandbyCheck {
     toExamine = 0;
     if (wanted != 0) {
       examination.start(
-          BEFORE_NEXT, () -> instance.gate().run(ChangeKind.NOTES, () -> examine(wanted)));
+          BEFORE_NEXT, () -> instance.gate().run(ChangeKind.NOTES, () -> findWalEnd(wanted)));
     }
   }
 
-  private void examine(long forIncarnation) {
+  private void findWalEnd(long forIncarnation) {
     try {
-      IntactWal.end(
+      IntactWal.findEnd(
               instance.config(),
-              new WalOriginals(instance)::keep,
-              Deadline.in(LIMIT, () -> !instance.gate().allows(ChangeKind.NOTES)))
-          .ifPresent(end -> observations.closedAt(forIncarnation, end));
+              new WalOriginals(instance)::saveCopy,
+              Deadline.after(LIMIT, () -> !instance.gate().allows(ChangeKind.NOTES)))
+          .ifPresent(end -> observations.recordClosedStandbyWalEnd(forIncarnation, end));
     } catch (IOException e) {
       // The next attempt follows. Until then the server counts as one that does not answer.
     }
@@ -157,10 +157,10 @@ final class ClosedStandbyCheck {
    * start, and again if the file was changed since. After such a change to no upstream, it is not
    * certain whether the server has read it.
    */
-  private Optional<Upstream> upstream(Postmaster running) throws IOException {
-    AutoConf file = instance.directory().autoConf();
+  private Optional<Upstream> readUpstream(Postmaster running) throws IOException {
+    AutoConf file = instance.directory().readAutoConf();
     Optional<Upstream> named =
-        file.value(OwnedSettings.PRIMARY_CONNINFO).flatMap(ConnInfo::upstream);
+        file.getValue(OwnedSettings.PRIMARY_CONNINFO).flatMap(ConnInfo::parseUpstream);
     long changed = Files.getLastModifiedTime(instance.directory().autoConfFile()).toMillis() / 1000;
     return named.isEmpty() && changed > running.startSeconds() ? Optional.of(UNKNOWN) : named;
   }

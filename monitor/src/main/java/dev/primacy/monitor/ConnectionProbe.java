@@ -61,14 +61,14 @@ public record ConnectionProbe(Duration connect, Duration total) {
   }
 
   /** Probes {@code address}. The result is empty if it says nothing about the server. */
-  public Optional<Answer> of(Address address) {
+  public Optional<Answer> probe(Address address) {
     long began = System.nanoTime();
-    Optional<Answer> answer = bounded(address);
+    Optional<Answer> answer = probeWithTimeout(address);
     boolean late = System.nanoTime() - began > total.plus(LATE).toNanos();
     return answer.filter(a -> !late || (a != Answer.TIMED_OUT && a != Answer.MUTE));
   }
 
-  private Optional<Answer> bounded(Address address) {
+  private Optional<Answer> probeWithTimeout(Address address) {
     FutureTask<Optional<Answer>> attempt = new FutureTask<>(() -> attempt(address));
     Thread.ofVirtual().name("probe-" + address).start(attempt);
     try {
@@ -84,11 +84,11 @@ public record ConnectionProbe(Duration connect, Duration total) {
   }
 
   private Optional<Answer> attempt(Address address) {
-    Deadline deadline = Deadline.in(total);
+    Deadline deadline = Deadline.after(total);
     try (Socket socket = new Socket()) {
       InetSocketAddress server = new InetSocketAddress(address.host(), address.port());
-      socket.connect(server, millis(deadline.orIn(connect)));
-      return firstAnswer(socket, deadline);
+      socket.connect(server, toSocketTimeout(deadline.limitTo(connect)));
+      return readFirstAnswer(socket, deadline);
     } catch (UnknownHostException e) {
       return Optional.empty();
     } catch (SocketTimeoutException | NoRouteToHostException e) {
@@ -101,9 +101,10 @@ public record ConnectionProbe(Duration connect, Duration total) {
     }
   }
 
-  private static Optional<Answer> firstAnswer(Socket socket, Deadline deadline) throws IOException {
-    socket.getOutputStream().write(startupMessage());
-    socket.setSoTimeout(millis(deadline));
+  private static Optional<Answer> readFirstAnswer(Socket socket, Deadline deadline)
+      throws IOException {
+    socket.getOutputStream().write(buildStartupMessage());
+    socket.setSoTimeout(toSocketTimeout(deadline));
     InputStream in = socket.getInputStream();
     try {
       int type = in.read();
@@ -121,14 +122,14 @@ public record ConnectionProbe(Duration connect, Duration total) {
     }
   }
 
-  private static byte[] startupMessage() {
+  private static byte[] buildStartupMessage() {
     byte[] parameters = PARAMETERS.getBytes(US_ASCII);
     int length = 2 * Integer.BYTES + parameters.length;
     return ByteBuffer.allocate(length).putInt(length).putInt(PROTOCOL_3_0).put(parameters).array();
   }
 
   /** At least 1: a socket takes 0 for no limit. */
-  private static int millis(Deadline deadline) {
+  private static int toSocketTimeout(Deadline deadline) {
     return Math.max(1, Math.toIntExact(deadline.remaining().toMillis()));
   }
 }

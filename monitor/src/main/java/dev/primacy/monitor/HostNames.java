@@ -39,12 +39,12 @@ public final class HostNames {
   }
 
   /** Begins a lookup for later use, and returns at once. */
-  void learn(Address address) {
+  void prefetch(Address address) {
     var _ = lookUp(address.host());
   }
 
   /** Returns the IP address that the name has now; empty if there is none in time. */
-  public Optional<Address> current(Address address) {
+  public Optional<Address> resolveNow(Address address) {
     if (IP_ADDRESS.matcher(address.host()).matches()) {
       return Optional.of(address);
     }
@@ -56,16 +56,16 @@ public final class HostNames {
   }
 
   /** Returns the IP address that the name had last. Waits only if it has had none yet. */
-  Optional<Address> last(Address address) {
-    return known(address).or(() -> current(address));
+  Optional<Address> getLastResolved(Address address) {
+    return getCachedAndRefresh(address).or(() -> resolveNow(address));
   }
 
   /** Returns at once the IP address that the name had last, and renews it for the next call. */
-  public Optional<Address> known(Address address) {
+  public Optional<Address> getCachedAndRefresh(Address address) {
     if (IP_ADDRESS.matcher(address.host()).matches()) {
       return Optional.of(address);
     }
-    learn(address);
+    prefetch(address);
     return Optional.ofNullable(known.get(address.host()))
         .map(ip -> new Address(ip, address.port()));
   }

@@ -36,8 +36,8 @@ public final class IncarnationObservations {
    */
   private record Settled(Lsn end, Lsn received) {
 
-    boolean isStill(ServerState state) {
-      return WalEndFinder.received(state).equals(received) && !state.replayed().isAfter(end);
+    boolean isStillValid(ServerState state) {
+      return WalEndFinder.findReceivedEnd(state).equals(received) && !state.replayed().isAfter(end);
     }
   }
 
@@ -61,7 +61,7 @@ public final class IncarnationObservations {
     heardAtNanos = null;
     proven = null;
     archiveUsed = false;
-    forgetEnd();
+    forgetWalEnd();
     return true;
   }
 
@@ -70,9 +70,9 @@ public final class IncarnationObservations {
   }
 
   public void observe(ServerState state) {
-    archiveUsed |= state.restores();
-    if (state.receiver() || state.restores()) {
-      forgetEnd();
+    archiveUsed |= state.mayRestoreFromArchive();
+    if (state.receiver() || state.mayRestoreFromArchive()) {
+      forgetWalEnd();
     }
     state
         .heardMillisAgo()
@@ -80,7 +80,7 @@ public final class IncarnationObservations {
   }
 
   /** Forgets the final WAL end, because it may change from now on. */
-  public void forgetEnd() {
+  public void forgetWalEnd() {
     settled = null;
     grace = null;
   }
@@ -94,28 +94,29 @@ public final class IncarnationObservations {
    * So the disk holds no more than was received or replayed, whichever is further. But after a
    * restart, or if an archive supplied WAL, all local WAL must be replayed first.
    */
-  public Optional<Lsn> settledEnd(ServerState state) {
+  public Optional<Lsn> findFinalWalEnd(ServerState state) {
     observe(state);
-    if (state.receiver() || state.restores()) {
+    if (state.receiver() || state.mayRestoreFromArchive()) {
       return Optional.empty();
     }
-    if (settled != null && !settled.isStill(state)) {
-      forgetEnd();
+    if (settled != null && !settled.isStillValid(state)) {
+      forgetWalEnd();
     }
     if (settled == null) {
-      settle(state);
+      determineFinalWalEnd(state);
     }
     return Optional.ofNullable(settled).map(Settled::end);
   }
 
-  private void settle(ServerState state) {
+  private void determineFinalWalEnd(ServerState state) {
     // After an archive was in use, one observation is not enough. The startup process may be parked
     // but not yet know that the archive is switched off.
     if (knowsWhatWasReceived(state)) {
-      settled = new Settled(WalEndFinder.received(state), WalEndFinder.received(state));
+      settled =
+          new Settled(WalEndFinder.findReceivedEnd(state), WalEndFinder.findReceivedEnd(state));
     } else if (state.parkedAt().isPresent() && (!archiveUsed || isGraceOver())) {
       archiveUsed = false;
-      settled = new Settled(state.parkedAt().get(), WalEndFinder.received(state));
+      settled = new Settled(state.parkedAt().get(), WalEndFinder.findReceivedEnd(state));
     }
   }
 
@@ -131,7 +132,7 @@ public final class IncarnationObservations {
    * Explains why the final WAL end is unknown: the rest must be replayed first, and replay is
    * blocked.
    */
-  Optional<String> trouble(ServerState state) {
+  Optional<String> explainUnknownWalEnd(ServerState state) {
     boolean waits = !state.receiver() && settled == null && !knowsWhatWasReceived(state);
     return state
         .heldUp()
@@ -144,7 +145,7 @@ public final class IncarnationObservations {
 
   private boolean isGraceOver() {
     if (grace == null) {
-      grace = Deadline.in(GRACE);
+      grace = Deadline.after(GRACE);
     }
     return grace.hasPassed();
   }
@@ -155,12 +156,12 @@ public final class IncarnationObservations {
   }
 
   /** Notes where the WAL of a server ends that accepts no sessions. May be called by any thread. */
-  synchronized void closedAt(long forIncarnation, Position end) {
+  synchronized void recordClosedStandbyWalEnd(long forIncarnation, Position end) {
     closed = Optional.of(new Closed(forIncarnation, end));
   }
 
   /** Notes whether a lock keeps the agent out of a server that accepts connections. */
-  synchronized void locked(boolean isLocked) {
+  synchronized void setLockedOut(boolean isLocked) {
     lockedIncarnation = isLocked ? incarnation : 0;
   }
 
@@ -168,13 +169,13 @@ public final class IncarnationObservations {
    * Returns where the WAL of a server ended when it started, if it is known to accept no sessions
    * since; otherwise empty.
    */
-  public synchronized Optional<Position> closedEnd(Postmaster postmaster) {
+  public synchronized Optional<Position> findClosedStandbyWalEnd(Postmaster postmaster) {
     return postmaster.acceptsSessions() && lockedIncarnation != postmaster.incarnation()
         ? Optional.empty()
         : closed.filter(c -> c.incarnation() == postmaster.incarnation()).map(Closed::end);
   }
 
-  public void loaded(Proven rule) {
+  public void recordProvenRule(Proven rule) {
     proven = rule;
   }
 
@@ -182,15 +183,15 @@ public final class IncarnationObservations {
    * Forgets the proven rule. As soon as the loading of another rule begins, each walsender may use
    * a different one.
    */
-  public void loading() {
+  public void forgetProvenRule() {
     proven = null;
   }
 
-  public Optional<Proven> proven() {
+  public Optional<Proven> provenRule() {
     return Optional.ofNullable(proven);
   }
 
-  Optional<Loaded> loaded() {
-    return proven().map(p -> new Loaded(p.number(), p.barrier()));
+  Optional<Loaded> loadedRule() {
+    return provenRule().map(p -> new Loaded(p.number(), p.barrier()));
   }
 }

@@ -86,7 +86,7 @@ public final class InventoryScan {
   }
 
   private record Unlogged(String name, boolean sequence, long bytes) {
-    String words() {
+    String describe() {
       return sequence
           ? "the sequence " + name
           : "%s (%s)"
@@ -107,7 +107,7 @@ public final class InventoryScan {
   }
 
   /** Takes some milliseconds for each database. If the server fails, the result is incomplete. */
-  public static ServerInventory of(LocalServerSettings config) {
+  public static ServerInventory scan(LocalServerSettings config) {
     try {
       return new InventoryScan(config).run();
     } catch (SQLException e) {
@@ -125,12 +125,12 @@ public final class InventoryScan {
       rules = session.query(CLIENT_RULES, row -> row.getString(1));
       available =
           session.query("select name from pg_available_extensions", row -> row.getString(1));
-      path = session.one(LIBRARY_PATH, Pair::read);
+      path = session.queryOne(LIBRARY_PATH, Pair::read);
       session
           .query(SETTINGS, Pair::read)
           .forEach(s -> settings.put(s.name(), s.value().replace(" ", "")));
     }
-    databases.forEach(database -> visit(database.name(), database.value()));
+    databases.forEach(database -> scanDatabase(database.name(), database.value()));
     extensions.stream()
         .filter(name -> !available.contains(name))
         .forEach(name -> missing.add("the extension " + name));
@@ -139,14 +139,14 @@ public final class InventoryScan {
         .forEach(name -> missing.add("the library " + name));
     return ServerInventory.newBuilder()
         .addAllMissing(missing)
-        .addAllUnlogged(largestUnlogged())
+        .addAllUnlogged(listLargestUnlogged())
         .putAllSettings(settings)
         .addAllClientRules(rules)
         .setIncomplete(!complete)
         .build();
   }
 
-  private void visit(String database, String locale) {
+  private void scanDatabase(String database, String locale) {
     try (SuperuserSession session = SuperuserSession.open(config, database, ANSWER)) {
       read(session, database);
     } catch (SQLException e) {
@@ -164,7 +164,7 @@ public final class InventoryScan {
   }
 
   private void read(SuperuserSession session, String database) {
-    Deadline end = Deadline.in(VISIT.multipliedBy(2));
+    Deadline end = Deadline.after(VISIT.multipliedBy(2));
     try {
       session.execute("set statement_timeout = " + VISIT.toMillis());
       libraries.addAll(session.query(LIBRARIES, row -> row.getString(1)));
@@ -176,7 +176,7 @@ public final class InventoryScan {
                   new Unlogged(
                       database + "." + row.getString(1),
                       row.getBoolean(2),
-                      size(row.getString(3)) + size(row.getString(4)))));
+                      measureTableSize(row.getString(3)) + measureTableSize(row.getString(4)))));
       for (Pair collation : session.query(COLLATIONS, Pair::read)) {
         if (end.hasPassed()) {
           complete = false;
@@ -197,7 +197,7 @@ public final class InventoryScan {
         "select coalesce(pg_collation_actual_version(%s), ''), 'a'::text < 'b' collate %s"
             .formatted(collation.value(), collation.name());
     try {
-      settings.put("the version of " + name, session.one(sql, row -> row.getString(1)));
+      settings.put("the version of " + name, session.queryOne(sql, row -> row.getString(1)));
     } catch (SQLException e) {
       if (!isNotLoaded(e)) {
         throw e;
@@ -220,7 +220,7 @@ public final class InventoryScan {
   }
 
   /** Adds up the files of one table. Each holds at most 1 GB. */
-  private long size(String file) {
+  private long measureTableSize(String file) {
     return file.isEmpty()
         ? 0
         : IntStream.iterate(0, i -> i + 1)
@@ -230,13 +230,13 @@ public final class InventoryScan {
             .sum();
   }
 
-  private List<String> largestUnlogged() {
+  private List<String> listLargestUnlogged() {
     Stream<String> largest =
         unlogged.stream()
             .sorted(
                 Comparator.comparingLong(Unlogged::bytes).reversed().thenComparing(Unlogged::name))
             .limit(MOST_UNLOGGED)
-            .map(Unlogged::words);
+            .map(Unlogged::describe);
     int more = unlogged.size() - MOST_UNLOGGED;
     return Stream.concat(largest, more > 0 ? Stream.of(more + " more") : Stream.empty()).toList();
   }

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class LocalCommitProbe implements AutoCloseable {
 
-  private static final Duration PAUSE = Duration.ofSeconds(1);
-  private static final Duration PAUSE_WHILE_IDLE = Duration.ofMinutes(10);
+  private static final Duration INTERVAL = Duration.ofSeconds(1);
+  private static final Duration INTERVAL_WHILE_IDLE = Duration.ofMinutes(10);
 
   // A WAL message leaves no row behind, and logical decoding plugins ignore its prefix.
   private static final String COMMIT =
@@ -41,13 +41,13 @@ final class LocalCommitProbe implements AutoCloseable {
   private final LocalServerSettings config;
   private final Consumer<Duration> committed;
   private final ObservedDuration waited = new ObservedDuration();
-  private final BackgroundTask commits = BackgroundTask.named("commit-probe");
+  private final BackgroundTask commits = BackgroundTask.create("commit-probe");
   private volatile @Nullable SuperuserSession session;
   private volatile @Nullable Long committingSince;
   private long incarnation;
   // Both are used only by the thread that commits.
   private long nextTransaction;
-  private Deadline idleUntil = Deadline.in(Duration.ZERO);
+  private Deadline idleUntil = Deadline.after(Duration.ZERO);
 
   /**
    * @param committed receives the duration of each commit
@@ -72,7 +72,7 @@ final class LocalCommitProbe implements AutoCloseable {
       incarnation = forIncarnation;
     }
 
-    commits.start(PAUSE, () -> gate.run(ChangeKind.TEST_COMMITS, this::commit));
+    commits.start(INTERVAL, () -> gate.run(ChangeKind.TEST_COMMITS, this::commit));
   }
 
   private void commit() {
@@ -83,15 +83,15 @@ final class LocalCommitProbe implements AutoCloseable {
         open = SuperuserSession.open(config, config.times().patience());
         open.disableTimeout();
         session = open;
-        idleUntil = Deadline.in(Duration.ZERO);
+        idleUntil = Deadline.after(Duration.ZERO);
       }
       long since = System.nanoTime();
       committingSince = since;
       if (!idleUntil.hasPassed() && isIdle(open)) {
         return;
       }
-      nextTransaction = open.one(COMMIT, row -> row.getLong(2));
-      idleUntil = Deadline.in(PAUSE_WHILE_IDLE);
+      nextTransaction = open.queryOne(COMMIT, row -> row.getLong(2));
+      idleUntil = Deadline.after(INTERVAL_WHILE_IDLE);
       committed.accept(Duration.ofNanos(System.nanoTime() - since));
     } catch (SQLException e) {
       // If the server accepts no session, the regular observations notice it.
@@ -103,7 +103,8 @@ final class LocalCommitProbe implements AutoCloseable {
 
   /** Returns whether nobody has written since the last commit here, or waits for the disk. */
   private boolean isIdle(SuperuserSession open) throws SQLException {
-    return open.one(TRANSACTIONS, row -> row.getLong(1) == nextTransaction && !row.getBoolean(2));
+    return open.queryOne(
+        TRANSACTIONS, row -> row.getLong(1) == nextTransaction && !row.getBoolean(2));
   }
 
   /** Closes the session, which also ends the wait of a commit in progress. */

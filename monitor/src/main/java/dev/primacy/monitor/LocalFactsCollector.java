@@ -93,9 +93,9 @@ public final class LocalFactsCollector implements AutoCloseable {
     this.checkpoints = checkpoints;
     this.observeSoon = observeSoon;
     this.oldestWal = new OldestWal(instance.directory().segments());
-    this.twins = new TwinTimelines(instance.directory().history());
+    this.twins = new TwinTimelines(instance.directory().historyFiles());
     this.closed = new ClosedStandbyCheck(instance, observations);
-    this.volume = new DataMountCheck(instance.config().volumeNote());
+    this.volume = new DataMountCheck(instance.config().volumeNoteFile());
     this.commits = new LocalCommitProbe(instance.config(), committed);
   }
 
@@ -122,23 +122,23 @@ public final class LocalFactsCollector implements AutoCloseable {
     try {
       // Files below a file system that is not mounted are not this node's data.
       Optional<String> unmounted =
-          instance.directory().token().isEmpty() ? volume.missing() : Optional.empty();
+          instance.directory().readToken().isEmpty() ? volume.findMissingMount() : Optional.empty();
       if (unmounted.isPresent()) {
-        return without(new ObservedServer.Unusable(unmounted.get()));
+        return buildFactsWithoutData(new ObservedServer.Unusable(unmounted.get()));
       }
       DataMover mover = DataMover.of(instance.config());
       moveInterrupted = mover.isInterrupted();
       if (moveInterrupted && !mover.isOccupied()) {
-        return without(new ObservedServer.Absent());
+        return buildFactsWithoutData(new ObservedServer.Absent());
       }
-      return switch (instance.directory().contents()) {
-        case DataDirectory.Contents.Nothing _ -> without(new ObservedServer.Absent());
+      return switch (instance.directory().inspectContents()) {
+        case DataDirectory.Contents.Nothing _ -> buildFactsWithoutData(new ObservedServer.Absent());
         case DataDirectory.Contents.Foreign foreign ->
-            without(new ObservedServer.Unusable(foreign.reason()));
+            buildFactsWithoutData(new ObservedServer.Unusable(foreign.reason()));
         case DataDirectory.Contents.Data data ->
             instance.directory().isBeingBootstrapped()
-                ? without(new ObservedServer.Absent())
-                : addStoredTimeline(withData(data.systemId()));
+                ? buildFactsWithoutData(new ObservedServer.Absent())
+                : addStoredTimeline(collectWithData(data.systemId()));
       };
     } catch (IOException e) {
       if (String.valueOf(e.getMessage()).contains(NO_FILE_HANDLES)) {
@@ -148,7 +148,7 @@ public final class LocalFactsCollector implements AutoCloseable {
                 + " systemd)",
             e);
       }
-      return without(new ObservedServer.Unusable(FailureText.of(e)));
+      return buildFactsWithoutData(new ObservedServer.Unusable(FailureText.describe(e)));
     }
   }
 
@@ -156,7 +156,8 @@ public final class LocalFactsCollector implements AutoCloseable {
   private LocalFacts addStoredTimeline(LocalFacts facts) {
     try {
       return instance.gate().mode() == AgentMode.PAUSED && facts.token().isPresent()
-          ? facts.withStoredTimeline(instance.directory().history().newest().current())
+          ? facts.withStoredTimeline(
+              instance.directory().historyFiles().readNewestLineage().current())
           : facts;
     } catch (IOException e) {
       return facts.withTrouble("cannot check the paused server: " + e.getMessage());
@@ -179,7 +180,7 @@ public final class LocalFactsCollector implements AutoCloseable {
           ? collect()
           : facts;
     } catch (IOException | SQLException e) {
-      return without(new ObservedServer.Unusable(FailureText.of(e)));
+      return buildFactsWithoutData(new ObservedServer.Unusable(FailureText.describe(e)));
     }
   }
 
@@ -187,24 +188,27 @@ public final class LocalFactsCollector implements AutoCloseable {
   private boolean writeNotes(LocalFacts facts) throws IOException {
     DataDirectory directory = instance.directory();
     long incarnation = facts.incarnation();
-    if (volumeNoted != incarnation && facts.token().isPresent() && volume.remember(directory)) {
+    if (volumeNoted != incarnation
+        && facts.token().isPresent()
+        && volume.saveMountPoints(directory)) {
       volumeNoted = incarnation;
     }
     if (hintsNoted != incarnation
         && lastState != null
-        && new UnloggedHints(instance.config()).note(lastState)) {
+        && new UnloggedHints(instance.config()).record(lastState)) {
       hintsNoted = incarnation;
     }
     if (facts.storedTimeline().isPresent()) {
-      directory.history().saveIds(facts.storedTimeline().get().number());
+      directory.historyFiles().saveIds(facts.storedTimeline().get().number());
     }
     switch (facts.server()) {
       case ObservedServer.Standby standby -> {
-        return twins.expose(standby.end().timeline().number(), new WalOriginals(instance)::keep);
+        return twins.correctHistory(
+            standby.end().timeline().number(), new WalOriginals(instance)::saveCopy);
       }
       case ObservedServer.Primary primary -> twins.forget(primary.lineage().current().number());
       case ObservedServer.Down(var _, var cleanEnd) when cleanEnd.isPresent() ->
-          directory.history().saveIds(cleanEnd.get().timeline().number());
+          directory.historyFiles().saveIds(cleanEnd.get().timeline().number());
       default -> new StandbyNote(directory).saveDivergence();
     }
     return false;
@@ -218,12 +222,12 @@ public final class LocalFactsCollector implements AutoCloseable {
     }
   }
 
-  static LocalFacts without(ObservedServer server) {
+  static LocalFacts buildFactsWithoutData(ObservedServer server) {
     return new LocalFacts(
         OptionalLong.empty(), OptionalLong.empty(), 0, false, server, Optional.empty());
   }
 
-  private LocalFacts withData(long systemId) throws IOException {
+  private LocalFacts collectWithData(long systemId) throws IOException {
     StandbyNote note = new StandbyNote(instance.directory());
     ServerObservation seen =
         note.hasDiverged()
@@ -231,7 +235,7 @@ public final class LocalFactsCollector implements AutoCloseable {
             : observeServer();
     return new LocalFacts(
         OptionalLong.of(systemId),
-        instance.directory().token(),
+        instance.directory().readToken(),
         observations.incarnation(),
         seen.fsync(),
         seen.server(),
@@ -239,23 +243,23 @@ public final class LocalFactsCollector implements AutoCloseable {
   }
 
   private ServerObservation observeServer() throws IOException {
-    Optional<Postmaster> running = instance.postmaster();
+    Optional<Postmaster> running = instance.findPostmaster();
     if (observations.resetIfNew(running.map(Postmaster::incarnation).orElse(0L))) {
       marker.forgetReplayed();
       replay = new ReplayMeter();
-      twins = new TwinTimelines(instance.directory().history());
+      twins = new TwinTimelines(instance.directory().historyFiles());
       markerReadAt = Lsn.ZERO;
     }
     if (running.isEmpty()) {
-      boolean attached = instance.isAttached();
+      boolean attached = instance.isSharedMemoryAttached();
       return new ServerObservation(
           new ObservedServer.Down(
-              attached, attached ? Optional.empty() : instance.directory().cleanEnd()));
+              attached, attached ? Optional.empty() : instance.directory().findCleanWalEnd()));
     }
     postmasterWatch = watch(postmasterWatch, running.get().pid(), running.get()::isAlive);
     if (!running.get().acceptsSessions()) {
       return closed
-          .find(running.get())
+          .observe(running.get())
           .map(server ->
               running.get().isWarmStandby()
                   ? new ServerObservation(server, true, Optional.empty())
@@ -264,13 +268,14 @@ public final class LocalFactsCollector implements AutoCloseable {
               () -> new ServerObservation(new ObservedServer.Unresponsive(running.get().status())));
     }
     try {
-      ServerState state = instance.state();
-      observations.locked(false);
+      ServerState state = instance.readState();
+      observations.setLockedOut(false);
       state.streamingReceiver().ifPresent(pid -> watchReceiver(running.get(), pid));
-      ObservedServer server = state.inRecovery() ? standby(state) : primary(state);
-      noteDetails(state, server);
+      ObservedServer server = state.inRecovery() ? observeStandby(state) : observePrimary(state);
+      recordDetails(state, server);
       lastState = state;
-      return new ServerObservation(server, state.settings().fsync(), observations.trouble(state));
+      return new ServerObservation(
+          server, state.settings().fsync(), observations.explainUnknownWalEnd(state));
     } catch (SQLException e) {
       if (!running.get().isAlive()) {
         return observeServer();
@@ -286,15 +291,15 @@ public final class LocalFactsCollector implements AutoCloseable {
 
   /** Returns the walsenders of the last observation through which a standby could count twice. */
   public List<ServerState.Sender> mayCountTwice() {
-    return silent.mayCountTwice(observations.proven().map(p -> p.rule().required()).orElse(0));
+    return silent.mayCountTwice(observations.provenRule().map(p -> p.rule().required()).orElse(0));
   }
 
   /**
    * Returns the walsenders whose standbys were silent or far behind at the last observation of a
    * primary.
    */
-  public List<Integer> goneStandbys() {
-    return silent.gone();
+  public List<Integer> listLostWalsenderPids() {
+    return silent.listLostWalsenderPids();
   }
 
   /**
@@ -311,29 +316,29 @@ public final class LocalFactsCollector implements AutoCloseable {
     if (before != null && before.isFor(pid)) {
       return before;
     }
-    end(before);
+    closeWatch(before);
     return new ProcessWatch(pid, isAlive, observeSoon);
   }
 
-  private ObservedServer primary(ServerState state) throws IOException {
+  private ObservedServer observePrimary(ServerState state) throws IOException {
     int timeline = state.timeline().orElse(Timeline.FIRST.number());
 
-    Lsn flushed = WalEndFinder.flushed(instance.directory(), state);
+    Lsn flushed = WalEndFinder.findFlushedEnd(instance.directory(), state);
     List<ObservedServer.Walsender> walsenders = new ArrayList<>();
     silent.observe(state.walsenders(), System.nanoTime());
-    for (ObservedServer.Walsender walsender : silent.connected()) {
-      walsenders.add(whole(flushed, state, walsender));
+    for (ObservedServer.Walsender walsender : silent.listConnectedWalsenders()) {
+      walsenders.add(roundDownToWholeRecord(flushed, state, walsender));
     }
     return new ObservedServer.Primary(
-        instance.directory().history().lineage(timeline),
+        instance.directory().historyFiles().readLineage(timeline),
         flushed,
         state.settings().standbyNames(),
-        observations.loaded(),
-        marker.acknowledged(observations.incarnation()),
+        observations.loadedRule(),
+        marker.lastAcknowledgedEpoch(observations.incarnation()),
         walsenders,
         commits.measureWaitMillis(observations.incarnation()),
-        checkpoints.completed(observations.incarnation()),
-        oldestWal.before(state.flushed(), state.settings().segmentBytes()),
+        checkpoints.lastCompletedNumber(observations.incarnation()),
+        oldestWal.findBefore(state.flushed(), state.settings().segmentBytes()),
         state.settings().applyDelayMillis() > 0);
   }
 
@@ -342,7 +347,7 @@ public final class LocalFactsCollector implements AutoCloseable {
    * record acknowledges no commit. A position beyond the primary's own WAL stays as it is, so that
    * the divergence is noticed.
    */
-  private ObservedServer.Walsender whole(
+  private ObservedServer.Walsender roundDownToWholeRecord(
       Lsn flushed, ServerState state, ObservedServer.Walsender walsender) throws IOException {
     Lsn reported = walsender.flushed();
     if (reported.isAfter(state.flushed())
@@ -350,24 +355,24 @@ public final class LocalFactsCollector implements AutoCloseable {
         || reported.equals(flushed)) {
       return walsender;
     }
-    return walsender.flushedUpTo(
+    return walsender.withFlushed(
         reported.isAfter(flushed)
             ? flushed
-            : WalEndFinder.wholeBefore(reported, instance.directory(), state));
+            : WalEndFinder.findRecordEndBefore(reported, instance.directory(), state));
   }
 
-  private ObservedServer standby(ServerState state) throws IOException {
-    Optional<Lsn> settled = observations.settledEnd(state);
+  private ObservedServer observeStandby(ServerState state) throws IOException {
+    Optional<Lsn> settled = observations.findFinalWalEnd(state);
     Optional<HistoryFiles.Fork> end =
-        WalEndFinder.numberedEnd(
-            instance.directory(), settled.orElse(WalEndFinder.received(state)), state);
+        WalEndFinder.findEndWithTimelineNumber(
+            instance.directory(), settled.orElse(WalEndFinder.findReceivedEnd(state)), state);
     if (end.isEmpty()) {
       return new ObservedServer.Unresponsive("no WAL file contains the end of its WAL");
     }
     int timeline = end.get().timeline();
 
-    Lineage lineage = instance.directory().history().lineage(timeline);
-    Optional<ObservedServer.Upstream> upstream = upstream(state);
+    Lineage lineage = instance.directory().historyFiles().readLineage(timeline);
+    Optional<ObservedServer.Upstream> upstream = readUpstream(state);
     return new ObservedServer.Standby(
         new Position(lineage.current(), end.get().lsn()),
         lineage,
@@ -376,15 +381,15 @@ public final class LocalFactsCollector implements AutoCloseable {
         state.receiver(),
         observations.heardMillisAgo(),
         state.replayed(),
-        replayedMarker(state.replayed()),
-        upstream.isPresent() && state.parkedAt().isPresent() && !state.streaming(),
+        readReplayedMarker(state.replayed()),
+        upstream.isPresent() && state.parkedAt().isPresent() && !state.isStreaming(),
         state.settings().applyDelayMillis() > 0 || new ApplyDelay(instance).isSuspended());
   }
 
-  private void noteDetails(ServerState state, ObservedServer server) {
+  private void recordDetails(ServerState state, ObservedServer server) {
     details.setServerVersion(state.settings().version());
     if (server instanceof ObservedServer.Standby standby) {
-      details.setReplayPace(pace(state, standby.end().lsn()));
+      details.setReplayPace(measureReplayPace(state, standby.end().lsn()));
     } else {
       addStandbyLags(state, details);
     }
@@ -405,17 +410,17 @@ public final class LocalFactsCollector implements AutoCloseable {
         });
   }
 
-  static ReplayPace.Builder replayHindrances(ServerState state) {
+  static ReplayPace.Builder readReplayHindrances(ServerState state) {
     return ReplayPace.newBuilder()
         .setDelayMillis(Math.toIntExact(state.settings().applyDelayMillis()))
-        .setStreaming(state.streaming())
+        .setStreaming(state.isStreaming())
         .setWaitsForDelay(state.heldUp().equals(Optional.of(ReplayBlockReason.DELAYED)))
         .setInConflict(state.heldUp().equals(Optional.of(ReplayBlockReason.IN_CONFLICT)))
         .setPaused(state.heldUp().equals(Optional.of(ReplayBlockReason.PAUSED)));
   }
 
-  private ReplayPace pace(ServerState state, Lsn end) {
-    ReplayPace.Builder pace = replayHindrances(state);
+  private ReplayPace measureReplayPace(ServerState state, Lsn end) {
+    ReplayPace.Builder pace = readReplayHindrances(state);
     replay
         .observe(new MonoTime(System.nanoTime()), end, state.replayed(), state.heldUp().isPresent())
         .ifPresent(pace::setBytesPerSecond);
@@ -425,22 +430,22 @@ public final class LocalFactsCollector implements AutoCloseable {
   /**
    * Returns the upstream that is loaded, or else the one that the next reload or start would load.
    */
-  private Optional<ObservedServer.Upstream> upstream(ServerState state) throws IOException {
+  private Optional<ObservedServer.Upstream> readUpstream(ServerState state) throws IOException {
     Optional<ObservedServer.Upstream> loaded =
-        ConnInfo.upstream(state.settings().primaryConninfo());
+        ConnInfo.parseUpstream(state.settings().primaryConninfo());
     if (loaded.isPresent()) {
       return loaded;
     }
-    AutoConf file = instance.directory().autoConf();
+    AutoConf file = instance.directory().readAutoConf();
     boolean restores =
-        state.restores()
-            || file.value(OwnedSettings.RESTORE_COMMAND).filter(c -> !c.isBlank()).isPresent();
-    return file.value(OwnedSettings.PRIMARY_CONNINFO)
-        .flatMap(ConnInfo::upstream)
+        state.mayRestoreFromArchive()
+            || file.getValue(OwnedSettings.RESTORE_COMMAND).filter(c -> !c.isBlank()).isPresent();
+    return file.getValue(OwnedSettings.PRIMARY_CONNINFO)
+        .flatMap(ConnInfo::parseUpstream)
         .or(() -> restores ? Optional.of(ObservedServer.Upstream.ARCHIVE) : Optional.empty());
   }
 
-  private Epoch replayedMarker(Lsn replayed) throws IOException {
+  private Epoch readReplayedMarker(Lsn replayed) throws IOException {
     if (!replayed.equals(markerReadAt) || marker.isUnread()) {
       markerReadAt = replayed;
       return marker.readReplayed();
@@ -451,11 +456,11 @@ public final class LocalFactsCollector implements AutoCloseable {
   @Override
   public void close() {
     commits.close();
-    end(postmasterWatch);
-    end(receiverWatch);
+    closeWatch(postmasterWatch);
+    closeWatch(receiverWatch);
   }
 
-  private static void end(@Nullable ProcessWatch watch) {
+  private static void closeWatch(@Nullable ProcessWatch watch) {
     if (watch != null) {
       watch.close();
     }

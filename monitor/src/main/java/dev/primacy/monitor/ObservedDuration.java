@@ -29,13 +29,13 @@ public final class ObservedDuration {
       observedAt = since;
       nanos = 0;
     }
-    nanos += between(observedAt, now, MAX_OBSERVATION_GAP).toNanos();
+    nanos += countObservedTime(observedAt, now, MAX_OBSERVATION_GAP).toNanos();
     observedAt = now;
     return Duration.ofNanos(nanos);
   }
 
   /** Returns how much of the time between two observations counts as observed. */
-  public static Duration between(long earlierNanos, long laterNanos, Duration most) {
+  public static Duration countObservedTime(long earlierNanos, long laterNanos, Duration most) {
     return Duration.ofNanos(Math.min(laterNanos - earlierNanos, most.toNanos()));
   }
 }

@@ -16,13 +16,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The only session of a {@link ServerObserver}. It stays out of other tools' way, and out of the
- * server's log.
+ * The only session of a {@link UnmanagedServerObserver}. It stays out of other tools' way, and out
+ * of the server's log.
  */
 final class ObserverSession implements AutoCloseable {
 
-  private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
-  private static final Duration LONGEST_PAUSE = Duration.ofMinutes(1);
+  private static final Duration FIRST_BACKOFF = Duration.ofSeconds(1);
+  private static final Duration LONGEST_BACKOFF = Duration.ofMinutes(1);
   private static final String NOT_NOW = "57P03";
   private static final String NEEDS_PASSWORD = "08004";
   private static final String QUIET =
@@ -39,18 +39,18 @@ final class ObserverSession implements AutoCloseable {
   private Optional<SuperuserSession> quiet = Optional.empty();
   private Situation situation = new Situation(0, 0);
   private Optional<String> refusal = Optional.empty();
-  private Duration pause = FIRST_PAUSE;
-  private Deadline retry = Deadline.in(Duration.ZERO);
+  private Duration backoff = FIRST_BACKOFF;
+  private Deadline retry = Deadline.after(Duration.ZERO);
 
   ObserverSession(LocalServerSettings config) {
     this.config = config;
     this.session = new KeptSession(config, Optional.of(config.admin().database()));
   }
 
-  /** Returns the session. Pass each failure, also of a statement, to {@link #noteFailure}. */
-  SuperuserSession of(Postmaster server) throws SQLException, IOException {
+  /** Returns the session. Pass each failure, also of a statement, to {@link #recordFailure}. */
+  SuperuserSession getOrOpen(Postmaster server) throws SQLException, IOException {
     // A smart shutdown waits for every session, and pg_upgrade drops the database postgres.
-    boolean upgrades = RunningProcesses.title(server.pid()).contains(" -b ");
+    boolean upgrades = RunningProcesses.readTitle(server.pid()).contains(" -b ");
     if (upgrades || !server.acceptsSessions()) {
       close();
       throw new SQLException(upgrades ? "pg_upgrade works on it" : server.status(), NOT_NOW);
@@ -58,16 +58,16 @@ final class ObserverSession implements AutoCloseable {
     Situation now = new Situation(server.incarnation(), config.hbaFile().toFile().lastModified());
     if (!now.equals(situation)) {
       situation = now;
-      pause = FIRST_PAUSE;
-      retry = Deadline.in(Duration.ZERO);
+      backoff = FIRST_BACKOFF;
+      retry = Deadline.after(Duration.ZERO);
     }
     if (retry.hasPassed()) {
-      refusal = wrongSocket(server);
+      refusal = detectWrongSocket(server);
     }
     if (refusal.isPresent()) {
       throw new SQLException(refusal.get(), NOT_NOW);
     }
-    SuperuserSession open = session.of(server.incarnation(), config.times().observation());
+    SuperuserSession open = session.getOrOpen(server.incarnation(), config.times().observation());
     if (!quiet.equals(Optional.of(open))) {
       open.execute(QUIET);
       quiet = Optional.of(open);
@@ -76,29 +76,29 @@ final class ObserverSession implements AutoCloseable {
   }
 
   /** Another server of this host may answer at the configured socket. */
-  private Optional<String> wrongSocket(Postmaster server) throws IOException {
-    String lock = DurableFiles.read(Path.of(config.socket() + ".lock")).orElse("");
+  private Optional<String> detectWrongSocket(Postmaster server) throws IOException {
+    String lock = DurableFiles.read(Path.of(config.socketPath() + ".lock")).orElse("");
     return lock.startsWith(server.pid() + "\n")
         ? Optional.empty()
         : Optional.of(
             ("the agent cannot log in, because the server of %s has no socket %s; correct"
                     + " agent.postgres.admin.socket or the port in agent.postgres.listen, and restart the agent")
-                .formatted(config.dataDir(), config.socket()));
+                .formatted(config.dataDir(), config.socketPath()));
   }
 
   /** Returns the reason in words. The server logs each refusal, so the attempts become rarer. */
-  String noteFailure(SQLException failure) {
+  String recordFailure(SQLException failure) {
     session.onFailure(failure);
     String reason = String.valueOf(failure.getMessage()).lines().findFirst().orElse("");
     if (SuperuserSession.isLost(failure) && !NEEDS_PASSWORD.equals(failure.getSQLState())) {
       return reason;
     }
     session.close();
-    retry = Deadline.in(pause);
-    if (SuperuserSession.lacksRoom(failure)) {
+    retry = Deadline.after(backoff);
+    if (SuperuserSession.isOutOfConnections(failure)) {
       refusal = Optional.of("the agent cannot log in, because all connections are taken");
     } else {
-      pause = Collections.min(List.of(pause.multipliedBy(2), LONGEST_PAUSE));
+      backoff = Collections.min(List.of(backoff.multipliedBy(2), LONGEST_BACKOFF));
       refusal =
           Optional.of(
               ("the agent cannot log in as the superuser %1$s (%2$s); the server is not affected; put"

@@ -17,17 +17,17 @@ final class OldestWal {
 
   private final Segments segments;
   private Lsn found = Lsn.ZERO;
-  private Deadline next = Deadline.in(Duration.ZERO);
+  private Deadline next = Deadline.after(Duration.ZERO);
 
   OldestWal(Segments segments) {
     this.segments = segments;
   }
 
-  /** See {@link Segments#oldestBefore}. */
-  Lsn before(Lsn end, long segmentBytes) throws IOException {
+  /** See {@link Segments#findOldestBefore}. */
+  Lsn findBefore(Lsn end, long segmentBytes) throws IOException {
     if (next.hasPassed()) {
-      found = segments.oldestBefore(end, segmentBytes);
-      next = Deadline.in(INTERVAL);
+      found = segments.findOldestBefore(end, segmentBytes);
+      next = Deadline.after(INTERVAL);
     }
     return found;
   }

@@ -29,7 +29,7 @@ public final class Prober {
   private final ConcurrentHashMap<Address, Boolean> busy = new ConcurrentHashMap<>();
 
   public Prober(ManagerId observer) {
-    this(observer, ConnectionProbe::of);
+    this(observer, ConnectionProbe::probe);
   }
 
   /**
@@ -54,7 +54,7 @@ public final class Prober {
           permits.acquireUninterruptibly();
           try {
             names
-                .last(address)
+                .getLastResolved(address)
                 .flatMap(found -> probeOnce.apply(limits, found))
                 .ifPresent(a -> result.accept(new ProbeResult(observer, a, now())));
           } finally {
@@ -65,8 +65,8 @@ public final class Prober {
   }
 
   /** Notes the IP address of a server, so that it can be probed even if its name vanishes. */
-  public void expect(Address address) {
-    names.learn(address);
+  public void prefetchAddress(Address address) {
+    names.prefetch(address);
   }
 
   private static MonoTime now() {

@@ -19,7 +19,7 @@ final class RecentInventory {
 
   private final Supplier<ServerInventory> scanner;
   private volatile Scanned last =
-      new Scanned(ServerInventory.getDefaultInstance(), Deadline.in(Duration.ZERO));
+      new Scanned(ServerInventory.getDefaultInstance(), Deadline.after(Duration.ZERO));
   private @Nullable Thread scan;
 
   RecentInventory(Supplier<ServerInventory> scanner) {
@@ -27,9 +27,9 @@ final class RecentInventory {
   }
 
   /** Returns a new inventory if it is ready in time, and otherwise the last one. */
-  ServerInventory by(Deadline deadline) {
+  ServerInventory awaitOrGetLast(Deadline deadline) {
     try {
-      boolean _ = runningScan().join(deadline.remaining());
+      boolean _ = ensureScanRunning().join(deadline.remaining());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -39,11 +39,11 @@ final class RecentInventory {
         : known.found();
   }
 
-  private synchronized Thread runningScan() {
+  private synchronized Thread ensureScanRunning() {
     if (scan == null || !scan.isAlive()) {
       scan =
           TaskSupervisor.spawn(
-              "inventory", () -> last = new Scanned(scanner.get(), Deadline.in(RECENT)));
+              "inventory", () -> last = new Scanned(scanner.get(), Deadline.after(RECENT)));
     }
     return scan;
   }

@@ -27,12 +27,16 @@ final class SilentStandbys {
   /** Takes one observation of the walsenders into account. */
   void observe(List<Sender> senders, long nowNanos) {
     Duration step =
-        ObservedDuration.between(observedAt, nowNanos, ObservedDuration.MAX_OBSERVATION_GAP);
+        ObservedDuration.countObservedTime(
+            observedAt, nowNanos, ObservedDuration.MAX_OBSERVATION_GAP);
     observedAt = nowNanos;
-    all = senders.stream().map(sender -> new Silence(sender, silence(sender, step))).toList();
+    all =
+        senders.stream()
+            .map(sender -> new Silence(sender, accumulateSilence(sender, step)))
+            .toList();
   }
 
-  private Duration silence(Sender sender, Duration step) {
+  private Duration accumulateSilence(Sender sender, Duration step) {
     return all.stream()
         .filter(s ->
             s.sender().pid() == sender.pid() && s.sender().lastReply().equals(sender.lastReply()))
@@ -42,7 +46,7 @@ final class SilentStandbys {
   }
 
   /** The walsenders to report. A program that poses as a standby is never left out. */
-  List<Walsender> connected() {
+  List<Walsender> listConnectedWalsenders() {
     return all.stream()
         .filter(s -> s.lasting().compareTo(SILENT) < 0 || !s.sender().row().isServer())
         .map(s -> s.sender().row())
@@ -57,7 +61,8 @@ final class SilentStandbys {
     return all.stream()
         .filter(s -> s.lasting().compareTo(SILENT) >= 0)
         .map(Silence::sender)
-        .filter(sender -> sender.synchronous() && holders(sender.row().flushed()) < required)
+        .filter(sender ->
+            sender.synchronous() && countSyncStandbysHolding(sender.row().flushed()) < required)
         .toList();
   }
 
@@ -65,8 +70,8 @@ final class SilentStandbys {
    * The process IDs of the walsenders for which a shutdown must not wait: their standbys are silent
    * and have left the rule, or are far behind another one. They get the rest from the next primary.
    */
-  List<Integer> gone() {
-    List<Walsender> connected = connected();
+  List<Integer> listLostWalsenderPids() {
+    List<Walsender> connected = listConnectedWalsenders();
     return all.stream()
         .map(Silence::sender)
         .filter(s ->
@@ -83,7 +88,7 @@ final class SilentStandbys {
                 other.flushed().bytesSince(standby.flushed()) > FailoverReadiness.USUAL_LAG_BYTES);
   }
 
-  private long holders(Lsn end) {
+  private long countSyncStandbysHolding(Lsn end) {
     return all.stream()
         .map(Silence::sender)
         .filter(s -> s.synchronous() && !s.row().flushed().isBefore(end))

@@ -47,20 +47,20 @@ class CatalogueTest {
   @ParameterizedTest
   @MethodSource("all")
   void namesFollowTheConventionsOfPrometheus(Metric metric) {
-    assertThat(metric.series()).matches("primacy(_[a-z0-9]+)+");
-    assertThat(metric.series()).doesNotMatch(".*_(millis|ms|kb|count|sum|bucket|max)$");
+    assertThat(metric.seriesName()).matches("primacy(_[a-z0-9]+)+");
+    assertThat(metric.seriesName()).doesNotMatch(".*_(millis|ms|kb|count|sum|bucket|max)$");
     switch (metric.kind()) {
-      case COUNTER -> assertThat(metric.series()).endsWith("_total");
-      case LATENCY, PHASE, WORK -> assertThat(metric.series()).endsWith("_seconds");
-      case GAUGE -> assertThat(metric.series()).doesNotEndWith("_total");
+      case COUNTER -> assertThat(metric.seriesName()).endsWith("_total");
+      case LATENCY, PHASE, WORK -> assertThat(metric.seriesName()).endsWith("_seconds");
+      case GAUGE -> assertThat(metric.seriesName()).doesNotEndWith("_total");
     }
-    assertThat(metric.meaning()).endsWith(".").doesNotContain("|");
+    assertThat(metric.helpText()).endsWith(".").doesNotContain("|");
     assertThat(metric.labels()).allMatch(label -> label.matches("[a-z]+"));
   }
 
   @Test
   void noNameIsGivenTwice() {
-    assertThat(all().map(Metric::series)).doesNotHaveDuplicates();
+    assertThat(all().map(Metric::seriesName)).doesNotHaveDuplicates();
   }
 
   @Test
@@ -70,7 +70,7 @@ class CatalogueTest {
     while (used.find()) {
       String series = used.group(1);
       all()
-          .filter(metric -> metric.series().equals(series))
+          .filter(metric -> metric.seriesName().equals(series))
           .findFirst()
           .ifPresentOrElse(
               metric -> wrong.addAll(unknownLabels(metric, used.group(2))),
@@ -94,7 +94,7 @@ class CatalogueTest {
         : Stream.of(matchers.split(","))
             .map(matcher -> matcher.replaceAll("[=!~].*", "").strip())
             .filter(label -> !metric.labels().contains(label))
-            .map(label -> metric.series() + " has no label " + label)
+            .map(label -> metric.seriesName() + " has no label " + label)
             .toList();
   }
 
@@ -114,12 +114,12 @@ class CatalogueTest {
       table.append(
           "| `%s` | %s | %s | %s | %s | %s |\n"
               .formatted(
-                  metric.series(),
+                  metric.seriesName(),
                   type(metric.kind()),
-                  unit(metric.series()),
+                  unit(metric.seriesName()),
                   String.join(", ", metric.labels()),
                   metric.exporter().name().toLowerCase(Locale.ROOT).replace('_', ' '),
-                  metric.meaning()));
+                  metric.helpText()));
     }
     return table.toString();
   }

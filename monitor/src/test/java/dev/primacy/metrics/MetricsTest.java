@@ -12,30 +12,30 @@ class MetricsTest {
 
   @Test
   void aGaugeShowsItsValueWhenThePageIsRead() {
-    metrics.gauges(page -> page.set(ManagerMetric.CLUSTER_EPOCH, 3, "orders"));
+    metrics.setGaugeSource(page -> page.set(ManagerMetric.CLUSTER_EPOCH, 3, "orders"));
     assertThat(page().value("primacy_cluster_epoch", "cluster=\"orders\",manager=\"m1\""))
         .isEqualTo(3);
-    metrics.gauges(page -> page.set(ManagerMetric.CLUSTER_EPOCH, 4, "orders"));
+    metrics.setGaugeSource(page -> page.set(ManagerMetric.CLUSTER_EPOCH, 4, "orders"));
     assertThat(page().value("primacy_cluster_epoch", "cluster=\"orders\",manager=\"m1\""))
         .isEqualTo(4);
   }
 
   @Test
   void aNodeThatLeftLeavesNoSeriesBehind() {
-    metrics.gauges(page -> {
+    metrics.setGaugeSource(page -> {
       page.set(ManagerMetric.NODE_HEARD, true, "orders", "a");
       page.set(ManagerMetric.NODE_HEARD, false, "orders", "b");
     });
     assertThat(page().of("primacy_node_heard")).hasSize(2);
-    metrics.gauges(page -> page.set(ManagerMetric.NODE_HEARD, true, "orders", "a"));
+    metrics.setGaugeSource(page -> page.set(ManagerMetric.NODE_HEARD, true, "orders", "a"));
     assertThat(page().of("primacy_node_heard"))
         .containsExactly("primacy_node_heard{cluster=\"orders\",manager=\"m1\",node=\"a\"}");
   }
 
   @Test
   void aCounterCountsUnderTheNameOfTheCatalogue() {
-    metrics.count(ManagerMetric.VERDICTS, "orders", "crashed");
-    metrics.count(ManagerMetric.VERDICTS, "orders", "crashed");
+    metrics.increment(ManagerMetric.VERDICTS, "orders", "crashed");
+    metrics.increment(ManagerMetric.VERDICTS, "orders", "crashed");
     assertThat(
             page()
                 .value(
@@ -46,7 +46,7 @@ class MetricsTest {
 
   @Test
   void aHistogramIsInSeconds() {
-    metrics.time(ManagerMetric.RAFT_COMMIT, Duration.ofMillis(7), "applied");
+    metrics.recordDuration(ManagerMetric.RAFT_COMMIT, Duration.ofMillis(7), "applied");
     String labels = "answer=\"applied\",manager=\"m1\"";
     assertThat(page().value("primacy_raft_commit_seconds_sum", labels)).isEqualTo(0.007);
     assertThat(page().value("primacy_raft_commit_seconds_count", labels)).isEqualTo(1);
@@ -57,19 +57,19 @@ class MetricsTest {
   @Test
   void anAgentSaysOfWhichNodeItIs() {
     Metrics agent = Metrics.ofAgent("orders", "a");
-    agent.gauges(page -> page.set(AgentMetric.TIMELINE, 3));
+    agent.setGaugeSource(page -> page.set(AgentMetric.TIMELINE, 3));
     assertThat(
-            Page.read(agent.page())
+            Page.read(agent.renderPage())
                 .value("primacy_agent_timeline", "cluster=\"orders\",node=\"a\""))
         .isEqualTo(3);
   }
 
   @Test
   void anUnknownOrWronglyLabelledMetricIsRefused() {
-    metrics.gauges(page -> page.set(AgentMetric.TIMELINE, 1));
-    assertThatThrownBy(metrics::page).hasMessageContaining("TIMELINE");
-    metrics.gauges(page -> page.set(ManagerMetric.NODE_HEARD, true, "orders"));
-    assertThatThrownBy(metrics::page).hasMessageContaining("[cluster, node]");
+    metrics.setGaugeSource(page -> page.set(AgentMetric.TIMELINE, 1));
+    assertThatThrownBy(metrics::renderPage).hasMessageContaining("TIMELINE");
+    metrics.setGaugeSource(page -> page.set(ManagerMetric.NODE_HEARD, true, "orders"));
+    assertThatThrownBy(metrics::renderPage).hasMessageContaining("[cluster, node]");
   }
 
   private static String bucket(String bound) {
@@ -77,6 +77,6 @@ class MetricsTest {
   }
 
   private Page page() {
-    return Page.read(metrics.page());
+    return Page.read(metrics.renderPage());
   }
 }

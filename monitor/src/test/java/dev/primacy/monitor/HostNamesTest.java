@@ -17,15 +17,15 @@ class HostNamesTest {
 
   @Test
   void theLastAddressOutlivesItsNameAndTheNameServer() {
-    assertThat(names.last(PRIMARY)).contains(new Address("10.0.0.1", 5432));
+    assertThat(names.getLastResolved(PRIMARY)).contains(new Address("10.0.0.1", 5432));
 
     answer = CompletableFuture.completedFuture(Optional.empty());
-    assertThat(names.current(PRIMARY)).isEmpty();
+    assertThat(names.resolveNow(PRIMARY)).isEmpty();
     answer = new CompletableFuture<>();
-    assertThat(names.current(PRIMARY)).isEmpty();
-    assertThat(names.last(PRIMARY)).contains(new Address("10.0.0.1", 5432));
+    assertThat(names.resolveNow(PRIMARY)).isEmpty();
+    assertThat(names.getLastResolved(PRIMARY)).contains(new Address("10.0.0.1", 5432));
 
     answer.complete(Optional.of("10.0.0.2"));
-    await().until(() -> names.last(PRIMARY).orElseThrow().host().equals("10.0.0.2"));
+    await().until(() -> names.getLastResolved(PRIMARY).orElseThrow().host().equals("10.0.0.2"));
   }
 }

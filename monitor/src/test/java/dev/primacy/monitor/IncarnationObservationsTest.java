@@ -19,40 +19,40 @@ class IncarnationObservationsTest {
   @Test
   void nothingIsSettledWhileAReceiverRuns() {
     observations.observe(streaming(100, 100));
-    assertThat(observations.settledEnd(streaming(100, 100))).isEmpty();
+    assertThat(observations.findFinalWalEnd(streaming(100, 100))).isEmpty();
   }
 
   @Test
   void aServerThatWasRestartedIsSettledOnlyWhenAllIsReplayed() {
     ServerState replaying = detached(Optional.empty(), 80, Optional.empty());
-    assertThat(observations.settledEnd(replaying)).isEmpty();
-    assertThat(observations.settledEnd(replaying)).isEmpty();
+    assertThat(observations.findFinalWalEnd(replaying)).isEmpty();
+    assertThat(observations.findFinalWalEnd(replaying)).isEmpty();
     ServerState parked = detached(Optional.empty(), 100, Optional.of(100L));
-    assertThat(observations.settledEnd(parked)).hasValue(new Lsn(100));
+    assertThat(observations.findFinalWalEnd(parked)).hasValue(new Lsn(100));
   }
 
   @Test
   void whatWasReceivedCountsWhateverIsReplayedOfIt() {
     observations.observe(streaming(103, 90));
     ServerState replaying = detached(Optional.of(103L), 90, Optional.empty());
-    assertThat(observations.settledEnd(replaying)).hasValue(new Lsn(103));
-    assertThat(observations.settledEnd(detached(Optional.of(103L), 100, Optional.of(100L))))
+    assertThat(observations.findFinalWalEnd(replaying)).hasValue(new Lsn(103));
+    assertThat(observations.findFinalWalEnd(detached(Optional.of(103L), 100, Optional.of(100L))))
         .hasValue(new Lsn(103));
   }
 
   @Test
   void aReceiverThatComesBackUnsettlesIt() {
     observations.observe(streaming(100, 100));
-    assertThat(observations.settledEnd(detached(Optional.of(100L), 100, Optional.of(100L))))
+    assertThat(observations.findFinalWalEnd(detached(Optional.of(100L), 100, Optional.of(100L))))
         .isPresent();
-    assertThat(observations.settledEnd(streaming(100, 100))).isEmpty();
-    assertThat(observations.settledEnd(detached(Optional.of(120L), 120, Optional.of(120L))))
+    assertThat(observations.findFinalWalEnd(streaming(100, 100))).isEmpty();
+    assertThat(observations.findFinalWalEnd(detached(Optional.of(120L), 120, Optional.of(120L))))
         .hasValue(new Lsn(120));
   }
 
   @Test
   void anArchiveMayStillBringMore() {
-    assertThat(observations.settledEnd(restoring(90, 100))).isEmpty();
+    assertThat(observations.findFinalWalEnd(restoring(90, 100))).isEmpty();
   }
 
   @Test
@@ -68,22 +68,22 @@ class IncarnationObservationsTest {
   @Test
   void theReceivedPositionFallsBackAfterAnAttach() {
     observations.observe(streaming(103, 90));
-    observations.forgetEnd();
+    observations.forgetWalEnd();
     neverSettles(detached(Optional.of(64L), 90, Optional.empty()));
   }
 
   @Test
   void whatWasReceivedCountsAlsoWhereNobodyLookedMeanwhile() {
     ServerState paused = detached(Optional.of(103L), 90, Optional.empty());
-    assertThat(observations.settledEnd(paused)).hasValue(new Lsn(103));
+    assertThat(observations.findFinalWalEnd(paused)).hasValue(new Lsn(103));
   }
 
   @Test
   void walReceivedBetweenObservationsCountsWhileReplayIsPaused() {
     ServerState before = detached(Optional.of(100L), 100, Optional.of(100L));
-    assertThat(observations.settledEnd(before)).hasValue(new Lsn(100));
+    assertThat(observations.findFinalWalEnd(before)).hasValue(new Lsn(100));
     ServerState paused = detached(Optional.of(120L), 100, Optional.empty());
-    assertThat(observations.settledEnd(paused)).hasValue(new Lsn(120));
+    assertThat(observations.findFinalWalEnd(paused)).hasValue(new Lsn(120));
   }
 
   @Test
@@ -94,29 +94,29 @@ class IncarnationObservationsTest {
     // the
     // archive.
     ServerState parked = detached(Optional.of(100L), 160, Optional.of(160L));
-    assertThat(new IncarnationObservations().settledEnd(parked)).isPresent();
-    observations.forgetEnd();
-    assertThat(observations.settledEnd(parked)).isEmpty();
-    Awaitility.await().until(() -> observations.settledEnd(parked).isPresent());
-    assertThat(observations.settledEnd(parked)).hasValue(new Lsn(160));
+    assertThat(new IncarnationObservations().findFinalWalEnd(parked)).isPresent();
+    observations.forgetWalEnd();
+    assertThat(observations.findFinalWalEnd(parked)).isEmpty();
+    Awaitility.await().until(() -> observations.findFinalWalEnd(parked).isPresent());
+    assertThat(observations.findFinalWalEnd(parked)).hasValue(new Lsn(160));
   }
 
   @Test
   void tellsWhatItWaitsForOnlyWhereItWaits() {
     ServerState delayed = heldUp(Optional.empty());
-    assertThat(observations.settledEnd(delayed)).isEmpty();
-    assertThat(observations.trouble(delayed))
+    assertThat(observations.findFinalWalEnd(delayed)).isEmpty();
+    assertThat(observations.explainUnknownWalEnd(delayed))
         .hasValueSatisfying(t -> assertThat(t).contains("recovery_min_apply_delay"));
     ServerState received = heldUp(Optional.of(new Lsn(120)));
-    assertThat(observations.settledEnd(received)).hasValue(new Lsn(120));
-    assertThat(observations.trouble(received)).isEmpty();
+    assertThat(observations.findFinalWalEnd(received)).hasValue(new Lsn(120));
+    assertThat(observations.explainUnknownWalEnd(received)).isEmpty();
   }
 
   private void neverSettles(ServerState state) {
     Awaitility.await()
         .during(Duration.ofMillis(80))
         .atMost(Duration.ofSeconds(5))
-        .until(() -> observations.settledEnd(state).isEmpty());
+        .until(() -> observations.findFinalWalEnd(state).isEmpty());
   }
 
   private static ServerState heldUp(Optional<Lsn> received) {

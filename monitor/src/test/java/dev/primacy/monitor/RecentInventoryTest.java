@@ -13,8 +13,9 @@ final class RecentInventoryTest {
   void aSlowScanIsIncompleteAndAnswersALaterQuestion() {
     CompletableFuture<ServerInventory> scan = new CompletableFuture<>();
     RecentInventory inventory = new RecentInventory(scan::join);
-    assertThat(inventory.by(Deadline.in(Duration.ZERO)).getIncomplete()).isTrue();
+    assertThat(inventory.awaitOrGetLast(Deadline.after(Duration.ZERO)).getIncomplete()).isTrue();
     scan.complete(ServerInventory.getDefaultInstance());
-    assertThat(inventory.by(Deadline.in(Duration.ofMinutes(1))).getIncomplete()).isFalse();
+    assertThat(inventory.awaitOrGetLast(Deadline.after(Duration.ofMinutes(1))).getIncomplete())
+        .isFalse();
   }
 }

@@ -19,7 +19,7 @@ class SilentStandbysTest {
     standbys.observe(List.of(sender(1, 0, 100)), 0);
     standbys.observe(List.of(sender(1, 0, 100)), Duration.ofMinutes(1).toNanos());
 
-    assertThat(standbys.connected()).hasSize(1);
+    assertThat(standbys.listConnectedWalsenders()).hasSize(1);
   }
 
   @Test
@@ -32,7 +32,9 @@ class SilentStandbysTest {
           Duration.ofMillis(250L * observation).toNanos());
     }
 
-    assertThat(standbys.connected()).extracting(Walsender::applicationName).containsExactly("n3");
+    assertThat(standbys.listConnectedWalsenders())
+        .extracting(Walsender::applicationName)
+        .containsExactly("n3");
     assertThat(standbys.mayCountTwice(1)).isEmpty();
     assertThat(standbys.mayCountTwice(2)).containsExactly(ahead);
   }
@@ -42,7 +44,7 @@ class SilentStandbysTest {
     standbys.observe(
         List.of(sender(1, 0, 100 << 20), sender(2, 0, 90 << 20), sender(3, 0, 50 << 20)), 0);
 
-    assertThat(standbys.gone()).containsExactly(3);
+    assertThat(standbys.listLostWalsenderPids()).containsExactly(3);
   }
 
   private static Sender sender(int pid, int reply, long flushed) {

@@ -74,7 +74,8 @@ final class AdapterConnection implements AutoCloseable {
     public void onError(Throwable failure) {
       if (!hasWarned) {
         hasWarned = true;
-        LOGGER.warn("the manager at {} sends no topology: {}", manager, FailureText.of(failure));
+        LOGGER.warn(
+            "the manager at {} sends no topology: {}", manager, FailureText.describe(failure));
       }
       isOpen = false;
     }

@@ -31,7 +31,7 @@ final class ControlSocket implements AutoCloseable {
   static ControlSocket open(Path file, Duration limit) throws IOException {
     ControlSocket socket =
         new ControlSocket(SocketChannel.open(StandardProtocolFamily.UNIX), limit);
-    socket.expectAnswer();
+    socket.startAnswerTimeout();
     try {
       socket.channel.connect(UnixDomainSocketAddress.of(file));
       return socket;
@@ -45,8 +45,8 @@ final class ControlSocket implements AutoCloseable {
     return in;
   }
 
-  private void expectAnswer() {
-    answered();
+  private void startAnswerTimeout() {
+    cancelAnswerTimeout();
     inTime = new CompletableFuture<>();
     var _ =
         inTime
@@ -59,12 +59,12 @@ final class ControlSocket implements AutoCloseable {
   }
 
   /** Ends the time limit of the last request. */
-  void answered() {
+  void cancelAnswerTimeout() {
     inTime.complete(true);
   }
 
   void send(byte[] bytes) throws IOException {
-    expectAnswer();
+    startAnswerTimeout();
     Channels.newOutputStream(channel).write(bytes);
   }
 

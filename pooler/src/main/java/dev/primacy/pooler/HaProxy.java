@@ -44,21 +44,21 @@ public final class HaProxy implements Pooler {
   }
 
   @Override
-  public PoolerReport follow(PoolerInstruction newest) throws IOException {
+  public PoolerReport applyInstruction(PoolerInstruction newest) throws IOException {
     // Asks also without a new primary, to notice a HAProxy that has ended.
-    List<String[]> servers = servers();
+    List<String[]> servers = listServers();
     TopologyPrimary primary = newest.getTopology().getPrimary();
     if (primary.getCertain() && newest.getTopology().getEpoch() > epoch) {
       switchTo(primary, servers);
       epoch = newest.getTopology().getEpoch();
     }
-    return PoolerAdapter.withoutPause(
+    return PoolerAdapter.buildReportWithoutHold(
         "HAProxy cannot hold transactions, so its connections are cut");
   }
 
-  private List<String[]> servers() throws IOException {
+  private List<String[]> listServers() throws IOException {
     List<String[]> servers =
-        ask("show servers state " + backend)
+        query("show servers state " + backend)
             .lines()
             .filter(line -> !line.startsWith("#"))
             .map(line -> line.split(" ", -1))
@@ -72,7 +72,7 @@ public final class HaProxy implements Pooler {
   }
 
   private void switchTo(TopologyPrimary primary, List<String[]> servers) throws IOException {
-    Address address = PoolerAdapter.address(primary);
+    Address address = PoolerAdapter.parseAddress(primary);
     String next =
         servers.stream()
             .filter(server -> server[NAME].equals(primary.getNode()) || isAt(server, address))
@@ -98,14 +98,14 @@ public final class HaProxy implements Pooler {
   }
 
   private void execute(String command) throws IOException {
-    String complaint = ask(command).strip();
+    String complaint = query(command).strip();
     if (!complaint.isEmpty()) {
       throw new IOException(
           "HAProxy refuses '%s': %s; its socket needs `level admin`".formatted(command, complaint));
     }
   }
 
-  private String ask(String command) throws IOException {
+  private String query(String command) throws IOException {
     try (ControlSocket control = ControlSocket.open(socket, LIMIT)) {
       control.send((command + "\n").getBytes(StandardCharsets.UTF_8));
       return new String(control.in().readNBytes(LONGEST_ANSWER), StandardCharsets.UTF_8);
@@ -113,12 +113,12 @@ public final class HaProxy implements Pooler {
   }
 
   @Override
-  public void release() {
+  public void releaseClients() {
     // HAProxy holds no clients.
   }
 
   @Override
-  public boolean hasClientsToPause() {
+  public boolean hasClientsToHold() {
     return false;
   }
 }

@@ -42,11 +42,11 @@ public final class PgBouncer implements Pooler {
 
   /** One row of {@code SHOW DATABASES}. */
   private record Database(String name, String host, String port, boolean paused) {
-    boolean leadsTo(Address server) {
+    boolean pointsTo(Address server) {
       return host.equals(server.host()) && port.equals(Integer.toString(server.port()));
     }
 
-    String command(String verb) {
+    String formatCommand(String verb) {
       return verb + " \"" + name + '"';
     }
   }
@@ -80,7 +80,7 @@ public final class PgBouncer implements Pooler {
     this.socket = socket;
     this.file = new PgBouncerDatabasesFile(databases);
     this.limits = limits;
-    names = file.names();
+    names = file.readDatabaseNames();
     if (names.isEmpty()) {
       throw new IOException(
           databases + " names no database; add a line such as: shop = dbname=shop");
@@ -88,7 +88,7 @@ public final class PgBouncer implements Pooler {
   }
 
   @Override
-  public PoolerReport follow(PoolerInstruction newest) throws IOException {
+  public PoolerReport applyInstruction(PoolerInstruction newest) throws IOException {
     Topology topology = newest.getTopology();
     try {
       if (newest.getPauseFor() > switchover) {
@@ -96,28 +96,28 @@ public final class PgBouncer implements Pooler {
         drain();
       }
       if (topology.getPrimary().getCertain()) {
-        pointTo(PoolerAdapter.address(topology.getPrimary()));
+        pointTo(PoolerAdapter.parseAddress(topology.getPrimary()));
       } else if (topology.hasPrimary() && topology.getBegunEpoch() > heldForEpoch) {
-        cutOff(_ -> true);
+        killConnections(_ -> true);
         heldForEpoch = topology.getBegunEpoch();
       }
     } finally {
       if (!shouldHold(topology)) {
-        release();
+        releaseClients();
       }
     }
-    names = file.names();
+    names = file.readDatabaseNames();
     checkInclude();
     return PoolerReport.newBuilder()
         .setPausedFor(isDrained ? switchover : 0)
         .setFailedFor(isDrained ? 0 : switchover)
-        .addAllWarnings(warnings())
+        .addAllWarnings(listWarnings())
         .build();
   }
 
   private void checkInclude() throws IOException {
     boolean isFirstCheck = mainFile == null;
-    String main = mainFile == null ? askForMainFile() : mainFile;
+    String main = mainFile == null ? queryConfigFile() : mainFile;
     mainFile = main;
     Optional<PgBouncerConfiguration> configuration = PgBouncerConfiguration.read(main);
     if (configuration.isPresent()) {
@@ -131,7 +131,7 @@ public final class PgBouncer implements Pooler {
     }
   }
 
-  private String askForMainFile() throws IOException {
+  private String queryConfigFile() throws IOException {
     return run("SHOW CONFIG").stream()
         .filter(setting -> "conffile".equals(setting.get("key")))
         .map(setting -> setting.getOrDefault("value", ""))
@@ -145,7 +145,7 @@ public final class PgBouncer implements Pooler {
         && System.nanoTime() - heldSince < limits.hold().toNanos();
   }
 
-  private void hold() {
+  private void holdClients() {
     if (!holds) {
       holds = true;
       heldSince = System.nanoTime();
@@ -155,19 +155,19 @@ public final class PgBouncer implements Pooler {
   /** Holds new transactions, and waits for the open ones. Sessions would not end by themselves. */
   private void drain() throws IOException {
     isDrained = false;
-    Set<String> sessions = sessions().keySet();
+    Set<String> sessions = countSessionModeClients().keySet();
     List<Database> databases =
-        databases().stream().filter(d -> !sessions.contains(d.name())).toList();
-    hold();
+        listDatabases().stream().filter(d -> !sessions.contains(d.name())).toList();
+    holdClients();
     // PAUSE answers only when its database is idle, so each database needs a console of its own.
     List<PgBouncerConsole> consoles = new ArrayList<>();
     try {
       for (Database database : databases) {
         consoles.add(PgBouncerConsole.open(socket, limits.drain()));
-        consoles.getLast().send(database.command("PAUSE"));
+        consoles.getLast().send(database.formatCommand("PAUSE"));
       }
       for (PgBouncerConsole console : consoles) {
-        console.answer();
+        console.readAnswer();
       }
       isDrained = true;
     } catch (ClosedChannelException e) {
@@ -183,15 +183,15 @@ public final class PgBouncer implements Pooler {
    * Ends the connections of these databases, because the old primary may never answer. New clients
    * wait. A database that was drained has no connection to it, so its clients stay.
    */
-  private void cutOff(Predicate<Database> which) throws IOException {
+  private void killConnections(Predicate<Database> which) throws IOException {
     List<Map<String, String>> servers = run("SHOW SERVERS");
-    for (Database database : databases()) {
+    for (Database database : listDatabases()) {
       boolean isIdle =
           database.paused()
               && servers.stream().noneMatch(row -> database.name().equals(row.get("database")));
       if (which.test(database) && !isIdle) {
-        hold();
-        run(database.command("KILL"));
+        holdClients();
+        run(database.formatCommand("KILL"));
         LOGGER.info(
             "the connections of {} were terminated, because they may not lead to the primary",
             database.name());
@@ -200,18 +200,18 @@ public final class PgBouncer implements Pooler {
   }
 
   private void pointTo(Address primary) throws IOException {
-    if (!hasClientsToPause()) {
+    if (!hasClientsToHold()) {
       file.pointTo(primary); // PgBouncer is down, and will start with it
     }
-    if (!leadsTo(primary)) {
+    if (!pointsTo(primary)) {
       if (!unreached.equals(Optional.of(primary))) {
-        cutOff(database -> !database.leadsTo(primary));
+        killConnections(database -> !database.pointsTo(primary));
         unreached = Optional.of(primary);
       }
       file.pointTo(primary);
-      names = file.names();
+      names = file.readDatabaseNames();
       run("RELOAD");
-      if (!leadsTo(primary)) {
+      if (!pointsTo(primary)) {
         checkInclude(); // it may know the exact reason
         throw new IOException(
             "PgBouncer does not load the file; see its log, and write below [databases]: %include "
@@ -228,7 +228,7 @@ public final class PgBouncer implements Pooler {
   }
 
   @Override
-  public boolean hasClientsToPause() {
+  public boolean hasClientsToHold() {
     if (kept != null) {
       return true;
     }
@@ -239,21 +239,21 @@ public final class PgBouncer implements Pooler {
     }
   }
 
-  private boolean leadsTo(Address primary) throws IOException {
-    return databases().stream()
-        .filter(d -> d.leadsTo(primary))
+  private boolean pointsTo(Address primary) throws IOException {
+    return listDatabases().stream()
+        .filter(d -> d.pointsTo(primary))
         .map(Database::name)
         .toList()
         .containsAll(names);
   }
 
   @Override
-  public void release() throws IOException {
+  public void releaseClients() throws IOException {
     isDrained = false;
     if (holds) {
-      List<Database> paused = databases().stream().filter(Database::paused).toList();
+      List<Database> paused = listDatabases().stream().filter(Database::paused).toList();
       for (Database database : paused) {
-        run(database.command("RESUME"));
+        run(database.formatCommand("RESUME"));
       }
       holds = false;
       if (!paused.isEmpty()) {
@@ -264,8 +264,8 @@ public final class PgBouncer implements Pooler {
     }
   }
 
-  private List<String> warnings() throws IOException {
-    return sessions().entrySet().stream()
+  private List<String> listWarnings() throws IOException {
+    return countSessionModeClients().entrySet().stream()
         .map(pool ->
             "%s is in session mode, so its client connections are cut (%d now)"
                 .formatted(pool.getKey(), pool.getValue()))
@@ -273,7 +273,7 @@ public final class PgBouncer implements Pooler {
   }
 
   /** Returns the databases with clients in session mode, and the number of these clients. */
-  private SortedMap<String, Integer> sessions() throws IOException {
+  private SortedMap<String, Integer> countSessionModeClients() throws IOException {
 
     SortedMap<String, Integer> clients = new TreeMap<>();
     for (Map<String, String> pool : run("SHOW POOLS")) {
@@ -286,7 +286,7 @@ public final class PgBouncer implements Pooler {
     return clients;
   }
 
-  private List<Database> databases() throws IOException {
+  private List<Database> listDatabases() throws IOException {
 
     return run("SHOW DATABASES").stream()
         .map(row ->

@@ -36,14 +36,14 @@ final class PgBouncerConfiguration {
   static Optional<PgBouncerConfiguration> read(String main) {
     PgBouncerConfiguration configuration = new PgBouncerConfiguration(main);
     try {
-      configuration.add(Path.of(main), 0);
+      configuration.readFile(Path.of(main), 0);
       return Optional.of(configuration);
     } catch (IOException | InvalidPathException _) {
       return Optional.empty();
     }
   }
 
-  private void add(Path file, int depth) throws IOException {
+  private void readFile(Path file, int depth) throws IOException {
     if (!file.isAbsolute() || depth > DEEPEST_INCLUDE) {
       throw new IOException("cannot follow " + file); // PgBouncer's working directory is unknown
     }
@@ -56,7 +56,7 @@ final class PgBouncerConfiguration {
         if (included.isAbsolute() && Files.notExists(included)) {
           missingInclude = Optional.of(new Line(file, i + 1));
         } else {
-          add(included, depth + 1);
+          readFile(included, depth + 1);
         }
       } else if (line.startsWith("[")) {
         isInDatabases = line.startsWith("[databases]");

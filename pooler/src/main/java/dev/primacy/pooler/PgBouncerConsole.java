@@ -42,7 +42,7 @@ final class PgBouncerConsole implements AutoCloseable {
       int length = 2 * Integer.BYTES + login.length;
       console.socket.send(
           ByteBuffer.allocate(length).putInt(length).putInt(PROTOCOL_3).put(login).array());
-      console.answer();
+      console.readAnswer();
       return console;
     } catch (IOException e) {
       console.close();
@@ -56,7 +56,7 @@ final class PgBouncerConsole implements AutoCloseable {
   /** Runs a command, and returns its rows by column name. NULL is an empty text. */
   List<Map<String, String>> run(String command) throws IOException {
     send(command);
-    return answer();
+    return readAnswer();
   }
 
   void send(String command) throws IOException {
@@ -66,22 +66,22 @@ final class PgBouncerConsole implements AutoCloseable {
   }
 
   /** Waits until the last command has ended. */
-  List<Map<String, String>> answer() throws IOException {
+  List<Map<String, String>> readAnswer() throws IOException {
     List<String> columns = List.of();
     List<Map<String, String>> rows = new ArrayList<>();
     for (int kind = socket.in().readByte(); ; kind = socket.in().readByte()) {
-      DataInputStream body = body();
+      DataInputStream body = readMessageBody();
       switch (kind) {
-        case 'T' -> columns = columns(body);
-        case 'D' -> rows.add(row(columns, body));
-        case 'E' -> throw new IOException("PgBouncer says: " + error(body));
+        case 'T' -> columns = readColumns(body);
+        case 'D' -> rows.add(readRow(columns, body));
+        case 'E' -> throw new IOException("PgBouncer says: " + readError(body));
         case 'R' -> {
           if (body.readInt() != 0) {
             throw new IOException("it asks for a password");
           }
         }
         case 'Z' -> {
-          socket.answered();
+          socket.cancelAnswerTimeout();
           return rows;
         }
         default -> {} // notices, parameters and command tags
@@ -89,7 +89,7 @@ final class PgBouncerConsole implements AutoCloseable {
     }
   }
 
-  private DataInputStream body() throws IOException {
+  private DataInputStream readMessageBody() throws IOException {
     int length = socket.in().readInt() - Integer.BYTES;
     if (length < 0 || length > LONGEST_MESSAGE) {
       throw new IOException("the program on this socket is not PgBouncer");
@@ -97,16 +97,16 @@ final class PgBouncerConsole implements AutoCloseable {
     return new DataInputStream(new ByteArrayInputStream(socket.in().readNBytes(length)));
   }
 
-  private static List<String> columns(DataInputStream body) throws IOException {
+  private static List<String> readColumns(DataInputStream body) throws IOException {
     List<String> names = new ArrayList<>();
     for (int left = body.readShort(); left > 0; left--) {
-      names.add(text(body));
+      names.add(readString(body));
       body.skipNBytes(BYTES_AFTER_COLUMN_NAME);
     }
     return names;
   }
 
-  private static Map<String, String> row(List<String> columns, DataInputStream body)
+  private static Map<String, String> readRow(List<String> columns, DataInputStream body)
       throws IOException {
     Map<String, String> row = new TreeMap<>();
     body.skipNBytes(Short.BYTES);
@@ -116,15 +116,15 @@ final class PgBouncerConsole implements AutoCloseable {
     return row;
   }
 
-  private static String error(DataInputStream body) throws IOException {
-    String field = text(body);
+  private static String readError(DataInputStream body) throws IOException {
+    String field = readString(body);
     while (!field.startsWith("M")) {
-      field = text(body);
+      field = readString(body);
     }
     return field.substring(1);
   }
 
-  private static String text(DataInputStream body) throws IOException {
+  private static String readString(DataInputStream body) throws IOException {
     ByteArrayOutputStream text = new ByteArrayOutputStream();
     for (int next = body.readByte(); next != 0; next = body.readByte()) {
       text.write(next);

@@ -25,8 +25,8 @@ record PgBouncerDatabasesFile(Path file) {
       Pattern.compile("\\s*([\\w.-]+)\\s*=\\s*((?:" + SETTING + ")*+)");
 
   /** Returns the names under which clients ask for the databases. */
-  List<String> names() throws IOException {
-    List<String> lines = lines();
+  List<String> readDatabaseNames() throws IOException {
+    List<String> lines = readLines();
     List<String> names = new ArrayList<>();
     for (int i = 0; i < lines.size(); i++) {
       Matcher database = DATABASE.matcher(lines.get(i));
@@ -44,15 +44,15 @@ record PgBouncerDatabasesFile(Path file) {
 
   /** Makes all lines lead to the primary. PgBouncer never sees half a file. */
   void pointTo(Address primary) throws IOException {
-    List<String> before = lines();
-    List<String> after = before.stream().map(line -> pointed(line, primary)).toList();
+    List<String> before = readLines();
+    List<String> after = before.stream().map(line -> rewriteLine(line, primary)).toList();
     if (!after.equals(before)) {
       DurableFiles.write(
           file.toRealPath(), String.join("\n", after) + "\n", Files.getPosixFilePermissions(file));
     }
   }
 
-  private List<String> lines() throws IOException {
+  private List<String> readLines() throws IOException {
     if (!Files.isReadable(file) || !Files.isWritable(directory())) {
       throw new IOException(file + " must exist, in a directory to which this user may write");
     }
@@ -63,7 +63,7 @@ record PgBouncerDatabasesFile(Path file) {
     return file.toRealPath().resolveSibling(".");
   }
 
-  private static String pointed(String line, Address primary) {
+  private static String rewriteLine(String line, Address primary) {
     Matcher database = DATABASE.matcher(line);
     if (!database.matches()) {
       return line;

@@ -14,11 +14,11 @@ public interface Pooler {
    * @param newest has no topology until a manager has answered
    * @throws IOException if the program cannot be controlled now; the message says why
    */
-  PoolerReport follow(PoolerInstruction newest) throws IOException;
+  PoolerReport applyInstruction(PoolerInstruction newest) throws IOException;
 
   /** Lets waiting clients continue, because the adapter ends. */
-  void release() throws IOException;
+  void releaseClients() throws IOException;
 
   /** Whether the program runs, and a switchover has to wait for its pause. */
-  boolean hasClientsToPause();
+  boolean hasClientsToHold();
 }

@@ -68,7 +68,7 @@ public final class PoolerAdapter implements AutoCloseable {
       var _ = changes.poll(INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
       Thread.sleep(INTERVAL);
       while (running) {
-        step();
+        applyNewestInstruction();
         var _ = changes.poll(INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
       }
     } finally {
@@ -76,42 +76,42 @@ public final class PoolerAdapter implements AutoCloseable {
     }
   }
 
-  private synchronized void step() {
+  private synchronized void applyNewestInstruction() {
     if (!running) {
       return;
     }
     try {
-      send(pooler.follow(newest.get()));
+      send(pooler.applyInstruction(newest.get()));
       if (!lastProblem.isEmpty()) {
         lastProblem = "";
         LOGGER.info("the pooler follows the primary again");
       }
     } catch (IOException e) {
-      String problem = "the pooler may not follow the primary: " + reason(e);
+      String problem = "the pooler may not follow the primary: " + describeFailure(e);
       if (!problem.equals(lastProblem)) {
         lastProblem = problem;
         LOGGER.error(problem);
       }
       PoolerReport.Builder report =
-          pooler.hasClientsToPause()
+          pooler.hasClientsToHold()
               ? PoolerReport.newBuilder()
                   .setFailedFor(newest.get().getPauseFor())
                   .addWarnings(problem)
-              : withoutPause(problem).toBuilder();
-      send(report.setProblem(reason(e)).build());
+              : buildReportWithoutHold(problem).toBuilder();
+      send(report.setProblem(describeFailure(e)).build());
     }
   }
 
-  private static String reason(IOException failure) {
+  private static String describeFailure(IOException failure) {
     return Objects.requireNonNullElse(failure.getMessage(), "it does not answer");
   }
 
   /** The report of a pooler for which no switchover has to wait. */
-  static PoolerReport withoutPause(String why) {
+  static PoolerReport buildReportWithoutHold(String why) {
     return PoolerReport.newBuilder().setPausedFor(Long.MAX_VALUE).addWarnings(why).build();
   }
 
-  static Address address(TopologyPrimary primary) throws IOException {
+  static Address parseAddress(TopologyPrimary primary) throws IOException {
     return Address.parse(primary.getAddress())
         .orElseThrow(() -> new IOException("the managers know no address of " + primary.getNode()));
   }
@@ -126,12 +126,14 @@ public final class PoolerAdapter implements AutoCloseable {
           manager,
           _ ->
               new AdapterConnection(
-                  manager, ConnectionSecurity.toManager(settings.tls()), this::take));
+                  manager,
+                  ConnectionSecurity.createChannelCredentials(settings.tls()),
+                  this::onInstruction));
     }
     connections.values().forEach(connection -> connection.send(report));
   }
 
-  private void take(PoolerInstruction instruction) {
+  private void onInstruction(PoolerInstruction instruction) {
     PoolerInstruction before =
         newest.getAndUpdate(
             known -> OLDEST_FIRST.compare(known, instruction) > 0 ? known : instruction);
@@ -145,10 +147,11 @@ public final class PoolerAdapter implements AutoCloseable {
   public synchronized void close() {
     running = false;
     try {
-      pooler.release();
+      pooler.releaseClients();
     } catch (IOException e) {
       LOGGER.warn(
-          "cannot resume the pooler: {}; if clients wait, start the adapter again", reason(e));
+          "cannot resume the pooler: {}; if clients wait, start the adapter again",
+          describeFailure(e));
     }
   }
 }

@@ -23,7 +23,7 @@ final class PgBouncerDatabasesFileTest {
     PgBouncerDatabasesFile databases =
         with("; host=x\nshop = port = 1 password='a'' host=b' host=old\n\nmy-app =\n");
     databases.pointTo(new Address("pg2", 5432));
-    assertThat(databases.names()).containsExactly("shop", "my-app");
+    assertThat(databases.readDatabaseNames()).containsExactly("shop", "my-app");
     assertThat(databases.file())
         .hasContent(
             """
@@ -44,7 +44,7 @@ final class PgBouncerDatabasesFileTest {
 
   @Test
   void refusesAWildcardWithoutShowingItsPassword() throws IOException {
-    assertThatThrownBy(with("a =\n* = password=secret\n")::names)
+    assertThatThrownBy(with("a =\n* = password=secret\n")::readDatabaseNames)
         .hasMessageContaining("orders.ini:2")
         .hasMessageNotContaining("secret");
   }

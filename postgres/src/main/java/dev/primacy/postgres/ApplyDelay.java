@@ -19,12 +19,12 @@ public record ApplyDelay(LocalInstance instance) {
   private static final String SAVED = "primacy.suspended_apply_delay";
 
   public boolean isSuspended() throws IOException {
-    return instance.directory().autoConf().value(SAVED).isPresent();
+    return instance.directory().readAutoConf().getValue(SAVED).isPresent();
   }
 
   /** Changes the file and reloads the server, unless it is as wanted already. */
   public void setSuspended(boolean wanted) throws IOException {
-    AutoConf file = instance.directory().autoConf();
+    AutoConf file = instance.directory().readAutoConf();
     AutoConf next = plan(file, wanted);
     if (next.equals(file)) {
       return;
@@ -42,17 +42,17 @@ public record ApplyDelay(LocalInstance instance) {
 
   /** Returns the file as it should be. */
   static AutoConf plan(AutoConf file, boolean suspended) {
-    Optional<String> saved = file.value(SAVED);
+    Optional<String> saved = file.getValue(SAVED);
     if (suspended == saved.isPresent()) {
       return file;
     }
     if (suspended) {
-      return file.with(Map.of(SAVED, file.value(SETTING).orElse(""), SETTING, "0"));
+      return file.with(Map.of(SAVED, file.getValue(SETTING).orElse(""), SETTING, "0"));
     }
     AutoConf without = file.without(List.of(SAVED, SETTING));
     // An operator may have set another delay meanwhile.
     String delay =
-        file.value(SETTING).filter(value -> !value.equals("0")).orElse(saved.orElseThrow());
+        file.getValue(SETTING).filter(value -> !value.equals("0")).orElse(saved.orElseThrow());
     return delay.isEmpty() ? without : without.with(Map.of(SETTING, delay));
   }
 }

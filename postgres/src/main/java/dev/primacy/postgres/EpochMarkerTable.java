@@ -66,12 +66,13 @@ public final class EpochMarkerTable implements AutoCloseable {
   private record Attempt(long incarnation, Epoch epoch, BackgroundSession session) {}
 
   /** Begins to write the marker. While a commit of the same epoch waits, no second one begins. */
-  public EffectOutcome begin(WriteMarker effect, long incarnation) throws SQLException {
+  public EffectOutcome beginWrite(WriteMarker effect, long incarnation) throws SQLException {
     Attempt before = latest.get();
     if (before != null && before.incarnation == incarnation) {
       boolean same = before.epoch.equals(effect.epoch());
       if (same
-          && (!before.session.hasEnded() || acknowledged(incarnation).equals(effect.epoch()))) {
+          && (!before.session.hasEnded()
+              || lastAcknowledgedEpoch(incarnation).equals(effect.epoch()))) {
         return EffectOutcome.DONE;
       }
       before.session.close();
@@ -81,14 +82,14 @@ public final class EpochMarkerTable implements AutoCloseable {
         BackgroundSession.begin(
             "marker-" + effect.epoch(),
             config.times(),
-            answer -> open(config, answer),
+            answer -> openSession(config, answer),
             session -> write(session, effect, incarnation));
     latest.set(new Attempt(incarnation, effect.epoch(), writing));
     return EffectOutcome.DONE;
   }
 
   /** Opens a session in the table's database or, if that is missing or closed, in another one. */
-  public static SuperuserSession open(LocalServerSettings config, Duration answer)
+  public static SuperuserSession openSession(LocalServerSettings config, Duration answer)
       throws SQLException {
     try {
       return SuperuserSession.open(config, OwnDatabase.NAME, answer);
@@ -105,8 +106,8 @@ public final class EpochMarkerTable implements AutoCloseable {
     Connection connection = session.connection();
     connection.setAutoCommit(false);
     session.execute("set local synchronous_commit = on");
-    if (session.one(HAS_TABLE, row -> row.getBoolean(1))
-        && OwnDatabase.whyUntrusted(connection).isEmpty()) {
+    if (session.queryOne(HAS_TABLE, row -> row.getBoolean(1))
+        && OwnDatabase.explainIfUntrusted(connection).isEmpty()) {
       try (PreparedStatement insert = connection.prepareStatement(WRITE)) {
         insert.setLong(1, effect.epoch().number());
         insert.setString(2, effect.node().name());
@@ -126,7 +127,7 @@ public final class EpochMarkerTable implements AutoCloseable {
   }
 
   /** Returns the newest epoch whose marker was acknowledged in this incarnation of the server. */
-  public Epoch acknowledged(long incarnation) {
+  public Epoch lastAcknowledgedEpoch(long incarnation) {
     Acknowledged newest = acknowledged.get();
     return newest.incarnation() == incarnation ? newest.epoch() : Epoch.NONE;
   }
@@ -146,15 +147,15 @@ public final class EpochMarkerTable implements AutoCloseable {
     }
     try {
       SuperuserSession session = instance.markerSession();
-      if (OwnDatabase.whyUntrusted(session.connection()).isEmpty()) {
-        replayed = session.one(NEWEST, row -> new Epoch(row.getLong(1)));
+      if (OwnDatabase.explainIfUntrusted(session.connection()).isEmpty()) {
+        replayed = session.queryOne(NEWEST, row -> new Epoch(row.getLong(1)));
         notBefore = null;
       } else {
         session.close(); // another database may get this name
-        notBefore = Deadline.in(RETRY);
+        notBefore = Deadline.after(RETRY);
       }
     } catch (SQLException e) {
-      notBefore = Deadline.in(RETRY);
+      notBefore = Deadline.after(RETRY);
     }
     return replayed;
   }

@@ -47,7 +47,7 @@ public final class LocalInstance implements AutoCloseable {
   public LocalInstance(LocalServerSettings config) {
     this.written = config;
     this.cluster = config.cluster();
-    this.config = OwnedParameters.removedFrom(config.in(cluster));
+    this.config = OwnedParameters.removeFrom(config.withClusterConfiguration(cluster));
     this.queryTimeout = config.times().observation();
     this.session = new KeptSession(config, Optional.empty());
     this.markerSession = new KeptSession(config, Optional.of(OwnDatabase.NAME));
@@ -64,13 +64,13 @@ public final class LocalInstance implements AutoCloseable {
    */
   public synchronized void reconfigure(LocalServerSettings changed) {
     written = written.withReloadable(changed);
-    combine();
+    mergeSettings();
   }
 
   /** Takes over the cluster's configuration. May be called from any thread. */
   public synchronized void reconfigure(ClusterConfiguration changed) {
     cluster = changed;
-    combine();
+    mergeSettings();
   }
 
   /** Returns what this host's file says, without the cluster's configuration. */
@@ -87,12 +87,12 @@ public final class LocalInstance implements AutoCloseable {
   public synchronized void setDefault(String name, Optional<String> value) {
     if (!value.equals(Optional.ofNullable(defaults.get(name)))) {
       value.ifPresentOrElse(v -> defaults.put(name, v), () -> defaults.remove(name));
-      combine();
+      mergeSettings();
     }
   }
 
-  private void combine() {
-    LocalServerSettings all = OwnedParameters.removedFrom(written.in(cluster));
+  private void mergeSettings() {
+    LocalServerSettings all = OwnedParameters.removeFrom(written.withClusterConfiguration(cluster));
     Map<String, String> parameters = new TreeMap<>(all.parameters());
     defaults.forEach(parameters::putIfAbsent);
     config = all.with(parameters, all.hba());
@@ -138,18 +138,18 @@ public final class LocalInstance implements AutoCloseable {
     lastFound = Optional.empty();
   }
 
-  public void endObservation() {
+  public void finishObservation() {
     observing = false;
     usesSpareSession = false;
   }
 
   /**
-   * Like {@link #postmaster}, but during an observation it returns the one that the observation has
-   * found.
+   * Like {@link #findPostmaster}, but during an observation it returns the one that the observation
+   * has found.
    */
   public Optional<Postmaster> recentPostmaster() throws IOException {
     Optional<Postmaster> found = lastFound;
-    return observing && found.isPresent() ? found : postmaster();
+    return observing && found.isPresent() ? found : findPostmaster();
   }
 
   public void closeSpareSession() {
@@ -157,7 +157,7 @@ public final class LocalInstance implements AutoCloseable {
   }
 
   /** Returns the postmaster if it is running. */
-  public Optional<Postmaster> postmaster() throws IOException {
+  public Optional<Postmaster> findPostmaster() throws IOException {
     Optional<Postmaster> found = Postmaster.of(config.dataDir());
     // A clean end removes postmaster.pid, but a stop must still find the processes that remain. So
     // the shared memory is remembered here.
@@ -169,14 +169,14 @@ public final class LocalInstance implements AutoCloseable {
 
   /** Returns whether neither the postmaster nor any other process of the last start is left. */
   public boolean hasEnded() throws IOException {
-    return postmaster().isEmpty() && !isAttached();
+    return findPostmaster().isEmpty() && !isSharedMemoryAttached();
   }
 
   /**
    * Returns whether any process of the last start is left. Called only when no postmaster is
    * running.
    */
-  public boolean isAttached() throws IOException {
+  public boolean isSharedMemoryAttached() throws IOException {
     SharedMemory memory = lastMemory;
     if (memory != null) {
       return memory.isAttached();
@@ -185,18 +185,19 @@ public final class LocalInstance implements AutoCloseable {
       return false;
     }
     Path home = config.dataDir().toRealPath();
-    return RunningProcesses.all().stream()
+    return RunningProcesses.listAll().stream()
         .filter(p -> p.name().startsWith("post") && !p.isZombie())
-        .anyMatch(p -> RunningProcesses.workingDirectory(p.pid()).filter(home::equals).isPresent());
+        .anyMatch(
+            p -> RunningProcesses.readWorkingDirectory(p.pid()).filter(home::equals).isPresent());
   }
 
   /** Describes the remaining processes of the last start to operators, as a {@code ps} command. */
-  public String survivors() throws IOException {
+  public String describeSurvivingProcesses() throws IOException {
     List<Integer> pids = new ArrayList<>();
-    postmaster().ifPresent(p -> pids.add(p.pid()));
+    findPostmaster().ifPresent(p -> pids.add(p.pid()));
     SharedMemory memory = lastMemory;
     if (memory != null) {
-      memory.holders().stream().filter(pid -> !pids.contains(pid)).forEach(pids::add);
+      memory.listAttachedPids().stream().filter(pid -> !pids.contains(pid)).forEach(pids::add);
     }
     return pids.isEmpty()
         ? ""
@@ -204,23 +205,25 @@ public final class LocalInstance implements AutoCloseable {
             + pids.stream().map(String::valueOf).collect(Collectors.joining(",", "", ")"));
   }
 
-  public Optional<SharedMemory> memory() {
+  public Optional<SharedMemory> lastSharedMemory() {
     return Optional.ofNullable(lastMemory);
   }
 
   /** Returns the kept session. Throws if the server accepts no sessions. */
   public SuperuserSession session() throws SQLException, IOException {
     return usesSpareSession
-        ? spareSession.of(accepting().incarnation(), config.times().observation())
-        : session.of(accepting().incarnation(), queryTimeout);
+        ? spareSession.getOrOpen(
+            requireAcceptingPostmaster().incarnation(), config.times().observation())
+        : session.getOrOpen(requireAcceptingPostmaster().incarnation(), queryTimeout);
   }
 
   /** Returns a kept session in the database of the epoch table, which may not exist. */
   SuperuserSession markerSession() throws SQLException, IOException {
-    return markerSession.of(accepting().incarnation(), config.times().observation());
+    return markerSession.getOrOpen(
+        requireAcceptingPostmaster().incarnation(), config.times().observation());
   }
 
-  private Postmaster accepting() throws SQLException, IOException {
+  private Postmaster requireAcceptingPostmaster() throws SQLException, IOException {
     Optional<Postmaster> running = recentPostmaster();
     if (running.isEmpty()) {
       throw new SQLException("PostgreSQL does not run", "08001");
@@ -233,7 +236,7 @@ public final class LocalInstance implements AutoCloseable {
     return running.get();
   }
 
-  public ServerState state() throws SQLException, IOException {
+  public ServerState readState() throws SQLException, IOException {
     SuperuserSession kept = session();
     try {
       return ServerState.read(kept);

@@ -49,16 +49,16 @@ public final class OwnedParameters {
   private OwnedParameters() {}
 
   /** Returns the parameters that contradict Primacy. */
-  public static List<Refusal> conflicts(LocalServerSettings config) {
-    Map<String, String> owned = owned(config);
+  public static List<Refusal> findConflicts(LocalServerSettings config) {
+    Map<String, String> owned = listOwnedSettings(config);
     List<Refusal> conflicts = new ArrayList<>();
     config
         .parameters()
         .forEach((name, value) -> {
           String own = owned.get(name);
           if (own == null) {
-            unusable(name, value, config).ifPresent(conflicts::add);
-          } else if (!agrees(name, value, own)) {
+            refuseIfUnusable(name, value, config).ifPresent(conflicts::add);
+          } else if (!isEquivalent(name, value, own)) {
             conflicts.add(
                 new Refusal(
                     name,
@@ -70,21 +70,21 @@ public final class OwnedParameters {
   }
 
   /** Returns the settings without the parameters that only repeat what is set elsewhere. */
-  public static LocalServerSettings removedFrom(LocalServerSettings config) {
-    Map<String, String> owned = owned(config);
+  public static LocalServerSettings removeFrom(LocalServerSettings config) {
+    Map<String, String> owned = listOwnedSettings(config);
     Map<String, String> rest = new TreeMap<>(config.parameters());
     rest.entrySet()
         .removeIf(p ->
             p.getKey().equals(SOCKETS)
-                ? !agrees(SOCKETS, p.getValue(), config.admin().socketDir().toString())
+                ? !isEquivalent(SOCKETS, p.getValue(), config.admin().socketDir().toString())
                 : owned.containsKey(p.getKey()) || isRelativeInclude(p.getKey(), p.getValue()));
     return config.with(rest, config.hba());
   }
 
-  private static Map<String, String> owned(LocalServerSettings config) {
-    Map<String, String> owned = OwnedSettings.detached(config, Integer.MAX_VALUE);
-    owned.putAll(OwnedSettings.commandLine(config, Integer.MAX_VALUE));
-    owned.putAll(new HostOwnedFiles(config).needed());
+  private static Map<String, String> listOwnedSettings(LocalServerSettings config) {
+    Map<String, String> owned = OwnedSettings.buildDetachedSettings(config, Integer.MAX_VALUE);
+    owned.putAll(OwnedSettings.buildCommandLineSettings(config, Integer.MAX_VALUE));
+    owned.putAll(new HostOwnedFiles(config).buildRequiredSettings());
     owned.remove("full_page_writes");
     owned.put(OwnedSettings.STANDBY_NAMES, "");
     owned.put("synchronized_standby_slots", "");
@@ -95,25 +95,26 @@ public final class OwnedParameters {
     return owned;
   }
 
-  private static boolean agrees(String name, String value, String own) {
+  private static boolean isEquivalent(String name, String value, String own) {
     return switch (name) {
       case LISTEN ->
-          items(value).equals(items(own)) || (value.equals("*") && own.equals("0.0.0.0,::"));
-      case SOCKETS -> items(value).containsAll(items(own));
-      case "synchronous_commit" -> plain(value).equals("on") || value.equals(own);
-      default -> items(value).equals(items(own));
+          splitList(value).equals(splitList(own))
+              || (value.equals("*") && own.equals("0.0.0.0,::"));
+      case SOCKETS -> splitList(value).containsAll(splitList(own));
+      case "synchronous_commit" -> normalize(value).equals("on") || value.equals(own);
+      default -> splitList(value).equals(splitList(own));
     };
   }
 
-  private static List<String> items(String list) {
+  private static List<String> splitList(String list) {
     return Stream.of(list.replace("\"", "").split(","))
-        .map(item -> plain(item.strip()))
+        .map(item -> normalize(item.strip()))
         .sorted()
         .toList();
   }
 
   /** Returns one spelling for values that mean the same. */
-  private static String plain(String value) {
+  private static String normalize(String value) {
     if (value.startsWith("/")) {
       return value.replaceFirst("^/var/run/", "/run/").replaceFirst("/+$", "");
     }
@@ -127,7 +128,8 @@ public final class OwnedParameters {
     };
   }
 
-  private static Optional<Refusal> unusable(String name, String value, LocalServerSettings config) {
+  private static Optional<Refusal> refuseIfUnusable(
+      String name, String value, LocalServerSettings config) {
     if (name.equals("wal_level") && value.equalsIgnoreCase("minimal")) {
       return Optional.of(
           new Refusal(

@@ -40,9 +40,9 @@ public final class OwnedSettings {
    * disk, or the server might restart without its agent. {@code ALTER SYSTEM} cannot change them,
    * because they are on the command line.
    */
-  public static SortedMap<String, String> constants(LocalServerSettings config) {
+  public static SortedMap<String, String> buildConstantSettings(LocalServerSettings config) {
     SortedMap<String, String> settings = new TreeMap<>();
-    settings.put(COMMIT, commitLevel(config));
+    settings.put(COMMIT, chooseSynchronousCommit(config));
     settings.put("fsync", "on");
     // A file system without torn pages does not need it; the host's configuration can switch it
     // off.
@@ -60,9 +60,9 @@ public final class OwnedSettings {
    * A recovery target that is left from a restore would keep a standby from its newest WAL. It is
    * not cleared in the files, because then it would be cleared in every restored backup as well.
    */
-  public static SortedMap<String, String> commandLine(
+  public static SortedMap<String, String> buildCommandLineSettings(
       LocalServerSettings config, int majorVersion) {
-    SortedMap<String, String> settings = constants(config);
+    SortedMap<String, String> settings = buildConstantSettings(config);
     settings.put(COMMIT, "on");
     RECOVERY_TARGETS.forEach(name -> settings.put(name, ""));
     if (majorVersion <= LAST_WITH_TRIGGER_FILE) {
@@ -75,8 +75,9 @@ public final class OwnedSettings {
    * Returns all owned settings for a server without an order to be primary: no upstream, and the
    * sentinel as durability rule.
    */
-  public static SortedMap<String, String> detached(LocalServerSettings config, int majorVersion) {
-    SortedMap<String, String> settings = constants(config);
+  public static SortedMap<String, String> buildDetachedSettings(
+      LocalServerSettings config, int majorVersion) {
+    SortedMap<String, String> settings = buildConstantSettings(config);
     settings.put(STANDBY_NAMES, DurabilityRule.SENTINEL);
     settings.put(PRIMARY_CONNINFO, "");
     settings.put(RESTORE_COMMAND, "");
@@ -94,9 +95,9 @@ public final class OwnedSettings {
   }
 
   /** Sessions from before an adoption follow the files, and must not lose {@code remote_apply}. */
-  public static String commitLevel(LocalServerSettings config) {
+  public static String chooseSynchronousCommit(LocalServerSettings config) {
     return config.cluster().policy().remoteApply()
-            && AdoptionNote.says(config.dataDir(), AdoptionNote.Fact.REMOTE_APPLY)
+            && AdoptionNote.hasFact(config.dataDir(), AdoptionNote.Fact.REMOTE_APPLY)
         ? "remote_apply"
         : "on";
   }
@@ -105,13 +106,13 @@ public final class OwnedSettings {
    * Returns whether a reload has any effect. A single unknown name or syntax error in any file
    * makes PostgreSQL ignore the whole reload silently.
    */
-  public static boolean filesAreGood(SuperuserSession session) throws SQLException {
-    return session.one(
+  public static boolean areFilesValid(SuperuserSession session) throws SQLException {
+    return session.queryOne(
         "select coalesce(bool_or(applied), false) from pg_file_settings", row -> row.getBoolean(1));
   }
 
-  public static String fileErrors(SuperuserSession session) throws SQLException {
-    return session.one(
+  public static String readFileErrors(SuperuserSession session) throws SQLException {
+    return session.queryOne(
         """
         select coalesce(string_agg(format('%s:%s: %s: %s', sourcefile, sourceline, name, error), '; '), 'no error shown')
         from pg_file_settings where error is not null

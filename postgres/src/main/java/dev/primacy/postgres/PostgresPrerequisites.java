@@ -51,11 +51,11 @@ public final class PostgresPrerequisites {
   }
 
   /** Lists everything that is missing, as messages for operators; empty if nothing is missing. */
-  public static List<String> missing(LocalServerSettings config) {
+  public static List<String> listMissing(LocalServerSettings config) {
     return new PostgresPrerequisites(config).check(Libc.isRoot());
   }
 
-  public static List<String> missing(LocalServerSettings config, boolean root) {
+  public static List<String> listMissing(LocalServerSettings config, boolean root) {
     return new PostgresPrerequisites(config).check(root);
   }
 
@@ -65,63 +65,63 @@ public final class PostgresPrerequisites {
           "PostgreSQL refuses to run as root; start the agent as the user that owns the data");
     }
     for (String program : PROGRAMS) {
-      if (!Files.isExecutable(config.program(program))) {
+      if (!Files.isExecutable(config.programPath(program))) {
         missing.add(
-            config.program(program)
+            config.programPath(program)
                 + " is missing; install PostgreSQL, or correct agent.postgres.bin_dir");
       }
     }
-    secret(config.replication().passwordFile());
-    config.roles().forEach(role -> secret(role.passwordFile()));
-    socket();
-    missing.addAll(ConfigurationFiles.otherDataDirectories(config));
+    checkSecretFile(config.replication().passwordFile());
+    config.roles().forEach(role -> checkSecretFile(role.passwordFile()));
+    checkSocketDirectory();
+    missing.addAll(ConfigurationFiles.findOtherDataDirectories(config));
     if (hasData()) {
-      version();
+      checkVersion();
     } else {
-      port();
+      checkPort();
     }
     return List.copyOf(missing);
   }
 
-  private void secret(Path file) {
+  private void checkSecretFile(Path file) {
     try {
       Set<PosixFilePermission> permissions = EnumSet.copyOf(Files.getPosixFilePermissions(file));
       permissions.retainAll(OTHERS);
       if (!permissions.isEmpty()) {
         missing.add(
             file + " contains a password, but other users may read it; type: chmod 0600 " + file);
-      } else if (HostOwnedFiles.password(file).isEmpty()) {
+      } else if (HostOwnedFiles.readPassword(file).isEmpty()) {
         missing.add(file + " is empty; write the password into it");
       }
     } catch (IOException e) {
-      missing.add("cannot read " + file + ": " + FailureText.of(e));
+      missing.add("cannot read " + file + ": " + FailureText.describe(e));
     }
   }
 
-  private void socket() {
+  private void checkSocketDirectory() {
     if (!Files.isWritable(config.admin().socketDir())) {
       missing.add(
           config.admin().socketDir()
               + " is not a directory that this user may write to; correct"
               + " agent.postgres.admin.socket");
     }
-    if (config.socket().toString().length() > LONGEST_SOCKET_PATH) {
+    if (config.socketPath().toString().length() > LONGEST_SOCKET_PATH) {
       missing.add(
-          config.socket()
+          config.socketPath()
               + " is too long for a socket; choose a shorter agent.postgres.admin.socket");
     }
   }
 
   private boolean hasData() {
     try {
-      return config.directory().contents() instanceof DataDirectory.Contents.Data;
+      return config.directory().inspectContents() instanceof DataDirectory.Contents.Data;
     } catch (IOException e) {
-      missing.add("cannot read " + config.dataDir() + ": " + FailureText.of(e));
+      missing.add("cannot read " + config.dataDir() + ": " + FailureText.describe(e));
       return false;
     }
   }
 
-  private void port() {
+  private void checkPort() {
     Address listen = config.listen();
     try (ServerSocket socket = new ServerSocket()) {
       socket.setReuseAddress(true);
@@ -136,12 +136,14 @@ public final class PostgresPrerequisites {
   }
 
   /** Checks that the programs have the same major version as the data. */
-  private void version() {
+  private void checkVersion() {
     try {
       DataDirectory directory = config.directory();
-      int data = directory.majorVersion();
+      int data = directory.readMajorVersion();
       int programs =
-          Files.isExecutable(config.program("postgres")) ? InstalledVersion.major(config) : data;
+          Files.isExecutable(config.programPath("postgres"))
+              ? InstalledVersion.readMajor(config)
+              : data;
       if (data != programs) {
         missing.add(
             ("%s is of PostgreSQL %d, but the programs in %s are of %d; correct"
@@ -160,7 +162,7 @@ public final class PostgresPrerequisites {
                     InstalledVersion.NEWEST_SUPPORTED));
       }
     } catch (IOException e) {
-      missing.add("cannot read " + config.dataDir() + ": " + FailureText.of(e));
+      missing.add("cannot read " + config.dataDir() + ": " + FailureText.describe(e));
     }
   }
 }

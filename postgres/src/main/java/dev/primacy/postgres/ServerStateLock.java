@@ -27,7 +27,7 @@ public final class ServerStateLock {
   }
 
   /** Runs an effect, which holds the lock except while it waits. */
-  public <T> T effect(ServerAction<T> effect) throws SQLException, IOException {
+  public <T> T runEffect(ServerAction<T> effect) throws SQLException, IOException {
     lock.lock();
     try {
       return effect.run();
@@ -37,22 +37,22 @@ public final class ServerStateLock {
   }
 
   /** Prepares for the next effect: an earlier request to give up no longer counts. */
-  public void begin() {
+  public void beginEffect() {
     givenUp = false;
   }
 
-  public void giveUp() {
+  public void cancelEffect() {
     givenUp = true;
   }
 
   /** Whether the last effect was asked to end early. */
-  public boolean isGivenUp() {
+  public boolean isEffectCancelled() {
     return givenUp;
   }
 
   /** Returns a deadline for a long effect. It passes at once when the effect is given up. */
-  public Deadline deadline(Duration time) {
-    return Deadline.in(time, () -> givenUp);
+  public Deadline createDeadline(Duration time) {
+    return Deadline.after(time, () -> givenUp);
   }
 
   public void lock() {
@@ -73,7 +73,7 @@ public final class ServerStateLock {
 
   /**
    * Like {@link Deadline#await}, but the server's state may be read between the checks. The checks
-   * become rarer while the wait lasts, as {@link Deadline#pause} says.
+   * become rarer while the wait lasts, as {@link Deadline#computePollDelay} says.
    */
   public boolean await(Deadline deadline, Duration interval, Deadline.Condition condition)
       throws SQLException, IOException {
@@ -82,9 +82,10 @@ public final class ServerStateLock {
       if (deadline.hasPassed()) {
         return false;
       }
-      withoutLock(() -> {
+      runWithoutLock(() -> {
         LockSupport.parkNanos(
-            Deadline.pause(interval, Duration.ofNanos(System.nanoTime() - begun)).toNanos());
+            Deadline.computePollDelay(interval, Duration.ofNanos(System.nanoTime() - begun))
+                .toNanos());
         return true;
       });
     }
@@ -95,7 +96,7 @@ public final class ServerStateLock {
    * Runs a part of an effect without the lock, so that the server's state may be read meanwhile.
    * The part must not use anything that reading the state uses.
    */
-  public <T> T withoutLock(ServerAction<T> rest) throws SQLException, IOException {
+  public <T> T runWithoutLock(ServerAction<T> rest) throws SQLException, IOException {
     waiting = true;
     lock.unlock();
     try {

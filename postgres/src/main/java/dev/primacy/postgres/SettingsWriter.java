@@ -3,7 +3,7 @@ package dev.primacy.postgres;
 import static dev.primacy.postgres.OwnedSettings.PRIMARY_CONNINFO;
 import static dev.primacy.postgres.OwnedSettings.RESTORE_COMMAND;
 import static dev.primacy.postgres.OwnedSettings.STANDBY_NAMES;
-import static dev.primacy.postgres.OwnedSettings.fileErrors;
+import static dev.primacy.postgres.OwnedSettings.readFileErrors;
 
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
@@ -34,35 +34,37 @@ public record SettingsWriter(LocalInstance instance) {
           .formatted(STANDBY_NAMES, PRIMARY_CONNINFO, RESTORE_COMMAND);
 
   /** Makes the settings durable, and loads them if the server is running. */
-  public EffectOutcome put(Map<String, String> wanted, Deadline deadline)
+  public EffectOutcome writeAndReload(Map<String, String> wanted, Deadline deadline)
       throws SQLException, IOException {
-    return instance.lock().effect(() -> putLocked(wanted, deadline));
+    return instance.lock().runEffect(() -> putLocked(wanted, deadline));
   }
 
   private EffectOutcome putLocked(Map<String, String> wanted, Deadline deadline)
       throws SQLException, IOException {
-    Optional<Postmaster> running = instance.postmaster();
+    Optional<Postmaster> running = instance.findPostmaster();
     if (running.isEmpty()) {
       write(wanted);
       return EffectOutcome.DONE;
     }
     SuperuserSession session = instance.session();
-    boolean changed = alter(session, wanted);
+    boolean changed = writeWithAlterSystem(session, wanted);
     if (changed || !isLoaded(session, wanted)) {
       reload(running.get());
     }
     return deadline.await(INTERVAL, () -> isLoaded(session, wanted))
         ? EffectOutcome.DONE
-        : EffectOutcome.failed("the server did not load its settings: " + fileErrors(session));
+        : EffectOutcome.failed("the server did not load its settings: " + readFileErrors(session));
   }
 
   /** Gives a setting the value that it had in the file before; if that is empty, removes it. */
-  public void giveBack(String name, Optional<String> before) throws SQLException, IOException {
-    Optional<Postmaster> running = instance.postmaster();
+  public void restore(String name, Optional<String> before) throws SQLException, IOException {
+    Optional<Postmaster> running = instance.findPostmaster();
     String change =
-        before.map(value -> "set " + name + " = " + SqlText.literal(value)).orElse("reset " + name);
+        before
+            .map(value -> "set " + name + " = " + SqlText.quoteLiteral(value))
+            .orElse("reset " + name);
     if (running.filter(Postmaster::acceptsSessions).isEmpty()
-        || !instance.lock().effect(() -> alterSystem(instance.session(), change))) {
+        || !instance.lock().runEffect(() -> alterSystem(instance.session(), change))) {
       edit(file ->
           file.without(List.of(name))
               .with(before.map(value -> Map.of(name, value)).orElse(Map.of())));
@@ -93,7 +95,8 @@ public record SettingsWriter(LocalInstance instance) {
     instance.lock().lock();
     try {
       DataDirectory directory = instance.directory();
-      DurableFiles.ensure(directory.autoConfFile(), change.apply(directory.autoConf()).text());
+      DurableFiles.writeIfChanged(
+          directory.autoConfFile(), change.apply(directory.readAutoConf()).format());
     } finally {
       instance.lock().unlock();
     }
@@ -101,7 +104,7 @@ public record SettingsWriter(LocalInstance instance) {
 
   /** Lets the server read all its files again, if it runs. */
   public void reload() throws IOException {
-    instance.postmaster().ifPresent(SettingsWriter::reload);
+    instance.findPostmaster().ifPresent(SettingsWriter::reload);
   }
 
   /** Returns false if that postmaster has ended. */
@@ -112,15 +115,15 @@ public record SettingsWriter(LocalInstance instance) {
   /**
    * Lets the server change the file, because it locks the file against changes by other sessions.
    */
-  private boolean alter(SuperuserSession session, Map<String, String> wanted)
+  private boolean writeWithAlterSystem(SuperuserSession session, Map<String, String> wanted)
       throws SQLException, IOException {
-    AutoConf file = instance.directory().autoConf();
+    AutoConf file = instance.directory().readAutoConf();
     boolean changed = false;
     for (Map.Entry<String, String> setting : wanted.entrySet()) {
-      if (file.value(setting.getKey()).filter(setting.getValue()::equals).isEmpty()) {
+      if (file.getValue(setting.getKey()).filter(setting.getValue()::equals).isEmpty()) {
         if (!alterSystem(
             session,
-            "set %s = %s".formatted(setting.getKey(), SqlText.literal(setting.getValue())))) {
+            "set %s = %s".formatted(setting.getKey(), SqlText.quoteLiteral(setting.getValue())))) {
           write(wanted); // no other session can change the file either
           return true;
         }
@@ -137,7 +140,7 @@ public record SettingsWriter(LocalInstance instance) {
   private static boolean isLoaded(SuperuserSession session, Map<String, String> wanted)
       throws SQLException {
     Map<String, String> loaded =
-        session.one(
+        session.queryOne(
             LOADED,
             row ->
                 Map.of(

@@ -27,10 +27,10 @@ public record WalOriginals(LocalInstance instance) {
    * Copies the file, or logs that it could not. The change goes ahead in both cases: writes may be
    * waiting for it, and it touches no commit.
    */
-  public void keep(Path file) {
+  public void saveCopy(Path file) {
     String name = String.valueOf(file.getFileName());
     try {
-      Path quarantine = instance.replacementPaths().quarantine();
+      Path quarantine = instance.replacementPaths().quarantineDirectory();
       Path copy =
           name.endsWith(".history")
               ? copy(file, quarantine.resolve("changed-histories"), KEPT_HISTORIES)
@@ -41,7 +41,7 @@ public record WalOriginals(LocalInstance instance) {
       LOGGER.warn(
           "the agent changes the WAL file {} without keeping a copy ({}); no commit is affected",
           name,
-          FailureText.of(e));
+          FailureText.describe(e));
     }
   }
 
@@ -50,7 +50,7 @@ public record WalOriginals(LocalInstance instance) {
     Files.createDirectories(
         all, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     List<Long> numbers =
-        DurableFiles.names(all).stream()
+        DurableFiles.listNames(all).stream()
             .filter(name -> name.matches("[1-9]\\d{0,9}"))
             .map(Long::valueOf)
             .sorted()

@@ -14,7 +14,7 @@ final class ServerStateLockTest {
   @ParameterizedTest
   @CsvSource({"2, 0, 2", "2, 20, 2", "2, 100, 10", "2, 60000, 20", "50, 60000, 50"})
   void checksBecomeRarerWhileAWaitLasts(long interval, long waited, long pause) {
-    assertThat(Deadline.pause(Duration.ofMillis(interval), Duration.ofMillis(waited)))
+    assertThat(Deadline.computePollDelay(Duration.ofMillis(interval), Duration.ofMillis(waited)))
         .isEqualTo(Duration.ofMillis(pause));
   }
 
@@ -22,11 +22,11 @@ final class ServerStateLockTest {
   @Test
   void aWaitOfHalfASecondMakesFewChecks() throws Exception {
     ServerStateLock lock = new ServerStateLock();
-    Deadline deadline = Deadline.in(Duration.ofMillis(500));
+    Deadline deadline = Deadline.after(Duration.ofMillis(500));
     AtomicInteger checks = new AtomicInteger();
     Deadline.Condition never = () -> checks.incrementAndGet() < 0;
 
-    assertThat(lock.effect(() -> lock.await(deadline, Duration.ofMillis(1), never))).isFalse();
+    assertThat(lock.runEffect(() -> lock.await(deadline, Duration.ofMillis(1), never))).isFalse();
     assertThat(checks).hasValueBetween(1, 100);
   }
 }

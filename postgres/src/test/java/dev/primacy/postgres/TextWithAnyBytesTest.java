@@ -45,8 +45,8 @@ final class TextWithAnyBytesTest {
     Path file = directory.resolve("postgresql.auto.conf");
     byte[] latin = "app.greeting = 'Grüße'\nport = '1'\n".getBytes(ISO_8859_1);
     Files.write(file, latin);
-    AutoConf changed = new DataDirectory(directory).autoConf().with(Map.of("port", "2"));
-    DurableFiles.write(file, changed.text());
+    AutoConf changed = new DataDirectory(directory).readAutoConf().with(Map.of("port", "2"));
+    DurableFiles.write(file, changed.format());
     assertThat(new String(Files.readAllBytes(file), ISO_8859_1))
         .isEqualTo("app.greeting = 'Grüße'\nport = '2'\n");
   }

@@ -110,7 +110,7 @@ public final class ApiEnums {
   private ApiEnums() {}
 
   /** Returns an enum constant as the value of a metric label. */
-  public static String label(Enum<?> word) {
+  public static String toMetricLabel(Enum<?> word) {
     return word.name().toLowerCase(Locale.ROOT);
   }
 }

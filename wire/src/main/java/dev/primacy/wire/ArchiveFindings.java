@@ -20,8 +20,8 @@ import java.util.Optional;
 public record ArchiveFindings(ClusterView view, Map<NodeId, ServerDetails> details) {
 
   /** Returns a finding if the node is or may become primary, and archives nothing unlike others. */
-  public Optional<ServerFinding> archiverOff(NodeId id) {
-    Archiver own = of(id).getArchiver();
+  public Optional<ServerFinding> checkArchiverOff(NodeId id) {
+    Archiver own = getCurrentDetails(id).getArchiver();
     boolean mayBePrimary =
         isPrimary(id)
             || view.state()
@@ -30,23 +30,23 @@ public record ArchiveFindings(ClusterView view, Map<NodeId, ServerDetails> detai
                 .filter(n -> n.settings().promotion() != PromotionPriority.MUST_NOT)
                 .isPresent();
     if (!mayBePrimary
-        || !of(id).hasArchiver()
-        || archives(own)
-        || has(id, SERVER_FINDING_KIND_ARCHIVER_FAILS)) {
+        || !getCurrentDetails(id).hasArchiver()
+        || isArchiving(own)
+        || hasFinding(id, SERVER_FINDING_KIND_ARCHIVER_FAILS)) {
       return Optional.empty();
     }
     return view.state().nodes().ids().stream()
-        .filter(other -> archives(of(other).getArchiver()))
+        .filter(other -> isArchiving(getCurrentDetails(other).getArchiver()))
         // A standby with archive_mode = always may be meant to be the only one.
-        .filter(other -> isPrimary(other) || !of(other).getArchiver().getActive())
+        .filter(other -> isPrimary(other) || !getCurrentDetails(other).getArchiver().getActive())
         .findFirst()
-        .map(other -> off(id, other));
+        .map(other -> describeArchiverOff(id, other));
   }
 
-  private ServerFinding off(NodeId id, NodeId other) {
+  private ServerFinding describeArchiverOff(NodeId id, NodeId other) {
     // A pending restart is a problem already, unless the operator allows it.
     boolean isPending =
-        of(id).getFindingsList().stream()
+        getCurrentDetails(id).getFindingsList().stream()
             .anyMatch(f ->
                 f.getKind() == SERVER_FINDING_KIND_RESTART_PENDING
                     && f.getName().equals("archive_mode"));
@@ -56,7 +56,7 @@ public record ArchiveFindings(ClusterView view, Map<NodeId, ServerDetails> detai
         .setCause(
             "%s, unlike on %s, so %s"
                 .formatted(
-                    of(id).getArchiver().getMode().equals("off")
+                    getCurrentDetails(id).getArchiver().getMode().equals("off")
                         ? "archive_mode is off"
                         : "archive_command stores nothing",
                     other,
@@ -72,10 +72,10 @@ public record ArchiveFindings(ClusterView view, Map<NodeId, ServerDetails> detai
   }
 
   /** Returns the node's details as operators see them. */
-  ServerDetails shown(NodeId id) {
-    Optional<ServerFinding> off = archiverOff(id);
-    ServerDetails.Builder shown = of(id).toBuilder().clearFindings();
-    of(id).getFindingsList().stream()
+  ServerDetails buildDisplayedDetails(NodeId id) {
+    Optional<ServerFinding> off = checkArchiverOff(id);
+    ServerDetails.Builder shown = getCurrentDetails(id).toBuilder().clearFindings();
+    getCurrentDetails(id).getFindingsList().stream()
         .filter(f -> off.isEmpty() || f.getKind() != SERVER_FINDING_KIND_ARCHIVER_OFF)
         .filter(f -> !isExplained(id, f) && !hasKnownCause(id, f))
         .forEach(shown::addFindings);
@@ -86,8 +86,8 @@ public record ArchiveFindings(ClusterView view, Map<NodeId, ServerDetails> detai
   /** Another problem with the file on which the archiver fails names the cause and the repair. */
   private boolean hasKnownCause(NodeId id, ServerFinding finding) {
     return finding.getKind() == SERVER_FINDING_KIND_ARCHIVER_FAILS
-        && !of(id).getArchiver().getFailingFile().isEmpty()
-        && of(id).getFindingsList().stream()
+        && !getCurrentDetails(id).getArchiver().getFailingFile().isEmpty()
+        && getCurrentDetails(id).getFindingsList().stream()
             .filter(f -> !f.getWarning() && !f.equals(finding) && !isExplained(id, f))
             .anyMatch(f -> f.getName().equals(finding.getName()));
   }
@@ -98,16 +98,16 @@ public record ArchiveFindings(ClusterView view, Map<NodeId, ServerDetails> detai
         && view.state().nodes().ids().stream()
             .filter(this::isPrimary)
             .anyMatch(primary ->
-                has(primary, SERVER_FINDING_KIND_ARCHIVER_FAILS)
-                    || (!primary.equals(id) && has(primary, finding.getKind())));
+                hasFinding(primary, SERVER_FINDING_KIND_ARCHIVER_FAILS)
+                    || (!primary.equals(id) && hasFinding(primary, finding.getKind())));
   }
 
-  private static boolean archives(Archiver archiver) {
+  private static boolean isArchiving(Archiver archiver) {
     return archiver.getCommandSet() && !archiver.getMode().equals("off");
   }
 
-  private boolean has(NodeId id, ServerFindingKind kind) {
-    return of(id).getFindingsList().stream().anyMatch(f -> f.getKind() == kind);
+  private boolean hasFinding(NodeId id, ServerFindingKind kind) {
+    return getCurrentDetails(id).getFindingsList().stream().anyMatch(f -> f.getKind() == kind);
   }
 
   private boolean isPrimary(NodeId id) {
@@ -116,9 +116,9 @@ public record ArchiveFindings(ClusterView view, Map<NodeId, ServerDetails> detai
   }
 
   /** The last words of a lost primary about its archiver would otherwise stay for ever. */
-  private ServerDetails of(NodeId id) {
+  private ServerDetails getCurrentDetails(NodeId id) {
     ServerDetails last = details.getOrDefault(id, ServerDetails.getDefaultInstance());
-    if (view.observations(id).fresh(view.now(), view.times().silent()).isPresent()) {
+    if (view.observations(id).findFreshReport(view.now(), view.times().silent()).isPresent()) {
       return last;
     }
     return last.toBuilder()

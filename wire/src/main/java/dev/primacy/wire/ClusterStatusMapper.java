@@ -5,7 +5,7 @@ import dev.primacy.api.v1.Durability;
 import dev.primacy.api.v1.FailoverBudget;
 import dev.primacy.api.v1.LostCluster;
 import dev.primacy.api.v1.ServerDetails;
-import dev.primacy.core.candidate.FailoverDelay;
+import dev.primacy.core.candidate.FailoverBackoff;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ClusterTopology;
 import dev.primacy.core.cluster.Policy;
@@ -31,7 +31,7 @@ public final class ClusterStatusMapper {
 
   private ClusterStatusMapper() {}
 
-  public static ClusterStatus of(
+  public static ClusterStatus write(
       ClusterView view, Optional<NoActionReason> waiting, Map<NodeId, ServerDetails> details) {
     ClusterState state = view.state();
     ClusterStatus.Builder builder =
@@ -43,42 +43,45 @@ public final class ClusterStatusMapper {
             .setRevision(state.revision())
             .addAllPauses(PauseMapper.write(state.pauses()))
             .setPolicy(ValueMapper.write(state.policy()))
-            .setFailoverBudget(failoverBudget(view));
+            .setFailoverBudget(writeFailoverBudget(view));
     state
-        .confirmed()
+        .lastConfirmedEpoch()
         .ifPresent(primaryEpoch ->
             builder
                 .setEpoch(primaryEpoch.epoch().number())
                 .setPrimary(primaryEpoch.primary().name())
-                .setDurability(durability(state)));
-    VerificationResults.status(view, details).ifPresent(builder::setBackup);
-    StalledCommits.of(view).map(ClusterStatusMapper::commitWait).ifPresent(builder::setCommitWait);
+                .setDurability(writeDurability(state)));
+    VerificationResults.buildStatus(view, details).ifPresent(builder::setBackup);
+    StalledCommits.of(view)
+        .map(ClusterStatusMapper::writeCommitWait)
+        .ifPresent(builder::setCommitWait);
     state.systemId().ifPresent(id -> builder.setSystemId(Long.toUnsignedString(id)));
     waiting.map(ApiEnums.NO_ACTION_REASON::write).ifPresent(builder::setWaiting);
     view.judgement().evidence().stream().map(OperationMapper::write).forEach(builder::addEvidence);
     Optional<FailoverReadiness> readiness = FailoverReadiness.of(view);
-    readiness.map(FailoverReadiness::possible).ifPresent(builder::setFailoverPossible);
+    readiness.map(FailoverReadiness::isPossible).ifPresent(builder::setFailoverPossible);
     readiness
         .flatMap(FailoverReadiness::blocker)
         .map(ApiEnums.FAILOVER_BLOCKER::write)
         .ifPresent(builder::setFailoverBlocker);
     readiness
         .flatMap(FailoverReadiness::takeover)
-        .flatMap(new WriteGapEstimate(view, details)::of)
+        .flatMap(new WriteGapEstimate(view, details)::estimate)
         .ifPresent(builder::setWriteGap);
     state
         .nodes()
         .ids()
-        .forEach(id -> builder.addNodes(NodeStatusMapper.of(view, id, readiness, details)));
-    return state.isObserved() ? asObserved(builder, view) : builder.build();
+        .forEach(id -> builder.addNodes(NodeStatusMapper.write(view, id, readiness, details)));
+    return state.isObserved() ? adaptToObservedCluster(builder, view) : builder.build();
   }
 
   /** What the record says about the time before a release is no longer in force. */
-  private static ClusterStatus asObserved(ClusterStatus.Builder status, ClusterView view) {
+  private static ClusterStatus adaptToObservedCluster(
+      ClusterStatus.Builder status, ClusterView view) {
     status.clearPrimary().clearSystemId().clearDurability().clearBackup().clearCommitWait();
     new ObservedNodes(view)
-        .primary()
-        .flatMap(view::report)
+        .findPrimary()
+        .flatMap(view::findFreshReport)
         .ifPresent(report -> {
           status.setPrimary(report.node().name()).getFailoverBudgetBuilder().setPrimaryUp(true);
           report.facts().systemId().ifPresent(id -> status.setSystemId(Long.toUnsignedString(id)));
@@ -86,17 +89,17 @@ public final class ClusterStatusMapper {
     return status.build();
   }
 
-  public static FailoverBudget failoverBudget(ClusterView view) {
+  public static FailoverBudget writeFailoverBudget(ClusterView view) {
     Policy.Budget budget = view.state().policy().budget();
     return FailoverBudget.newBuilder()
         .setUsed(view.state().failovers())
         .setAllowed(budget.failovers())
         .setCalmMillis(budget.calm().toMillis())
         .setCrashes(view.state().crashes())
-        .setSilenceDelayMillis(FailoverDelay.forSilence(view.state()).toMillis())
-        .setCrashDelayMillis(FailoverDelay.forCrash(view.state()).toMillis())
+        .setSilenceDelayMillis(FailoverBackoff.computeForSilence(view.state()).toMillis())
+        .setCrashDelayMillis(FailoverBackoff.computeForCrash(view.state()).toMillis())
         .setDelayLeftMillis(
-            FailoverDelay.left(view)
+            FailoverBackoff.computeRemaining(view)
                 .filter(_ -> !view.isPrimaryUp())
                 .map(Duration::toMillis)
                 .orElse(0L))
@@ -104,7 +107,7 @@ public final class ClusterStatusMapper {
         .build();
   }
 
-  private static Durability durability(ClusterState state) {
+  private static Durability writeDurability(ClusterState state) {
     PrimaryEpoch primaryEpoch = state.primaryEpochs().getLast();
     Policy policy = state.policy();
     Durability.Builder builder =
@@ -114,7 +117,7 @@ public final class ClusterStatusMapper {
                 primaryEpoch.rules().stream()
                     .anyMatch(r ->
                         !r.lease()
-                            .map(l -> l.backedBy(Optional.empty()))
+                            .map(l -> l.withWatchdog(Optional.empty()))
                             .equals(policy.leaseFor(r.rule()))));
     for (LoggedDurabilityRule rule : primaryEpoch.rules()) {
       switch (rule.stage()) {
@@ -123,7 +126,7 @@ public final class ClusterStatusMapper {
           builder.clearSyncStandbys();
           rule.rule().syncStandbys().forEach(a -> builder.addSyncStandbys(a.node().name()));
         }
-        case PENDING -> builder.addPending(withNodeNames(rule.rule()));
+        case PENDING -> builder.addPending(formatWithNodeNames(rule.rule()));
       }
     }
     return builder.build();
@@ -132,14 +135,14 @@ public final class ClusterStatusMapper {
   /**
    * @param nodes the nodes whose agents follow a record that these managers do not have
    */
-  public static LostCluster lost(ClusterId id, SortedSet<NodeId> nodes) {
+  public static LostCluster writeLostCluster(ClusterId id, SortedSet<NodeId> nodes) {
     return LostCluster.newBuilder()
         .setName(id.name())
         .addAllNodes(nodes.stream().map(NodeId::name).toList())
         .build();
   }
 
-  private static String withNodeNames(DurabilityRule rule) {
+  private static String formatWithNodeNames(DurabilityRule rule) {
     return rule.isAsync()
         ? rule.toString()
         : "%d of (%s)"
@@ -148,7 +151,7 @@ public final class ClusterStatusMapper {
                 String.join(" ", rule.syncStandbys().stream().map(a -> a.node().name()).toList()));
   }
 
-  private static dev.primacy.api.v1.CommitWait commitWait(StalledCommits wait) {
+  private static dev.primacy.api.v1.CommitWait writeCommitWait(StalledCommits wait) {
     var builder =
         dev.primacy.api.v1.CommitWait.newBuilder()
             .setMillis(wait.lasting().toMillis())

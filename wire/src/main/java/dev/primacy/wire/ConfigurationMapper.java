@@ -65,9 +65,9 @@ public final class ConfigurationMapper {
 
   private static BackupSettings read(dev.primacy.api.v1.BackupSettings backup) {
     return new BackupSettings(
-        unlessEmpty(backup.getRestoreCommand()),
+        toOptional(backup.getRestoreCommand()),
         ValueMapper.read(backup.getMaxArchiveDelay()),
-        unlessEmpty(backup.getVerifyCommand()),
+        toOptional(backup.getVerifyCommand()),
         backup.hasMaxVerifyAge()
             ? Optional.of(ValueMapper.read(backup.getMaxVerifyAge()))
             : Optional.empty(),
@@ -84,12 +84,12 @@ public final class ConfigurationMapper {
 
   private static CloneSettings read(dev.primacy.api.v1.CloneSettings cloning) {
     return new CloneSettings(
-        unlessEmpty(cloning.getCommand()),
+        toOptional(cloning.getCommand()),
         cloning.getFromStandby(),
         Optional.of(cloning.getMaxBytesPerSecond()).filter(rate -> rate > 0));
   }
 
-  private static Optional<String> unlessEmpty(String text) {
+  private static Optional<String> toOptional(String text) {
     return text.isEmpty() ? Optional.empty() : Optional.of(text);
   }
 

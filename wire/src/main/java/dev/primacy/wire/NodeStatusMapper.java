@@ -41,7 +41,7 @@ public final class NodeStatusMapper {
 
   private NodeStatusMapper() {}
 
-  static NodeStatus of(
+  static NodeStatus write(
       ClusterView view,
       NodeId id,
       Optional<FailoverReadiness> readiness,
@@ -55,11 +55,11 @@ public final class NodeStatusMapper {
             .setName(id.name())
             .setAddress(node.settings().address())
             .setZone(node.settings().zone())
-            .setRole(TopologyMapper.role(shown.role()))
+            .setRole(TopologyMapper.writeRole(shown.role()))
             .setState(shown.state().name().toLowerCase(Locale.ROOT))
             .setVerdict(ApiEnums.VERDICT.write(shown.verdict()))
             .setObserved(view.state().isObserved(id))
-            .setLettingGo(isLettingGo(view, id) || (stillChanges && view.state().isObserved()))
+            .setLettingGo(isBeingReleased(view, id) || (stillChanges && view.state().isObserved()))
             .setSyncStandby(isAcknowledger(view, id));
     node.grant().ifPresent(a -> builder.setSyncStandbyGrant(a.number()));
     node.rebuild()
@@ -70,38 +70,41 @@ public final class NodeStatusMapper {
         .ifPresent(h -> {
           AgentReport report = h.report();
           builder
-              .setPromisedEpoch(report.promised().number())
+              .setPromisedEpoch(report.promisedEpoch().number())
               .setAgentPaused(isPaused(view.state(), report) && !stillChanges)
               .setReportedMillisAgo(Math.max(0, view.now().millisSince(h.at())))
               .setIncarnation(report.facts().incarnation())
               .setDetails(
-                  new ArchiveFindings(view, details).shown(id).toBuilder().clearVerifications());
+                  new ArchiveFindings(view, details)
+                      .buildDisplayedDetails(id).toBuilder().clearVerifications());
         });
     if (builder.hasDetails()) {
       builder.getDetailsBuilder().getFindingsBuilderList().forEach(NodeStatusMapper::hideSecrets);
     }
-    StandbySettingsCheck.of(view, id)
-        .forEach(low -> builder.getDetailsBuilder().addFindings(finding(low)));
-    behind(view.state(), detailsOf(id, details))
+    StandbySettingsCheck.findTooLowSettings(view, id)
+        .forEach(low -> builder.getDetailsBuilder().addFindings(toFinding(low)));
+    checkConfigurationVersion(view.state(), detailsOf(id, details))
         .filter(_ -> !builder.getObserved())
         .ifPresent(finding -> builder.getDetailsBuilder().addFindings(finding));
     findOlderVersion(view, id, details)
         .ifPresent(found -> builder.getDetailsBuilder().addFindings(found));
-    UpstreamFinding.present(view, id).ifPresent(upstream -> builder.setUpstream(upstream.name()));
-    UpstreamFinding.of(view, id).ifPresent(found -> builder.getDetailsBuilder().addFindings(found));
-    problem(view, id).ifPresent(builder::setTrouble);
+    UpstreamFinding.findCurrentUpstream(view, id)
+        .ifPresent(upstream -> builder.setUpstream(upstream.name()));
+    UpstreamFinding.check(view, id)
+        .ifPresent(found -> builder.getDetailsBuilder().addFindings(found));
+    describeProblem(view, id).ifPresent(builder::setTrouble);
     shown
         .end()
         .ifPresent(
             end -> builder.setTimeline(end.timeline().number()).setLsn(end.lsn().toString()));
-    shown.lag().ifPresent(lag -> setLag(builder, lag, lagTimes(view, lag, details)));
+    shown.lag().ifPresent(lag -> setLag(builder, lag, findLagTimes(view, lag, details)));
     readiness
         .map(r -> r.obstacles().get(id))
         .map(ApiEnums.TAKEOVER_OBSTACLE::write)
         .ifPresent(builder::setTakeoverObstacle);
     view.runningStandby(id)
         .ifPresentOrElse(
-            standby -> builder.setReplayBacklogBytes(standby.backlog()),
+            standby -> builder.setReplayBacklogBytes(standby.unreplayedBytes()),
             builder.getDetailsBuilder()::clearReplayPace);
     return builder.build();
   }
@@ -114,8 +117,8 @@ public final class NodeStatusMapper {
           SERVER_FINDING_KIND_UNREADABLE_SETTING -> {
         String key = "parameters." + finding.getName();
         finding
-            .setValue(ConfigurationDiff.withoutSecret(key, finding.getValue()))
-            .setOther(ConfigurationDiff.withoutSecret(key, finding.getOther()));
+            .setValue(ConfigurationDiff.redactSecret(key, finding.getValue()))
+            .setOther(ConfigurationDiff.redactSecret(key, finding.getOther()));
       }
       default -> {}
     }
@@ -131,13 +134,15 @@ public final class NodeStatusMapper {
             || report.memory().accepted().index() > state.pauses().resumedAt());
   }
 
-  private static boolean isLettingGo(ClusterView view, NodeId id) {
+  private static boolean isBeingReleased(ClusterView view, NodeId id) {
     return view.state().operation() instanceof Operation.Observing
         && view.observations(id)
             .report()
             .map(heard -> heard.report().memory())
             .filter(memory ->
-                memory.enrolled() && !(memory.goal() instanceof Goal.Enrol) && !memory.hasLetGo())
+                memory.enrolled()
+                    && !(memory.goal() instanceof Goal.Enrol)
+                    && !memory.hasReleasedServer())
             .isPresent();
   }
 
@@ -167,7 +172,8 @@ public final class NodeStatusMapper {
     return details.getOrDefault(id, ServerDetails.getDefaultInstance());
   }
 
-  private static Optional<ServerFinding> behind(ClusterState state, ServerDetails details) {
+  private static Optional<ServerFinding> checkConfigurationVersion(
+      ClusterState state, ServerDetails details) {
     String newest = Long.toString(state.configuration().version());
     String used = Long.toString(details.getConfigurationVersion());
     boolean refused =
@@ -185,7 +191,7 @@ public final class NodeStatusMapper {
                 .build());
   }
 
-  private static ServerFinding finding(StandbySettingsCheck.TooLow low) {
+  private static ServerFinding toFinding(StandbySettingsCheck.TooLow low) {
     return ServerFinding.newBuilder()
         .setKind(SERVER_FINDING_KIND_LOWER_THAN_PRIMARY)
         .setName(low.name())
@@ -196,7 +202,7 @@ public final class NodeStatusMapper {
   }
 
   /** Returns the times that the primary has measured for a standby's lag. */
-  public static LagTimes lagTimes(
+  public static LagTimes findLagTimes(
       ClusterView view, DisplayedNode.Lag lag, Map<NodeId, ServerDetails> details) {
     LagTimes.Builder times = LagTimes.newBuilder();
     if (lag.walsender().streaming()) {
@@ -207,11 +213,11 @@ public final class NodeStatusMapper {
     String name = lag.walsender().applicationName();
     int place =
         nodes
-            .primaryServer()
-            .map(p -> p.walsenders(name).toList().indexOf(lag.walsender()))
+            .findPrimaryServer()
+            .map(p -> p.findWalsenders(name).toList().indexOf(lag.walsender()))
             .orElse(0);
     nodes
-        .primary()
+        .findPrimary()
         .map(id -> detailsOf(id, details).getStandbyLagsMap())
         .map(lags -> lags.get(lags.containsKey(name + "#" + place) ? name + "#" + place : name))
         .ifPresent(times::mergeFrom);
@@ -230,24 +236,25 @@ public final class NodeStatusMapper {
   }
 
   /** Returns the last problem on the node's host, in words. */
-  public static Optional<String> problem(ClusterView view, NodeId id) {
+  public static Optional<String> describeProblem(ClusterView view, NodeId id) {
     return view.observations(id)
         .report()
-        .flatMap(h -> missingMemory(view, id).or(() -> trouble(view, h.report())));
+        .flatMap(
+            h -> describeMissingStateFile(view, id).or(() -> describeTrouble(view, h.report())));
   }
 
   /** Says what an agent without a state file waits for. */
-  private static Optional<String> missingMemory(ClusterView view, NodeId id) {
+  private static Optional<String> describeMissingStateFile(ClusterView view, NodeId id) {
     return view.isMemoryExpected(id)
         ? Optional.of(
             ("its agent finds no state file (agent.state_dir): perhaps a volume is mounted late."
                     + " After %d s, the node joins as a new one, and its data prove no commit any"
                     + " more")
-                .formatted(view.memoryPatience().toSeconds()))
+                .formatted(view.stateFileTimeout().toSeconds()))
         : Optional.empty();
   }
 
-  private static Optional<String> trouble(ClusterView view, AgentReport report) {
+  private static Optional<String> describeTrouble(ClusterView view, AgentReport report) {
     if (RemovedWal.isNeededBy(view, report.node())) {
       return Optional.of(WAL_REMOVED);
     }
@@ -259,12 +266,12 @@ public final class NodeStatusMapper {
   private static boolean isAcknowledger(ClusterView view, NodeId id) {
     return view.state()
         .primaryEpoch()
-        .filter(r -> r.rules().getFirst().rule().names(id))
+        .filter(r -> r.rules().getFirst().rule().includes(id))
         .isPresent();
   }
 
   /** Returns what an agent needs for the health checks of load balancers. */
-  public static NodeStanding standing(
+  public static NodeStanding buildStanding(
       ClusterState state, AgentReport own, Optional<AgentReport> ofPrimary) {
     NodeId node = own.node();
     NodeStanding.Builder standing =
@@ -272,23 +279,23 @@ public final class NodeStatusMapper {
             .setEpoch(state.epoch().number())
             .setConfirmedPrimary(
                 state
-                    .confirmed()
+                    .lastConfirmedEpoch()
                     .filter(r -> r.epoch().equals(state.epoch()) && r.primary().equals(node))
                     .isPresent())
             .setSyncStandby(
-                state.primaryEpoch().filter(r -> r.newestRule().rule().names(node)).isPresent());
+                state.primaryEpoch().filter(r -> r.newestRule().rule().includes(node)).isPresent());
     standing.setOtherPrimary(!standing.getConfirmedPrimary());
     if (ofPrimary.isPresent()
         && ofPrimary.get().server() instanceof ObservedServer.Primary primary) {
       Optional<DisplayedNode.Lag> found =
-          own.server() instanceof ObservedServer.Standby standby && standby.cascades()
+          own.server() instanceof ObservedServer.Standby standby && standby.isCascading()
               ? Optional.of(DisplayedNode.Lag.ofReport(primary.flushed(), standby))
                   .filter(_ -> primary.lineage().contains(standby.end()))
               : DisplayedNode.Lag.of(state, node, primary);
       found.ifPresent(lag -> standing.setWriteLagBytes(lag.write()));
     }
     state
-        .confirmed()
+        .lastConfirmedEpoch()
         .filter(last -> last.epoch().equals(state.epoch()))
         .ifPresent(last -> standing.setPrimary(last.primary().name()));
     state.history().stream()
@@ -303,7 +310,7 @@ public final class NodeStatusMapper {
             standing.setFailoverCause(
                 failover.forced().isPresent()
                     ? "an operator has forced it"
-                    : VerdictText.of(failover.cause())));
+                    : VerdictText.describe(failover.cause())));
     return standing.build();
   }
 }

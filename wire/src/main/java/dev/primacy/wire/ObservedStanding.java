@@ -21,26 +21,27 @@ public final class ObservedStanding {
   /**
    * @param reports the recent reports of the cluster's agents
    */
-  public static NodeStanding of(ClusterState state, AgentReport own, List<AgentReport> reports) {
+  public static NodeStanding build(ClusterState state, AgentReport own, List<AgentReport> reports) {
     NodeStanding.Builder standing =
-        NodeStatusMapper.standing(state, own, Optional.empty()).toBuilder()
+        NodeStatusMapper.buildStanding(state, own, Optional.empty()).toBuilder()
             .setObserved(true)
             .setOtherPrimary(false);
     Optional<AgentReport> other =
         reports.stream()
-            .filter(report -> !report.node().equals(own.node()) && rank(state, report) >= 0)
-            .max(Comparator.comparingLong(report -> rank(state, report)));
-    other.ifPresent(report -> standing.setOtherPrimary(rank(state, report) >= rank(state, own)));
+            .filter(report -> !report.node().equals(own.node()) && rankPrimary(state, report) >= 0)
+            .max(Comparator.comparingLong(report -> rankPrimary(state, report)));
+    other.ifPresent(
+        report -> standing.setOtherPrimary(rankPrimary(state, report) >= rankPrimary(state, own)));
     if (other.isPresent()
         && other.get().server() instanceof ObservedServer.Primary primary
         && own.server() instanceof ObservedServer.Standby standby
         && standby.upstream().isPresent()) {
       String name = standby.upstream().get().applicationName();
-      standing.setSyncStandby(names(primary.standbyNames(), name));
+      standing.setSyncStandby(isListedIn(primary.standbyNames(), name));
       if (standby.receiving()
           && standby.end().timeline().number() == primary.lineage().current().number()) {
         // The two reports are of different moments, so the primary's own figure is better.
-        List<ObservedServer.Walsender> senders = primary.walsenders(name).toList();
+        List<ObservedServer.Walsender> senders = primary.findWalsenders(name).toList();
         Lsn received =
             senders.size() == 1 && senders.getFirst().streaming()
                 ? senders.getFirst().written()
@@ -56,7 +57,7 @@ public final class ObservedStanding {
    * released. So a standby that is promoted by mistake causes no outage. Negative for any other
    * server.
    */
-  private static long rank(ClusterState state, AgentReport report) {
+  private static long rankPrimary(ClusterState state, AgentReport report) {
     if (!(report.server() instanceof ObservedServer.Primary primary)
         || (report.memory().goal() instanceof Goal.Observe goal && !goal.serves())) {
       return -1;
@@ -65,8 +66,8 @@ public final class ObservedStanding {
         + (state.releasedPrimary().equals(Optional.of(report.node())) ? 1 : 0);
   }
 
-  private static boolean names(String standbyNames, String standby) {
+  private static boolean isListedIn(String standbyNames, String standby) {
     ForeignStandbyNames rule = ForeignStandbyNames.parse(standbyNames);
-    return rule.lists("*") || rule.lists(standby);
+    return rule.contains("*") || rule.contains(standby);
   }
 }

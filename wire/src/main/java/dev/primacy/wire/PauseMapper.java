@@ -33,9 +33,9 @@ public final class PauseMapper {
 
   public static Pauses read(List<Pause> all, long resumedAt) {
     TreeMap<NodeId, Pauses.Pause> nodes = new TreeMap<>();
-    all.forEach(pause -> node(pause).ifPresent(node -> nodes.put(node, read(pause))));
+    all.forEach(pause -> readNode(pause).ifPresent(node -> nodes.put(node, read(pause))));
     return new Pauses(
-        all.stream().filter(p -> node(p).isEmpty()).findFirst().map(PauseMapper::read),
+        all.stream().filter(p -> readNode(p).isEmpty()).findFirst().map(PauseMapper::read),
         nodes,
         resumedAt);
   }
@@ -48,7 +48,7 @@ public final class PauseMapper {
         pause.hasUntilMillis() ? OptionalLong.of(pause.getUntilMillis()) : OptionalLong.empty());
   }
 
-  public static Optional<NodeId> node(Pause pause) {
+  public static Optional<NodeId> readNode(Pause pause) {
     return Optional.of(pause.getNode()).filter(name -> !name.isEmpty()).map(NodeId::new);
   }
 }

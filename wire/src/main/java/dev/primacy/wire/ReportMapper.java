@@ -39,7 +39,7 @@ public final class ReportMapper {
         .setSettings(ValueMapper.write(report.settings()))
         .setIncarnation(OrderMapper.write(report.incarnation()))
         .setMemory(AgentMemoryMapper.write(report.memory()))
-        .setFacts(facts(report.facts()))
+        .setFacts(writeFacts(report.facts()))
         .setDetails(details)
         .setAskedNanos(report.asked().nanos())
         .build();
@@ -52,14 +52,14 @@ public final class ReportMapper {
   public static Optional<AgentReport> read(dev.primacy.api.v1.AgentReport report) {
     try {
       Optional<AgentMemory> memory = AgentMemoryMapper.read(report.getMemory());
-      Optional<LocalFacts> facts = facts(report.getFacts());
+      Optional<LocalFacts> facts = readFacts(report.getFacts());
       if (memory.isEmpty() || facts.isEmpty()) {
         return Optional.empty();
       }
       return Optional.of(
           new AgentReport(
               new NodeId(report.getNode()),
-              settings(report.getSettings()),
+              readSettings(report.getSettings()),
               OrderMapper.read(report.getIncarnation()),
               memory.get(),
               facts.get(),
@@ -70,7 +70,7 @@ public final class ReportMapper {
   }
 
   /** Reads the settings of an agent. A priority that only a newer build knows forbids promotion. */
-  private static NodeSettings settings(dev.primacy.api.v1.NodeSettings settings) {
+  private static NodeSettings readSettings(dev.primacy.api.v1.NodeSettings settings) {
     PromotionPriority priority =
         ApiEnums.PROMOTION_PRIORITY
             .find(settings.getPromotion())
@@ -95,12 +95,12 @@ public final class ReportMapper {
     }
   }
 
-  private static dev.primacy.api.v1.LocalFacts facts(LocalFacts facts) {
+  private static dev.primacy.api.v1.LocalFacts writeFacts(LocalFacts facts) {
     var builder =
         dev.primacy.api.v1.LocalFacts.newBuilder()
             .setIncarnation(facts.incarnation())
             .setFsync(facts.fsync())
-            .setServer(server(facts.server()));
+            .setServer(writeServer(facts.server()));
     facts.systemId().ifPresent(builder::setSystemId);
     facts.token().ifPresent(builder::setToken);
     facts.storedTimeline().map(ValueMapper::write).ifPresent(builder::setStoredTimeline);
@@ -120,8 +120,8 @@ public final class ReportMapper {
     return builder.putAllLimits(facts.limits()).addAllFailoverSlots(facts.failoverSlots()).build();
   }
 
-  private static Optional<LocalFacts> facts(dev.primacy.api.v1.LocalFacts facts) {
-    return server(facts.getServer())
+  private static Optional<LocalFacts> readFacts(dev.primacy.api.v1.LocalFacts facts) {
+    return readServer(facts.getServer())
         .map(server ->
             new LocalFacts(
                 facts.hasSystemId() ? OptionalLong.of(facts.getSystemId()) : OptionalLong.empty(),
@@ -132,7 +132,9 @@ public final class ReportMapper {
                 facts.hasTrouble() ? Optional.of(facts.getTrouble()) : Optional.empty(),
                 new TreeMap<>(facts.getLimitsMap()),
                 false,
-                facts.hasShutdown() ? Optional.of(shutdown(facts.getShutdown())) : Optional.empty(),
+                facts.hasShutdown()
+                    ? Optional.of(readShutdown(facts.getShutdown()))
+                    : Optional.empty(),
                 facts.hasStoredTimeline()
                     ? Optional.of(ValueMapper.read(facts.getStoredTimeline()))
                     : Optional.empty(),
@@ -143,7 +145,7 @@ public final class ReportMapper {
                     : Optional.empty()));
   }
 
-  private static LocalFacts.Shutdown shutdown(Shutdown shutdown) {
+  private static LocalFacts.Shutdown readShutdown(Shutdown shutdown) {
     return new LocalFacts.Shutdown(
         shutdown.getUnderWay(),
         shutdown.getSeconds(),
@@ -152,7 +154,7 @@ public final class ReportMapper {
         shutdown.getCrashCause());
   }
 
-  private static Server server(ObservedServer server) {
+  private static Server writeServer(ObservedServer server) {
     var builder = Server.newBuilder();
     switch (server) {
       case ObservedServer.Absent _ -> builder.setAbsent(Server.Absent.newBuilder());
@@ -165,16 +167,16 @@ public final class ReportMapper {
       }
       case ObservedServer.Unresponsive(String reason, var following) -> {
         var unresponsive = Server.Unresponsive.newBuilder().setReason(reason);
-        following.map(ReportMapper::upstream).ifPresent(unresponsive::setFollowing);
+        following.map(ReportMapper::writeUpstream).ifPresent(unresponsive::setFollowing);
         builder.setUnresponsive(unresponsive);
       }
-      case ObservedServer.Standby standby -> builder.setStandby(standby(standby));
-      case ObservedServer.Primary primary -> builder.setPrimary(primary(primary));
+      case ObservedServer.Standby standby -> builder.setStandby(writeStandby(standby));
+      case ObservedServer.Primary primary -> builder.setPrimary(writePrimary(primary));
     }
     return builder.build();
   }
 
-  private static Optional<ObservedServer> server(Server server) {
+  private static Optional<ObservedServer> readServer(Server server) {
     return switch (server.getKindCase()) {
       case ABSENT -> Optional.of(new ObservedServer.Absent());
       case UNUSABLE -> Optional.of(new ObservedServer.Unusable(server.getUnusable().getReason()));
@@ -190,15 +192,15 @@ public final class ReportMapper {
               new ObservedServer.Unresponsive(
                   server.getUnresponsive().getReason(),
                   server.getUnresponsive().hasFollowing()
-                      ? Optional.of(upstream(server.getUnresponsive().getFollowing()))
+                      ? Optional.of(readUpstream(server.getUnresponsive().getFollowing()))
                       : Optional.empty()));
-      case STANDBY -> Optional.of(standby(server.getStandby()));
-      case PRIMARY -> Optional.of(primary(server.getPrimary()));
+      case STANDBY -> Optional.of(readStandby(server.getStandby()));
+      case PRIMARY -> Optional.of(readPrimary(server.getPrimary()));
       case KIND_NOT_SET -> Optional.empty();
     };
   }
 
-  private static Upstream upstream(ObservedServer.Upstream upstream) {
+  private static Upstream writeUpstream(ObservedServer.Upstream upstream) {
     var builder =
         Upstream.newBuilder()
             .setAddress(upstream.address())
@@ -207,14 +209,14 @@ public final class ReportMapper {
     return builder.build();
   }
 
-  private static ObservedServer.Upstream upstream(Upstream upstream) {
+  private static ObservedServer.Upstream readUpstream(Upstream upstream) {
     return new ObservedServer.Upstream(
         upstream.getAddress(),
         upstream.getApplicationName(),
         upstream.hasPrimary() ? Optional.of(upstream.getPrimary()) : Optional.empty());
   }
 
-  private static Server.Standby standby(ObservedServer.Standby standby) {
+  private static Server.Standby writeStandby(ObservedServer.Standby standby) {
     var builder =
         Server.Standby.newBuilder()
             .setEnd(ValueMapper.write(standby.end()))
@@ -225,17 +227,17 @@ public final class ReportMapper {
             .setMarker(standby.marker().number())
             .setLacksWal(standby.lacksWal())
             .setDelayed(standby.delayed());
-    standby.upstream().map(ReportMapper::upstream).ifPresent(builder::setUpstream);
+    standby.upstream().map(ReportMapper::writeUpstream).ifPresent(builder::setUpstream);
     standby.heardMillisAgo().ifPresent(builder::setHeardMillisAgo);
     return builder.build();
   }
 
-  private static ObservedServer standby(Server.Standby standby) {
+  private static ObservedServer readStandby(Server.Standby standby) {
     return new ObservedServer.Standby(
         ValueMapper.read(standby.getEnd()),
         ValueMapper.read(standby.getLineage()),
         standby.getSettled(),
-        standby.hasUpstream() ? Optional.of(upstream(standby.getUpstream())) : Optional.empty(),
+        standby.hasUpstream() ? Optional.of(readUpstream(standby.getUpstream())) : Optional.empty(),
         standby.getReceiving(),
         standby.hasHeardMillisAgo() ? Optional.of(standby.getHeardMillisAgo()) : Optional.empty(),
         new Lsn(standby.getReplayed()),
@@ -244,7 +246,7 @@ public final class ReportMapper {
         standby.getDelayed());
   }
 
-  private static Server.Primary primary(ObservedServer.Primary primary) {
+  private static Server.Primary writePrimary(ObservedServer.Primary primary) {
     var builder =
         Server.Primary.newBuilder()
             .setLineage(ValueMapper.write(primary.lineage()))
@@ -256,7 +258,7 @@ public final class ReportMapper {
         .ifPresent(l ->
             builder.setLoaded(
                 Loaded.newBuilder().setRule(l.rule()).setBarrier(l.barrier().value())));
-    primary.walsenders().forEach(w -> builder.addWalsenders(walsender(w)));
+    primary.walsenders().forEach(w -> builder.addWalsenders(writeWalsender(w)));
     builder.setCommitWaitMillis(primary.commitWaitMillis());
     builder.setCheckpointed(primary.checkpointed());
     builder.setOldestWal(primary.oldestWal().value());
@@ -264,7 +266,7 @@ public final class ReportMapper {
     return builder.build();
   }
 
-  private static ObservedServer primary(Server.Primary primary) {
+  private static ObservedServer readPrimary(Server.Primary primary) {
     return new ObservedServer.Primary(
         ValueMapper.read(primary.getLineage()),
         new Lsn(primary.getFlushed()),
@@ -275,14 +277,14 @@ public final class ReportMapper {
                     primary.getLoaded().getRule(), new Lsn(primary.getLoaded().getBarrier())))
             : Optional.empty(),
         new Epoch(primary.getMarker()),
-        primary.getWalsendersList().stream().map(ReportMapper::walsender).toList(),
+        primary.getWalsendersList().stream().map(ReportMapper::readWalsender).toList(),
         primary.getCommitWaitMillis(),
         primary.getCheckpointed(),
         new Lsn(primary.getOldestWal()),
         primary.getDelayed());
   }
 
-  private static Walsender walsender(ObservedServer.Walsender walsender) {
+  private static Walsender writeWalsender(ObservedServer.Walsender walsender) {
     return Walsender.newBuilder()
         .setApplicationName(walsender.applicationName())
         .setStreaming(walsender.streaming())
@@ -292,7 +294,7 @@ public final class ReportMapper {
         .build();
   }
 
-  private static ObservedServer.Walsender walsender(Walsender walsender) {
+  private static ObservedServer.Walsender readWalsender(Walsender walsender) {
     return new ObservedServer.Walsender(
         walsender.getApplicationName(),
         walsender.getStreaming(),

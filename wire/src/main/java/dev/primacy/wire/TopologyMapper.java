@@ -12,7 +12,7 @@ public final class TopologyMapper {
 
   private TopologyMapper() {}
 
-  public static dev.primacy.api.v1.Topology of(ClusterTopology topology) {
+  public static dev.primacy.api.v1.Topology write(ClusterTopology topology) {
     dev.primacy.api.v1.Topology.Builder builder =
         dev.primacy.api.v1.Topology.newBuilder()
             .setCluster(topology.cluster().name())
@@ -29,13 +29,13 @@ public final class TopologyMapper {
                     .setAddress(p.address())
                     .setCertain(p.certain())
                     .addAllTimelineEnds(
-                        p.timelineEnds().stream().map(TopologyMapper::end).toList())));
+                        p.timelineEnds().stream().map(TopologyMapper::writeTimelineEnd).toList())));
     for (ClusterTopology.Member member : topology.nodes()) {
       TopologyNode.Builder node =
           TopologyNode.newBuilder()
               .setName(member.node().name())
               .setAddress(member.address())
-              .setRole(role(member.role()))
+              .setRole(writeRole(member.role()))
               .setMayServeReads(member.readable())
               .setZone(member.zone());
       member.lagBytes().ifPresent(node::setLagBytes);
@@ -44,7 +44,7 @@ public final class TopologyMapper {
     return builder.build();
   }
 
-  static Role role(ClusterTopology.Role role) {
+  static Role writeRole(ClusterTopology.Role role) {
     return switch (role) {
       case PRIMARY -> Role.ROLE_PRIMARY;
       case STANDBY -> Role.ROLE_STANDBY;
@@ -52,7 +52,7 @@ public final class TopologyMapper {
     };
   }
 
-  private static TimelineEnd end(Position fork) {
+  private static TimelineEnd writeTimelineEnd(Position fork) {
     return TimelineEnd.newBuilder()
         .setTimeline(fork.timeline().number())
         .setLsn(fork.lsn().value())

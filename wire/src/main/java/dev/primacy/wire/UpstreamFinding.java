@@ -15,23 +15,23 @@ final class UpstreamFinding {
   private UpstreamFinding() {}
 
   /** Returns the standby that the node streams from; empty for the primary. */
-  static Optional<NodeId> present(ClusterView view, NodeId id) {
+  static Optional<NodeId> findCurrentUpstream(ClusterView view, NodeId id) {
     return view.runningStandby(id)
         .flatMap(ObservedServer.Standby::upstream)
-        .flatMap(new Upstreams(view)::standbyAt);
+        .flatMap(new Upstreams(view)::findStandbyAt);
   }
 
-  static Optional<ServerFinding> of(ClusterView view, NodeId id) {
+  static Optional<ServerFinding> check(ClusterView view, NodeId id) {
     ClusterState state = view.state();
     if (state.primaryEpochs().isEmpty()
-        || state.upstreamTags().of(id).isEmpty()
+        || state.upstreamTags().findUpstream(id).isEmpty()
         || state.isObserved(id)
         || view.runningStandby(id).flatMap(ObservedServer.Standby::upstream).isEmpty()) {
       return Optional.empty();
     }
-    NodeId tag = state.upstreamTags().of(id).orElseThrow();
-    Optional<UpstreamTags.Mistake> mistake = state.upstreamTags().mistake(id);
-    if (mistake.isEmpty() && present(view, id).equals(Optional.of(tag))) {
+    NodeId tag = state.upstreamTags().findUpstream(id).orElseThrow();
+    Optional<UpstreamTags.Mistake> mistake = state.upstreamTags().findMistake(id);
+    if (mistake.isEmpty() && findCurrentUpstream(view, id).equals(Optional.of(tag))) {
       return Optional.empty();
     }
     return Optional.of(
@@ -43,11 +43,14 @@ final class UpstreamFinding {
                 mistake.isEmpty()
                     ? ""
                     : "correct the tag in its primacy.yaml, and type: primacy reload " + state.id())
-            .setCause(mistake.map(m -> ofMistake(tag, m)).orElseGet(() -> ofDetour(view, id, tag)))
+            .setCause(
+                mistake
+                    .map(m -> describeMistake(tag, m))
+                    .orElseGet(() -> describeDetour(view, id, tag)))
             .build());
   }
 
-  private static String ofMistake(NodeId tag, UpstreamTags.Mistake mistake) {
+  private static String describeMistake(NodeId tag, UpstreamTags.Mistake mistake) {
     String what =
         switch (mistake) {
           case ITSELF -> "which is this node itself";
@@ -57,13 +60,13 @@ final class UpstreamFinding {
     return "agent.tags.upstream names %s, %s, so it streams from the primary".formatted(tag, what);
   }
 
-  private static String ofDetour(ClusterView view, NodeId id, NodeId tag) {
+  private static String describeDetour(ClusterView view, NodeId id, NodeId tag) {
     return new Upstreams(view).isNeededForCommits(id)
         ? ("it streams from the primary instead of %s, because commits need it as a synchronous"
                 + " standby; it moves by itself when enough other standbys stream steadily")
             .formatted(tag)
         : ("it streams from %1$s instead of %2$s, and moves by itself when %2$s streams steadily; if"
                 + " this lasts, check %2$s and the connection to it")
-            .formatted(present(view, id).map(NodeId::name).orElse("the primary"), tag);
+            .formatted(findCurrentUpstream(view, id).map(NodeId::name).orElse("the primary"), tag);
   }
 }

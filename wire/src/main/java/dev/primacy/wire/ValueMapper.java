@@ -173,7 +173,7 @@ public final class ValueMapper {
   }
 
   public static LossPolicy readLossInForce(dev.primacy.api.v1.Policy policy) {
-    return readLoss(policy).inForceWith(policy.getRequired());
+    return readLoss(policy).withDefaultLimit(policy.getRequired());
   }
 
   private static LossPolicy readLoss(dev.primacy.api.v1.Policy policy) {

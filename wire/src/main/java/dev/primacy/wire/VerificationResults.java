@@ -29,7 +29,7 @@ public final class VerificationResults {
   private VerificationResults() {}
 
   /** Returns the newest success and the newest failure among those that count. */
-  public static Verifications newest(List<Verifications> all, Predicate<Verification> counts) {
+  public static Verifications findNewest(List<Verifications> all, Predicate<Verification> counts) {
     Verifications.Builder newest = Verifications.newBuilder();
     all.stream()
         .flatMap(each -> Stream.of(each.getLastSuccess(), each.getLastFailure(), each.getOwn()))
@@ -46,14 +46,14 @@ public final class VerificationResults {
   }
 
   /** Leaves out the results of other data, which an earlier cluster with this name had. */
-  public static Verifications of(ClusterState state, Map<NodeId, ServerDetails> details) {
-    return newest(
+  public static Verifications collect(ClusterState state, Map<NodeId, ServerDetails> details) {
+    return findNewest(
         details.values().stream().map(ServerDetails::getVerifications).toList(),
         run -> run.getSystemId() == state.systemId().orElse(0L));
   }
 
   /** Returns the newest run of each agent that still reports. */
-  public static Stream<Verification> ofAgents(
+  public static Stream<Verification> listLatestRuns(
       ClusterView view, Map<NodeId, ServerDetails> details) {
     return view.state().nodes().ids().stream()
         .filter(id ->
@@ -66,18 +66,18 @@ public final class VerificationResults {
         .map(Verifications::getOwn);
   }
 
-  public static Optional<Verification> running(
+  public static Optional<Verification> findRunning(
       ClusterView view, Map<NodeId, ServerDetails> details) {
-    return ofAgents(view, details)
+    return listLatestRuns(view, details)
         .filter(run -> run.getPhase() == VERIFICATION_PHASE_RUNNING)
         .findFirst();
   }
 
   /** Returns nothing if the cluster does not use verifications, or no agent has reported yet. */
-  public static Optional<BackupStatus> status(
+  public static Optional<BackupStatus> buildStatus(
       ClusterView view, Map<NodeId, ServerDetails> details) {
     var backup = view.state().configuration().postgres().backup();
-    Optional<Verification> running = running(view, details);
+    Optional<Verification> running = findRunning(view, details);
     if (details.isEmpty()
         || (backup.verifyCommand().isEmpty()
             && backup.maxVerifyAge().isEmpty()
@@ -85,12 +85,12 @@ public final class VerificationResults {
       return Optional.empty();
     }
     BackupStatus.Builder status =
-        status(of(view.state(), details), backup.maxVerifyAge(), WallClock.millis());
+        buildStatus(collect(view.state(), details), backup.maxVerifyAge(), WallClock.millis());
     running.ifPresent(status::setRunning);
     return Optional.of(status.build());
   }
 
-  static BackupStatus.Builder status(
+  static BackupStatus.Builder buildStatus(
       Verifications results, Optional<Duration> maxAge, long nowMillis) {
     BackupStatus.Builder status = BackupStatus.newBuilder();
     Verification success = results.getLastSuccess();

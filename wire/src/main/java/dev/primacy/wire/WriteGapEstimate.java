@@ -44,21 +44,21 @@ public final class WriteGapEstimate {
   }
 
   /** Returns empty if too few standbys would be left to acknowledge a commit. */
-  public Optional<WriteGap> of(ExpectedTakeover takeover) {
+  public Optional<WriteGap> estimate(ExpectedTakeover takeover) {
     NodeId candidate = takeover.candidate();
     int required = takeover.required();
-    Wait promoted = replay(candidate); // a promotion ends a pause and a delay
+    Wait promoted = estimateReplay(candidate); // a promotion ends a pause and a delay
     Optional<Wait> followed =
         required == 0
             ? Optional.of(promoted)
             : takeover.followers().stream()
-                .map(id -> follow(id, promoted))
+                .map(id -> estimateTimeToFollow(id, promoted))
                 .sorted(Wait.QUICKEST)
                 .skip(required - 1L)
                 .findFirst();
     Optional<Wait> fallback =
         view.state()
-            .fallbackAfter()
+            .asyncFallbackDelay()
             .map(limit ->
                 new Wait(
                     followed.map(Wait::node).orElse(candidate),
@@ -80,40 +80,41 @@ public final class WriteGapEstimate {
         });
   }
 
-  private Wait replay(NodeId node) {
+  private Wait estimateReplay(NodeId node) {
     return view.runningStandby(node)
         .map(s -> {
-          long speed = pace(node).getBytesPerSecond();
+          long speed = replayPaceOf(node).getBytesPerSecond();
           return speed > 0
-              ? new Wait(node, Duration.ofSeconds(s.backlog() / speed), false)
+              ? new Wait(node, Duration.ofSeconds(s.unreplayedBytes() / speed), false)
               : new Wait(
                   node,
                   Duration.ZERO,
-                  pace(node).hasBytesPerSecond()
-                      || s.backlog() > FailoverReadiness.USUAL_LAG_BYTES);
+                  replayPaceOf(node).hasBytesPerSecond()
+                      || s.unreplayedBytes() > FailoverReadiness.USUAL_LAG_BYTES);
         })
         .orElse(new Wait(node, Duration.ZERO, false));
   }
 
-  private Wait follow(NodeId node, Wait promoted) {
-    Wait replay = replay(node);
+  private Wait estimateTimeToFollow(NodeId node, Wait promoted) {
+    Wait replay = estimateReplay(node);
     return view.runningStandby(node)
         .map(_ -> {
           // The agent ends a pause only when there is a new primary.
           Duration time =
-              pace(node).getPaused() ? promoted.time().plus(replay.time()) : replay.time();
+              replayPaceOf(node).getPaused() ? promoted.time().plus(replay.time()) : replay.time();
           // An apply delay is suspended once commits have waited for `stuck`.
           // It is not known whether, and how fast, it would fetch the WAL that it lacks.
           boolean lacksWal = !FailoverReadiness.keepsUp(view, node);
           return new Wait(node, time, replay.unknown() || lacksWal)
               .atLeast(
                   Duration.ofMillis(
-                      Math.min(pace(node).getDelayMillis(), view.times().stuck().toMillis())));
+                      Math.min(
+                          replayPaceOf(node).getDelayMillis(), view.times().stuck().toMillis())));
         })
         .orElse(replay);
   }
 
-  private ReplayPace pace(NodeId node) {
+  private ReplayPace replayPaceOf(NodeId node) {
     return details.getOrDefault(node, ServerDetails.getDefaultInstance()).getReplayPace();
   }
 }

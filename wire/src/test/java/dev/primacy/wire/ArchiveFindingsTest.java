@@ -76,7 +76,7 @@ final class ArchiveFindingsTest {
 
   private String shown(String node) {
     NodeStatus status =
-        NodeStatusMapper.of(cluster.view(), new NodeId(node), Optional.empty(), details);
+        NodeStatusMapper.write(cluster.view(), new NodeId(node), Optional.empty(), details);
     return String.join(
         "",
         status.getDetails().getFindingsList().stream()

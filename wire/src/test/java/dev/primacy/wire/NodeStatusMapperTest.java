@@ -45,7 +45,7 @@ final class NodeStatusMapperTest {
     NodeId b = new NodeId("b");
 
     NodeStatus status =
-        NodeStatusMapper.of(trio().view(), b, Optional.empty(), Map.of(b, details.build()));
+        NodeStatusMapper.write(trio().view(), b, Optional.empty(), Map.of(b, details.build()));
 
     assertThat(status.toString()).contains("archive_command", "logical").doesNotContain("planted");
   }
@@ -61,7 +61,7 @@ final class NodeStatusMapperTest {
             b,
             ServerDetails.newBuilder().setServerVersion(own).build());
     assertThat(
-            NodeStatusMapper.of(trio().view(), b, Optional.empty(), details)
+            NodeStatusMapper.write(trio().view(), b, Optional.empty(), details)
                 .getDetails()
                 .getFindingsList())
         .hasSize(findings);
@@ -98,7 +98,7 @@ final class NodeStatusMapperTest {
 
     assertThat(status(trio).getState()).isEqualTo("connecting");
     assertThat(status(trio).hasLagBytes()).isFalse();
-    TopologyNode published = TopologyMapper.of(TopologyBuilder.of(trio.view())).getNodes(1);
+    TopologyNode published = TopologyMapper.write(TopologyBuilder.build(trio.view())).getNodes(1);
     assertThat(published.getMayServeReads()).isFalse();
     assertThat(published.hasLagBytes()).isFalse();
   }
@@ -131,7 +131,7 @@ final class NodeStatusMapperTest {
     assertThat(status(trio).getState()).isEqualTo("unconfirmed");
     assertThat(status(trio, "a").getRole()).isEqualTo(Role.ROLE_STANDBY);
     assertThat(status(trio, "a").getState()).isEqualTo("rebuilding");
-    assertThat(TopologyMapper.of(TopologyBuilder.of(trio.view())).getNodesList())
+    assertThat(TopologyMapper.write(TopologyBuilder.build(trio.view())).getNodesList())
         .extracting(TopologyNode::getRole)
         .containsExactly(Role.ROLE_UNKNOWN, Role.ROLE_UNKNOWN, Role.ROLE_STANDBY);
   }
@@ -144,7 +144,7 @@ final class NodeStatusMapperTest {
   @Test
   void aPendingRuleNamesNodes() {
     assertThat(
-            ClusterStatusMapper.of(trio().pendingRule(1, "b").view(), Optional.empty(), Map.of())
+            ClusterStatusMapper.write(trio().pendingRule(1, "b").view(), Optional.empty(), Map.of())
                 .getDurability()
                 .getPendingList())
         .containsExactly("1 of (b)");
@@ -160,7 +160,7 @@ final class NodeStatusMapperTest {
     NodeId b = new NodeId("b");
 
     NodeStatus status =
-        NodeStatusMapper.of(trio.view(), b, Optional.empty(), Map.of(b, details.build()));
+        NodeStatusMapper.write(trio.view(), b, Optional.empty(), Map.of(b, details.build()));
 
     assertThat(status.getDetails().getFindingsList())
         .extracting(ServerFinding::getName)
@@ -176,7 +176,7 @@ final class NodeStatusMapperTest {
     ServerDetails busy = ServerDetails.newBuilder().setUnfinishedChange("drops slots").build();
     assertThat(status(paused).getAgentPaused()).isTrue();
     assertThat(
-            NodeStatusMapper.of(paused.view(), b, Optional.empty(), Map.of(b, busy))
+            NodeStatusMapper.write(paused.view(), b, Optional.empty(), Map.of(b, busy))
                 .getAgentPaused())
         .isFalse();
   }
@@ -190,7 +190,7 @@ final class NodeStatusMapperTest {
   }
 
   private static NodeStatus status(ClusterBuilder cluster, String node) {
-    return NodeStatusMapper.of(
+    return NodeStatusMapper.write(
         cluster.view(), new NodeId(node), FailoverReadiness.of(cluster.view()), Map.of());
   }
 }

@@ -73,7 +73,8 @@ final class ObservedStatusTest {
             .putStandbyLags(NAME + "#0", LagTimes.newBuilder().setReplayMillis(7000).build())
             .putStandbyLags(NAME + "#1", LagTimes.newBuilder().setReplayMillis(2).build())
             .build();
-    return ClusterStatusMapper.of(cluster.view(), Optional.empty(), Map.of(new NodeId("b"), lags));
+    return ClusterStatusMapper.write(
+        cluster.view(), Optional.empty(), Map.of(new NodeId("b"), lags));
   }
 
   private static ObservedServer standby(String source, long at) {

@@ -46,7 +46,7 @@ class RoundTripTest {
   private static final NodeId N1 = new NodeId("n1");
   private static final OrderStamp STAMP = new OrderStamp(new Epoch(6), 3, 42);
   private static final Lineage LINEAGE =
-      Lineage.FIRST.forkedAt(Lsn.parse("0/3000060"), new Timeline(5, 4010));
+      Lineage.FIRST.forkAt(Lsn.parse("0/3000060"), new Timeline(5, 4010));
   private static final Position END =
       new Position(new Timeline(5, 4011), Lsn.parse("FFFFFFFF/FFFFFFFF"));
 
@@ -61,7 +61,7 @@ class RoundTripTest {
             new Timeline(6, 4012),
             END,
             41,
-            DurabilityRule.any(1, List.of(grant)),
+            DurabilityRule.anyOf(1, List.of(grant)),
             40,
             Optional.of(Duration.ofSeconds(5)),
             Optional.of(Duration.ofSeconds(6)),
@@ -112,7 +112,7 @@ class RoundTripTest {
                 new Timeline(6, 4014),
                 END,
                 41,
-                DurabilityRule.any(1, List.of(grant)),
+                DurabilityRule.anyOf(1, List.of(grant)),
                 40,
                 Optional.empty(),
                 Optional.empty(),
@@ -189,7 +189,7 @@ class RoundTripTest {
     assertThat(OrderMapper.read(OrderMapper.write(proven))).contains(proven);
     assertThat(OrderMapper.read(OrderMapper.write(unproven))).contains(unproven);
     assertThat(OrderMapper.read(OrderMapper.write(leased))).contains(leased);
-    Order recorded = unproven.with(new RecordCopy("1766000000000.CgRkZW1v+/=="));
+    Order recorded = unproven.withRecordCopy(new RecordCopy("1766000000000.CgRkZW1v+/=="));
     assertThat(OrderMapper.read(OrderMapper.write(recorded))).contains(recorded);
   }
 
@@ -210,7 +210,7 @@ class RoundTripTest {
    */
   @Test
   void aGenerationPromiseArrivesAsItWasSent() {
-    Order generationPromise = Order.generationPromise(new RecoveryGeneration(3, Long.MIN_VALUE));
+    Order generationPromise = Order.forGenerationPromise(new RecoveryGeneration(3, Long.MIN_VALUE));
     assertThat(OrderMapper.read(OrderMapper.write(generationPromise))).contains(generationPromise);
   }
 

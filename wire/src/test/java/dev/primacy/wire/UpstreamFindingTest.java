@@ -28,7 +28,7 @@ final class UpstreamFindingTest {
   void saysWhyTheTagIsNotFollowed(String tag, boolean isWarning, String words) {
     cluster.settings("c", s -> s.withUpstream(Optional.of(node(tag))));
 
-    ServerFinding finding = UpstreamFinding.of(cluster.view(), node("c")).orElseThrow();
+    ServerFinding finding = UpstreamFinding.check(cluster.view(), node("c")).orElseThrow();
 
     assertThat(finding.getCause() + "; " + finding.getRemedy()).contains(words);
     assertThat(finding.getWarning()).isEqualTo(isWarning);
@@ -42,10 +42,12 @@ final class UpstreamFindingTest {
         .sees("c", aStandby().at("1:70").streamingFrom(upstream).build());
     ClusterView view = cluster.view();
 
-    assertThat(UpstreamFinding.of(view, node("c"))).isEmpty();
+    assertThat(UpstreamFinding.check(view, node("c"))).isEmpty();
     assertThat(
-            NodeStatusMapper.standing(
-                    view.state(), view.report(node("c")).orElseThrow(), view.report(node("a")))
+            NodeStatusMapper.buildStanding(
+                    view.state(),
+                    view.findFreshReport(node("c")).orElseThrow(),
+                    view.findFreshReport(node("a")))
                 .getWriteLagBytes())
         .isEqualTo(30);
   }

@@ -35,8 +35,8 @@ class VerificationResultsTest {
   }
 
   private static BackupStatus status(long now, Verifications... agents) {
-    return VerificationResults.status(
-            VerificationResults.newest(List.of(agents), _ -> true), MAX_AGE, now)
+    return VerificationResults.buildStatus(
+            VerificationResults.findNewest(List.of(agents), _ -> true), MAX_AGE, now)
         .build();
   }
 

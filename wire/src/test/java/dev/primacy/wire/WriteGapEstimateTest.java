@@ -36,12 +36,12 @@ final class WriteGapEstimateTest {
   }
 
   private WriteGap gap() {
-    return ClusterStatusMapper.of(cluster.view(), Optional.empty(), details).getWriteGap();
+    return ClusterStatusMapper.write(cluster.view(), Optional.empty(), details).getWriteGap();
   }
 
   private long millisOfSwitchover() {
     return new WriteGapEstimate(cluster.view(), details)
-        .of(ExpectedTakeover.ofSwitchover(cluster.view(), new NodeId("b")))
+        .estimate(ExpectedTakeover.ofSwitchover(cluster.view(), new NodeId("b")))
         .orElseThrow()
         .getMillis();
   }

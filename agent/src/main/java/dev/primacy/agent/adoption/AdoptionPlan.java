@@ -22,25 +22,25 @@ public final class AdoptionPlan {
    * Adds a change. Changes are made in this order, and only if there is no obstacle. One may be
    * interrupted anywhere, and is then planned and run again.
    */
-  public void change(String description, ChangeGate.Change action) {
+  public void addChange(String description, ChangeGate.Change action) {
     words.addChanges(description);
     actions.add(action);
   }
 
   /** Announces a change that the agent's ordinary work makes, once all nodes are ready. */
-  public void laterChange(String description) {
+  public void addLaterChange(String description) {
     words.addChanges(description);
   }
 
-  public void obstacle(String problem, String remedy) {
+  public void addObstacle(String problem, String remedy) {
     words.addObstacles(AdoptionObstacle.newBuilder().setProblem(problem).setRemedy(remedy));
   }
 
-  public void afterRestart(String description) {
+  public void addChangeAfterRestart(String description) {
     words.addAfterRestart(description);
   }
 
-  public void note(String description) {
+  public void addNote(String description) {
     words.addNotes(description);
   }
 
@@ -52,13 +52,13 @@ public final class AdoptionPlan {
     return words.getObstaclesCount() > 0;
   }
 
-  EffectOutcome carryOut(Deadline deadline) throws IOException, SQLException {
+  EffectOutcome execute(Deadline deadline) throws IOException, SQLException {
     if (hasObstacles()) {
       AdoptionObstacle first = words.getObstacles(0);
       return EffectOutcome.failed(first.getProblem() + "; " + first.getRemedy());
     }
     for (ChangeGate.Change action : actions) {
-      if (deadline.isGivenUp()) {
+      if (deadline.isCancelled()) {
         return EffectOutcome.failed("the adoption was cancelled");
       }
       action.run();

@@ -28,67 +28,69 @@ final class DiskStep implements HostStep {
   private static final int MOST_NAMES = 10;
 
   @Override
-  public void plan(LocalServerSettings config, AdoptionPlan plan) throws IOException {
+  public void addToPlan(LocalServerSettings config, AdoptionPlan plan) throws IOException {
     DataDirectory data = config.directory();
-    DataDirectory.Contents contents = data.contents();
+    DataDirectory.Contents contents = data.inspectContents();
     if (contents instanceof DataDirectory.Contents.Foreign) {
       return;
     }
-    DataMountCheck.obstacle(config)
-        .ifPresent(why -> plan.note("the node cannot be rewound or cloned yet: " + why));
-    for (Path found : LostAndFound.unreadable(data)) {
-      plan.change(
+    DataMountCheck.findObstacle(config)
+        .ifPresent(why -> plan.addNote("the node cannot be rewound or cloned yet: " + why));
+    for (Path found : LostAndFound.listUnreadable(data)) {
+      plan.addChange(
           "give %s to PostgreSQL's user if it is empty, because pg_basebackup and pg_rewind must read it"
               .formatted(found),
           () -> LostAndFound.makeReadable(data));
     }
     if (contents instanceof DataDirectory.Contents.Data) {
-      LostAndFound.otherUnreadable(data)
-          .forEach(file -> plan.note(Findings.describe(LostAndFound.createFinding(file))));
-      notePlaces(config, plan);
-      noteRoom(config, plan);
+      LostAndFound.listOtherUnreadable(data)
+          .forEach(file -> plan.addNote(Findings.describe(LostAndFound.createFinding(file))));
+      addNotesOnPaths(config, plan);
+      addNoteOnFreeSpace(config, plan);
     }
   }
 
-  private static void notePlaces(LocalServerSettings config, AdoptionPlan plan) throws IOException {
-    SeparateWalDisk.place(config)
-        .ifPresent(wal -> plan.note("after a clone, the WAL is in " + wal));
+  private static void addNotesOnPaths(LocalServerSettings config, AdoptionPlan plan)
+      throws IOException {
+    SeparateWalDisk.chooseWalLocation(config)
+        .ifPresent(wal -> plan.addNote("after a clone, the WAL is in " + wal));
     ReplacementPaths paths = ReplacementPaths.of(config);
-    if (paths.spareRoom().equals(paths.work())) {
-      plan.note(
+    if (paths.spareDirectory().equals(paths.workDirectory())) {
+      plan.addNote(
           "a rewind or clone saves diverged WAL inside the data directory, in %s; backups leave it out"
-              .formatted(paths.work()));
+              .formatted(paths.workDirectory()));
     }
     List<String> names =
-        DataFiles.ofHost(config.dataDir()).stream()
+        DataFiles.listHostFiles(config.dataDir()).stream()
             .map(file -> String.valueOf(file.getFileName()))
             .filter(name -> !name.matches("pg_stat_tmp|pg_ident.conf"))
             .toList();
     if (!names.isEmpty()) {
-      plan.note(
+      plan.addNote(
           "a rewind or clone leaves the host's own files in the data directory as they are: "
               + String.join(", ", names.stream().limit(MOST_NAMES).toList())
               + (names.size() > MOST_NAMES ? " and more" : ""));
     }
   }
 
-  private static void noteRoom(LocalServerSettings config, AdoptionPlan plan) throws IOException {
+  private static void addNoteOnFreeSpace(LocalServerSettings config, AdoptionPlan plan)
+      throws IOException {
     List<Path> parts = new ArrayList<>(List.of(config.dataDir().resolve("base")));
     Tablespaces tablespaces = new Tablespaces(config.directory());
-    for (Path place : tablespaces.links().values()) {
-      parts.addAll(tablespaces.own(place));
+    for (Path place : tablespaces.readLinks().values()) {
+      parts.addAll(tablespaces.listOwnEntries(place));
     }
-    Deadline deadline = Deadline.in(LONGEST_COUNT);
+    Deadline deadline = Deadline.after(LONGEST_COUNT);
     Map<FileStore, Long> needed = new HashMap<>();
     for (Path part : parts) {
       if (Files.exists(part)
-          && CopySpace.lacks(
+          && CopySpace.lacksSpace(
               part,
               needed.merge(
-                  Files.getFileStore(part), CopySpace.sizeOf(part, deadline), Long::sum))) {
-        plan.note(
+                  Files.getFileStore(part), CopySpace.measureSize(part, deadline), Long::sum))) {
+        plan.addNote(
             "the disk of %s has no room for a second copy; a rewind needs none, but a clone waits until you let it delete the old data first, with: touch %s"
-                .formatted(part.getParent(), config.deleteOldDataSignal()));
+                .formatted(part.getParent(), config.deleteOldDataSignalFile()));
         return;
       }
     }

@@ -29,24 +29,24 @@ record FoundServer(
     Deadline deadline) {
   static final Duration INTERVAL = Duration.ofMillis(10);
 
-  boolean holds(String condition) throws SQLException {
-    return session.one("select " + condition, row -> row.getBoolean(1));
+  boolean queryBoolean(String condition) throws SQLException {
+    return session.queryOne("select " + condition, row -> row.getBoolean(1));
   }
 
-  long number(String query) throws SQLException {
-    return session.one(query, row -> row.getLong(1));
+  long queryLong(String query) throws SQLException {
+    return session.queryOne(query, row -> row.getLong(1));
   }
 
-  List<String> texts(String query) throws SQLException {
+  List<String> queryStrings(String query) throws SQLException {
     return session.query(query, row -> row.getString(1));
   }
 
   /** Returns when the server has loaded its files. */
   void reload() throws SQLException, IOException {
     String time = "select pg_conf_load_time()::text";
-    List<String> before = texts(time);
+    List<String> before = queryStrings(time);
     session.execute("select pg_reload_conf()");
-    if (!deadline.await(INTERVAL, () -> !texts(time).equals(before))) {
+    if (!deadline.await(INTERVAL, () -> !queryStrings(time).equals(before))) {
       throw new IOException("PostgreSQL has not loaded its files in time");
     }
   }

@@ -27,11 +27,11 @@ final class FoundSettings {
 
   /** A row of {@code pg_file_settings}. */
   record Line(String name, String value, String file, int number, String error) {
-    String place() {
+    String formatLocation() {
       return file + ":" + number;
     }
 
-    boolean isPrimacys() {
+    boolean isWrittenByPrimacy() {
       return file.endsWith("/" + AgentFile.SETTINGS.path());
     }
 
@@ -110,20 +110,23 @@ final class FoundSettings {
   }
 
   /** Returns the server's value; an empty text for a setting that this version lacks. */
-  String value(String name) {
+  String getValue(String name) {
     Loaded setting = loaded.get(name);
     return setting != null && !setting.isHidden()
         ? setting.value()
         : commandLine.getOrDefault(
-            name, line(name).map(Line::value).orElse(setting == null ? "" : setting.byDefault()));
+            name,
+            findEffectiveLine(name)
+                .map(Line::value)
+                .orElse(setting == null ? "" : setting.byDefault()));
   }
 
-  int number(String name) {
-    return Integer.parseInt(value(name));
+  int getInt(String name) {
+    return Integer.parseInt(getValue(name));
   }
 
   /** Returns the line that counts. */
-  Optional<Line> line(String name) {
+  Optional<Line> findEffectiveLine(String name) {
     return Optional.ofNullable(written.get(name));
   }
 
@@ -133,18 +136,19 @@ final class FoundSettings {
   }
 
   /** Whether the server has this value, in any spelling. */
-  boolean is(String name, String wanted) {
-    return plain(name, value(name)).equals(plain(name, wanted));
+  boolean hasValue(String name, String wanted) {
+    return normalize(name, getValue(name)).equals(normalize(name, wanted));
   }
 
   /** Returns one spelling for values that mean the same. A number is in the setting's unit. */
-  String plain(String name, String value) {
+  String normalize(String name, String value) {
     Loaded setting = loaded.get(name);
     if (setting == null || setting.type().equals("string")) {
       return value.replaceAll("\\s*,\\s*", ",").replaceFirst("/+$", "");
     }
     if (setting.type().matches("integer|real") && value.matches("-?\\d*\\.?\\d+\\s*[a-zA-Z]*")) {
-      double number = amount(value) / (value.matches(".*\\d") ? 1 : amount(setting.unit()));
+      double number =
+          parseAmount(value) / (value.matches(".*\\d") ? 1 : parseAmount(setting.unit()));
       return setting.type().equals("real")
           ? Double.toString(number)
           : Long.toString((long) Math.rint(number));
@@ -158,7 +162,7 @@ final class FoundSettings {
     };
   }
 
-  private static double amount(String text) {
+  private static double parseAmount(String text) {
     Matcher parts = AMOUNT.matcher(text);
     if (!parts.matches()) {
       return 1;
@@ -168,11 +172,12 @@ final class FoundSettings {
   }
 
   /** Names a setting with its old and its new value, unless these may hold a secret. */
-  String change(String name, String wanted) {
-    return "%s from %s to %s".formatted(name, shown(name, value(name)), shown(name, wanted));
+  String describeChange(String name, String wanted) {
+    return "%s from %s to %s"
+        .formatted(name, redactSecret(name, getValue(name)), redactSecret(name, wanted));
   }
 
-  static String shown(String name, String value) {
+  static String redactSecret(String name, String value) {
     return !value.isEmpty()
             && name.matches(".*(_command|conninfo|\\..*(pass|secret|key|token|dsn|url).*)")
         ? "(not shown)"

@@ -52,39 +52,40 @@ final class FoundSlots {
   /** Must come before {@code primacy.conf} is written, which gets the limit. */
   void addLimit(OperatorFiles files) throws SQLException, IOException {
     FoundSettings settings = server.settings();
-    String limit = files.next(SlotLimit.NAME);
-    if (!files.leavesToOperator(SlotLimit.NAME)) {
-      long free = Files.getFileStore(server.config().directory().wal()).getUsableSpace();
-      long used = server.number("select sum(size)::bigint from pg_ls_waldir()");
-      limit = SlotLimit.megabytesFor(free, used) + "MB";
-      plan.change(
+    String limit = files.findValueAfterReload(SlotLimit.NAME);
+    if (!files.isLeftToOperator(SlotLimit.NAME)) {
+      long free = Files.getFileStore(server.config().directory().walDirectory()).getUsableSpace();
+      long used = server.queryLong("select sum(size)::bigint from pg_ls_waldir()");
+      limit = SlotLimit.computeMegabytes(free, used) + "MB";
+      plan.addChange(
           "change %s from '%s' to half of the space for WAL, now %s"
               .formatted(
                   SlotLimit.NAME,
-                  settings.value(SlotLimit.NAME),
-                  Amounts.bytes(SlotLimit.megabytesFor(free, used) << 20)),
+                  settings.getValue(SlotLimit.NAME),
+                  Amounts.formatBytes(SlotLimit.computeMegabytes(free, used) << 20)),
           () -> new SlotLimit(server.config()).adjust(free, used));
     }
-    String megabytes = settings.plain(SlotLimit.NAME, limit);
-    if (settings.is(SlotLimit.NAME, limit) || !megabytes.matches("\\d+")) {
+    String megabytes = settings.normalize(SlotLimit.NAME, limit);
+    if (settings.hasValue(SlotLimit.NAME, limit) || !megabytes.matches("\\d+")) {
       return;
     }
     for (Found slot : slots) {
       if (slot.keptBytes() > Long.parseLong(megabytes) << 19 && !SlotNames.isOwn(slot.name())) {
-        plan.obstacle(
+        plan.addObstacle(
             "the slot %s keeps %s of WAL, and could be lost with %s = %s"
-                .formatted(slot.name(), Amounts.bytes(slot.keptBytes()), SlotLimit.NAME, limit),
+                .formatted(
+                    slot.name(), Amounts.formatBytes(slot.keptBytes()), SlotLimit.NAME, limit),
             "let its reader catch up, drop it, or type: primacy config set CLUSTER parameters.%s=-1"
                 .formatted(SlotLimit.NAME));
       }
     }
   }
 
-  void add() throws SQLException {
-    checkRoom();
-    String own = SlotNames.of(server.node());
+  void addToPlan() throws SQLException {
+    checkFreeSlots();
+    String own = SlotNames.forNode(server.node());
     Map<String, String> successors = new TreeMap<>();
-    String used = server.isPrimary() ? "" : server.settings().value(OwnedSettings.PRIMARY_SLOT);
+    String used = server.isPrimary() ? "" : server.settings().getValue(OwnedSettings.PRIMARY_SLOT);
     if (!used.isEmpty() && !SlotNames.isOwn(used)) {
       successors.put(used, own);
     }
@@ -101,28 +102,29 @@ final class FoundSlots {
         announce(slot);
       }
     }
-    plan.change(
+    plan.addChange(
         "keep a slot primacy_NODE for each other node"
-            + (archives() ? ", and one for unarchived WAL" : ""),
+            + (isArchiving() ? ", and one for unarchived WAL" : ""),
         () -> prepare(own, successors));
     if (!server.isPrimary() && !used.equals(own)) {
-      plan.laterChange("change " + server.settings().change(OwnedSettings.PRIMARY_SLOT, own));
+      plan.addLaterChange(
+          "change " + server.settings().describeChange(OwnedSettings.PRIMARY_SLOT, own));
     }
     successors.forEach((old, next) ->
-        plan.laterChange(
+        plan.addLaterChange(
             server.isPrimary() || old.equals(used)
                 ? "drop the slot %s on all nodes, once %s has taken its place".formatted(old, next)
                 : "drop this standby's unread slot %s, unless the primary keeps one of that name"
                     .formatted(old)));
     List<String> readers =
-        server.texts(
+        server.queryStrings(
             """
             select format('%s (%s)', application_name, coalesce(host(a.client_addr), 'local'))
             from pg_stat_replication join pg_stat_activity a using (pid, application_name)
             where datid is null and sent_lsn is not null order by 1
             """);
     if (readers.size() > (server.isPrimary() ? Math.max(0, server.nodes().size() - 1) : 0)) {
-      plan.note(
+      plan.addNote(
           "WAL is read by %s; readers without an agent stay connected, but Primacy does not move them to a new primary"
               .formatted(String.join(", ", readers)));
     }
@@ -131,16 +133,16 @@ final class FoundSlots {
   private void announce(Found slot) {
     if (!slot.physical()) {
       if (server.isPrimary() && !slot.failover()) {
-        plan.note(
+        plan.addNote(
             "the logical slot %s stays, but does not move to a new primary; see docs/guides/change-data-capture.md"
                 .formatted(slot.name()));
       }
     } else if (SlotNames.isOfNode(slot.name()) && !isOfNode(slot.name())) {
-      plan.laterChange(
+      plan.addLaterChange(
           "drop the slot %s when no program reads it, because Primacy needs such names for its nodes"
               .formatted(slot.name()));
     } else if (!slot.active() && !SlotNames.isOwn(slot.name())) {
-      plan.note(
+      plan.addNote(
           "no program reads the slot %s; %s"
               .formatted(
                   slot.name(),
@@ -151,22 +153,22 @@ final class FoundSlots {
   }
 
   private boolean isOfNode(String slot) {
-    return server.nodes().stream().map(SlotNames::of).anyMatch(slot::equals);
+    return server.nodes().stream().map(SlotNames::forNode).anyMatch(slot::equals);
   }
 
-  private boolean archives() {
-    return !server.settings().is("archive_mode", "off");
+  private boolean isArchiving() {
+    return !server.settings().hasValue("archive_mode", "off");
   }
 
   /** Old and new slots exist together for a moment, and one place stays free for a clone. */
-  private void checkRoom() {
+  private void checkFreeSlots() {
     long needed =
         slots.stream().filter(slot -> !SlotNames.isOwn(slot.name())).count()
             + Math.max(1, server.nodes().size())
-            + (archives() ? 1 : 0);
-    int most = server.settings().number("max_replication_slots");
+            + (isArchiving() ? 1 : 0);
+    int most = server.settings().getInt("max_replication_slots");
     if (most < needed) {
-      plan.obstacle(
+      plan.addObstacle(
           "max_replication_slots is %d, but the present slots and Primacy's need %d"
               .formatted(most, needed),
           "drop unused slots, or raise it and restart PostgreSQL");
@@ -188,14 +190,14 @@ final class FoundSlots {
       try (Connection primary =
           new CopySource(server.config(), server.upstream().get()).connect()) {
         List<String> originals =
-            Queries.all(
+            Queries.queryAll(
                 primary, "select slot_name from pg_replication_slots", row -> row.getString(1));
         shared.retainAll(originals);
-        String used = server.settings().value(OwnedSettings.PRIMARY_SLOT);
+        String used = server.settings().getValue(OwnedSettings.PRIMARY_SLOT);
         successors.keySet().removeIf(name -> !name.equals(used) && originals.contains(name));
         // So the standby's first attempt to connect succeeds. The slot keeps no WAL until then.
         var _ =
-            Queries.all(
+            Queries.queryAll(
                 primary,
                 """
                 select pg_create_physical_replication_slot(?::name) from pg_replication_slots
@@ -207,9 +209,9 @@ final class FoundSlots {
       }
     }
     ReplacedSlots replaced = new ReplacedSlots(server.config());
-    replaced.share(shared);
+    replaced.trackAsCopies(shared);
     replaced.save(successors);
     replaced.saveUsed(
-        server.isPrimary() ? "" : server.settings().value(OwnedSettings.PRIMARY_SLOT));
+        server.isPrimary() ? "" : server.settings().getValue(OwnedSettings.PRIMARY_SLOT));
   }
 }

@@ -24,9 +24,9 @@ record HostFileMatch(LocalServerSettings config, AdoptionPlan plan) {
 
   /** Checks what needs no session. Returns whether a login is worth trying. */
   boolean checkProcess(Optional<Postmaster> running) throws IOException {
-    int version = config.directory().majorVersion();
+    int version = config.directory().readMajorVersion();
     if (version < OLDEST || version > NEWEST) {
-      plan.obstacle(
+      plan.addObstacle(
           "the data are of PostgreSQL %d, but Primacy supports %d to %d"
               .formatted(version, OLDEST, NEWEST),
           version < OLDEST ? "upgrade PostgreSQL first" : "install a newer Primacy");
@@ -36,28 +36,29 @@ record HostFileMatch(LocalServerSettings config, AdoptionPlan plan) {
       return false; // the managers report a stopped server
     }
     if (running.get().isWarmStandby()) {
-      plan.obstacle(
+      plan.addObstacle(
           "this standby runs with hot_standby = off, so its agent cannot ask it anything",
           "set hot_standby = on, and restart this standby");
       return false;
     }
     Path program = Files.readSymbolicLink(Path.of("/proc/" + running.get().pid() + "/exe"));
-    Path own = config.program("postgres");
+    Path own = config.programPath("postgres");
     if (Files.notExists(own)
         || !isSame(DurableFiles.parentOf(own.toRealPath()), DurableFiles.parentOf(program))) {
-      differs("runs from", DurableFiles.parentOf(program), "bin_dir", config.binDir());
+      addMismatchObstacle("runs from", DurableFiles.parentOf(program), "bin_dir", config.binDir());
     }
     List<String> lines = Files.readAllLines(config.dataDir().resolve("postmaster.pid"));
     if (!running.get().acceptsSessions()) {
-      plan.obstacle("PostgreSQL is " + running.get().status(), "wait until it accepts connections");
+      plan.addObstacle(
+          "PostgreSQL is " + running.get().status(), "wait until it accepts connections");
     } else if (!lines.get(3).equals(Integer.toString(config.listen().port()))) {
-      differs("has the port", lines.get(3), "listen", config.listen().port());
+      addMismatchObstacle("has the port", lines.get(3), "listen", config.listen().port());
     } else if (lines.get(4).isBlank()) {
-      plan.obstacle(
+      plan.addObstacle(
           "PostgreSQL has no Unix socket, which its agent needs",
           "set unix_socket_directories, and restart PostgreSQL");
-    } else if (Files.notExists(config.socket())) {
-      differs(
+    } else if (Files.notExists(config.socketPath())) {
+      addMismatchObstacle(
           "has its socket in",
           config.dataDir().resolve(lines.get(4)).normalize(),
           "admin.socket",
@@ -72,31 +73,31 @@ record HostFileMatch(LocalServerSettings config, AdoptionPlan plan) {
   boolean checkPaths(FoundSettings settings) throws IOException {
     boolean same = checkPath(settings, "config_file", config.configFile(), "postgresql.conf");
     same &= checkPath(settings, "hba_file", config.hbaFile(), "pg_hba.conf");
-    if (!isSame(Path.of(settings.value("data_directory")), config.dataDir())) {
-      differs(
+    if (!isSame(Path.of(settings.getValue("data_directory")), config.dataDir())) {
+      addMismatchObstacle(
           "at the agent's socket has its data in",
-          settings.value("data_directory"),
+          settings.getValue("data_directory"),
           "data_dir",
           config.dataDir());
       return false;
     }
     checkWritable(config.directory().autoConfFile());
     if (!config.ident().isEmpty()) {
-      checkWritable(Path.of(settings.value("ident_file")));
+      checkWritable(Path.of(settings.getValue("ident_file")));
     }
     return same;
   }
 
   private boolean checkPath(FoundSettings settings, String key, Path own, String usualName)
       throws IOException {
-    Path real = Path.of(settings.value(key));
+    Path real = Path.of(settings.getValue(key));
     if (!isSame(real, own)) {
-      differs("reads", real, key, own);
+      addMismatchObstacle("reads", real, key, own);
       return false;
     }
     Path usual = config.dataDir().resolve(usualName);
     if (own.startsWith(config.dataDir()) && !own.equals(usual)) {
-      plan.obstacle(
+      plan.addObstacle(
           "%s is in the data directory, where a clone expects %s".formatted(own, usual),
           "move it there, leave a link in its old place, and remove agent.postgres." + key);
     }
@@ -113,13 +114,13 @@ record HostFileMatch(LocalServerSettings config, AdoptionPlan plan) {
     String user = Files.getOwner(config.dataDir()).getName();
     for (Path path : List.of(real, DurableFiles.parentOf(real))) {
       if (!Files.isWritable(path)) {
-        plan.obstacle(
+        plan.addObstacle(
             "the agent may not write to " + path,
             "type: sudo chown %1$s %2$s; sudo chmod u+w %2$s".formatted(user, path));
       }
     }
     if (!Files.getOwner(real).getName().equals(user)) {
-      plan.laterChange("make %s the owner of %s".formatted(user, real));
+      plan.addLaterChange("make %s the owner of %s".formatted(user, real));
     }
   }
 
@@ -127,8 +128,8 @@ record HostFileMatch(LocalServerSettings config, AdoptionPlan plan) {
    * @param next the value of {@code listen_addresses} at the next start
    */
   void checkAddresses(FoundServer server, String next) {
-    String now = server.settings().value(HostOwnedFiles.LISTEN);
-    if (server.settings().is(HostOwnedFiles.LISTEN, next)) {
+    String now = server.settings().getValue(HostOwnedFiles.LISTEN);
+    if (server.settings().hasValue(HostOwnedFiles.LISTEN, next)) {
       return;
     }
     List<InetAddress> before = resolve(now);
@@ -136,12 +137,12 @@ record HostFileMatch(LocalServerSettings config, AdoptionPlan plan) {
     if (server.nodes().size() > 1
         && before.stream().allMatch(InetAddress::isLoopbackAddress)
         && !after.stream().allMatch(InetAddress::isLoopbackAddress)) {
-      plan.obstacle(
+      plan.addObstacle(
           "PostgreSQL listens only on '%s', so no other node can follow it".formatted(now),
           "add this host's address to listen_addresses, and restart PostgreSQL");
     } else if (after.stream().noneMatch(InetAddress::isAnyLocalAddress)
         && !after.containsAll(before)) {
-      differs("listens on", now, "listen", next);
+      addMismatchObstacle("listens on", now, "listen", next);
     }
   }
 
@@ -157,8 +158,8 @@ record HostFileMatch(LocalServerSettings config, AdoptionPlan plan) {
     return found;
   }
 
-  private void differs(String verb, Object real, String key, Object configured) {
-    plan.obstacle(
+  private void addMismatchObstacle(String verb, Object real, String key, Object configured) {
+    plan.addObstacle(
         "PostgreSQL %s %s, but agent.postgres.%s says %s".formatted(verb, real, key, configured),
         "correct that key in the host's file, and restart the agent; PostgreSQL keeps running");
   }

@@ -7,5 +7,5 @@ import java.io.IOException;
 @FunctionalInterface
 public interface HostStep {
   /** Adds what is still to do. It only reads; the changes are actions in the plan. */
-  void plan(LocalServerSettings config, AdoptionPlan plan) throws IOException;
+  void addToPlan(LocalServerSettings config, AdoptionPlan plan) throws IOException;
 }

@@ -9,12 +9,12 @@ final class HostSteps {
   private HostSteps() {}
 
   static List<HostStep> all() {
-    return List.of(HostSteps::otherTools, new DiskStep(), new SystemdStep());
+    return List.of(HostSteps::checkOtherTools, new DiskStep(), new SystemdStep());
   }
 
-  private static void otherTools(LocalServerSettings config, AdoptionPlan plan) {
+  private static void checkOtherTools(LocalServerSettings config, AdoptionPlan plan) {
     OtherTools tools = new OtherTools(config.dataDir());
-    tools.find().forEach(tool -> plan.obstacle(tool.problem(), tool.remedy()));
-    tools.doubt().ifPresent(plan::note);
+    tools.find().forEach(tool -> plan.addObstacle(tool.problem(), tool.remedy()));
+    tools.describeManualCheck().ifPresent(plan::addNote);
   }
 }

@@ -36,22 +36,25 @@ final class OperatorFiles {
     this.found = server.settings();
     this.plan = plan;
     this.note = findFacts();
-    this.carried = findCarried();
-    this.files = HostOwnedFiles.afterAdoption(config, note, carried);
-    this.wanted = files.settings();
+    this.carried = findInheritedSettings();
+    this.files = HostOwnedFiles.previewAfterAdoption(config, note, carried);
+    this.wanted = files.buildSettings();
   }
 
   private AdoptionNote findFacts() throws SQLException, IOException {
     Set<AdoptionNote.Fact> facts = EnumSet.noneOf(AdoptionNote.Fact.class);
-    if (server.holds("current_setting('data_checksums') = 'on'")) {
+    if (server.queryBoolean("current_setting('data_checksums') = 'on'")) {
       facts.add(AdoptionNote.Fact.CHECKSUMS);
     }
-    if (found.is(OwnedSettings.COMMIT, "remote_apply")) {
+    if (found.hasValue(OwnedSettings.COMMIT, "remote_apply")) {
       facts.add(AdoptionNote.Fact.REMOTE_APPLY);
     }
     // A node that has verified others in an earlier cluster goes on, so they must be able to verify
     // it.
-    if (found.line("ssl_cert_file").filter(FoundSettings.Line::isPrimacys).isPresent()
+    if (found
+            .findEffectiveLine("ssl_cert_file")
+            .filter(FoundSettings.Line::isWrittenByPrimacy)
+            .isPresent()
         || ReplicationTls.hasVerified(config)) {
       facts.add(AdoptionNote.Fact.AGENT_CERTIFICATE);
     }
@@ -59,51 +62,53 @@ final class OperatorFiles {
   }
 
   /** Returns the settings that are in force without a file, and that the next start would lose. */
-  private SortedMap<String, String> findCarried() throws IOException {
+  private SortedMap<String, String> findInheritedSettings() throws IOException {
     SortedMap<String, String> all = new TreeMap<>(found.commandLine);
     Stream.of(HostOwnedFiles.LISTEN, HostOwnedFiles.SOCKETS)
-        .filter(name -> found.line(name).isEmpty())
-        .forEach(name -> all.put(name, found.value(name)));
-    all.replaceAll((name, _) -> found.value(name));
+        .filter(name -> found.findEffectiveLine(name).isEmpty())
+        .forEach(name -> all.put(name, found.getValue(name)));
+    all.replaceAll((name, _) -> found.getValue(name));
     all.keySet()
-        .removeAll(OwnedSettings.detached(config, config.directory().majorVersion()).keySet());
+        .removeAll(
+            OwnedSettings.buildDetachedSettings(config, config.directory().readMajorVersion())
+                .keySet());
     all.keySet()
         .removeIf(name ->
             name.matches(
                     "config_file|data_directory|port|hot_standby|recovery_target.*|promote_trigger_file")
                 || config.parameters().containsKey(name)
                 || found
-                    .line(name)
-                    .filter(line -> line.isPrimacys() || found.is(name, line.value()))
+                    .findEffectiveLine(name)
+                    .filter(line -> line.isWrittenByPrimacy() || found.hasValue(name, line.value()))
                     .isPresent());
     return all;
   }
 
   /** Returns the value that the files will give to a setting. */
-  String next(String name) {
-    return overriding(name)
+  String findValueAfterReload(String name) {
+    return findOverridingLine(name)
         .map(FoundSettings.Line::value)
-        .orElseGet(() -> wanted.getOrDefault(name, found.value(name)));
+        .orElseGet(() -> wanted.getOrDefault(name, found.getValue(name)));
   }
 
-  private Optional<FoundSettings.Line> overriding(String name) {
+  private Optional<FoundSettings.Line> findOverridingLine(String name) {
     return found
-        .line(name)
+        .findEffectiveLine(name)
         .filter(line ->
             line.isAlterSystem()
-                || (!line.isPrimacys()
+                || (!line.isWrittenByPrimacy()
                     && found.lines.stream()
                         .takeWhile(other -> !other.equals(line))
-                        .anyMatch(FoundSettings.Line::isPrimacys)));
+                        .anyMatch(FoundSettings.Line::isWrittenByPrimacy)));
   }
 
-  boolean leavesToOperator(String name) {
-    return files.leavesToOperator(name);
+  boolean isLeftToOperator(String name) {
+    return files.isLeftToOperator(name);
   }
 
   /** Must come before anything else that writes a file of the server. */
   void addNote() {
-    plan.change(
+    plan.addChange(
         "add Primacy's notes (primacy.*) to the data directory, and remove any from an earlier cluster",
         () -> {
           note.write(config.dataDir());
@@ -113,7 +118,7 @@ final class OperatorFiles {
 
   void addSettings() {
     checkNextStart();
-    plan.change(
+    plan.addChange(
         "write %s, include it in %s, and reload"
             .formatted(files.ownConfFile(), config.configFile()),
         () -> {
@@ -121,75 +126,78 @@ final class OperatorFiles {
           server.reload();
         });
     carried.forEach((name, value) ->
-        plan.laterChange(
+        plan.addLaterChange(
             "write %s = %s into postgresql.conf, so that the next start keeps it"
-                .formatted(name, FoundSettings.shown(name, value))));
+                .formatted(name, FoundSettings.redactSecret(name, value))));
     wanted.forEach(this::announce);
     found.written.values().stream()
         .filter(line ->
-            line.isPrimacys()
+            line.isWrittenByPrimacy()
                 && !wanted.containsKey(line.name())
                 && !line.name().matches("password_encryption|" + SlotLimit.NAME))
         .forEach(line ->
-            plan.laterChange(
+            plan.addLaterChange(
                 "remove %s = %s from primacy.conf, because the configuration does not have it"
-                    .formatted(line.name(), FoundSettings.shown(line.name(), line.value()))));
-    if (!note.has(AdoptionNote.Fact.CHECKSUMS) && !found.is("wal_log_hints", "on")) {
-      plan.note(
+                    .formatted(
+                        line.name(), FoundSettings.redactSecret(line.name(), line.value()))));
+    if (!note.has(AdoptionNote.Fact.CHECKSUMS) && !found.hasValue("wal_log_hints", "on")) {
+      plan.addNote(
           "the data have no checksums, so a failed primary is cloned instead of rewound, unless it ran with wal_log_hints = on");
     }
     if (!found.commandLine.containsKey("data_sync_retry")) {
-      plan.afterRestart(
+      plan.addChangeAfterRestart(
           "ALTER SYSTEM can no longer switch off fsync or synchronous_commit; until then the agent changes them back");
-      plan.afterRestart(
+      plan.addChangeAfterRestart(
           "PostgreSQL has the environment and the limits of its agent"
-              + (found.is("logging_collector", "off")
-                      && found.value("log_destination").contains("stderr")
+              + (found.hasValue("logging_collector", "off")
+                      && found.getValue("log_destination").contains("stderr")
                   ? ", and logs to " + config.serverLog()
                   : ""));
     }
   }
 
   private void announce(String name, String value) {
-    if (found.is(name, value)) {
+    if (found.hasValue(name, value)) {
       return;
     }
-    Optional<FoundSettings.Line> stronger = overriding(name);
+    Optional<FoundSettings.Line> stronger = findOverridingLine(name);
     if (stronger.isPresent()) {
-      plan.note(
+      plan.addNote(
           "%s does not become %s, because %s overrides it"
-              .formatted(name, FoundSettings.shown(name, value), stronger.get().place()));
+              .formatted(
+                  name, FoundSettings.redactSecret(name, value), stronger.get().formatLocation()));
     } else if (found.needsRestart(name)) {
-      plan.afterRestart("change " + found.change(name, value));
+      plan.addChangeAfterRestart("change " + found.describeChange(name, value));
     } else {
-      plan.laterChange("change " + found.change(name, value));
+      plan.addLaterChange("change " + found.describeChange(name, value));
     }
   }
 
   private void checkNextStart() {
-    for (ServerFinding line : ConfigurationFiles.obstacles(config)) {
+    for (ServerFinding line : ConfigurationFiles.findObstacles(config)) {
       String name = line.getName();
       boolean isReplaced =
-          (wanted.containsKey(name) || carried.containsKey(name)) && overriding(name).isEmpty();
-      if (!isReplaced && !(name.equals("wal_level") && found.is(name, "minimal"))) {
-        plan.obstacle(
+          (wanted.containsKey(name) || carried.containsKey(name))
+              && findOverridingLine(name).isEmpty();
+      if (!isReplaced && !(name.equals("wal_level") && found.hasValue(name, "minimal"))) {
+        plan.addObstacle(
             "%s sets %s to '%s', but the next start needs '%s'"
                 .formatted(line.getCause(), name, line.getValue(), line.getOther()),
             "remove that line");
       }
     }
     for (String name : carried.keySet()) {
-      overriding(name)
+      findOverridingLine(name)
           .ifPresent(line ->
-              plan.obstacle(
+              plan.addObstacle(
                   "without PostgreSQL's present command line, %s would change %s"
-                      .formatted(line.place(), found.change(name, line.value())),
+                      .formatted(line.formatLocation(), found.describeChange(name, line.value())),
                   "remove that line"));
     }
   }
 
   void addClientRules(boolean encrypted) {
-    plan.change(
+    plan.addChange(
         "add rules at the top of %s that admit the role %s from any address, with its password%s"
             .formatted(
                 config.hbaFile(),
@@ -207,19 +215,20 @@ final class OperatorFiles {
           files.refreshPassFile();
           server.reload();
         });
-    if (!config.configFileIsInside() || !config.hbaFileIsInside()) {
-      plan.note(
+    if (!config.isConfigFileInDataDir() || !config.isHbaFileInDataDir()) {
+      plan.addNote(
           "for clones, your settings and client rules are copied into the data directory (primacy.inherited-*); backups and the replication role then see any password in them");
     }
     config.hba().stream()
         .filter(rule -> !LocalServerSettings.DEFAULT_HBA.contains(rule))
         .forEach(rule ->
-            plan.laterChange(
+            plan.addLaterChange(
                 "put the configured client rule '%s' above your own"
-                    .formatted(ClientRulesFile.withoutOptions(rule))));
+                    .formatted(ClientRulesFile.stripOptions(rule))));
     config
         .ident()
         .forEach(map ->
-            plan.laterChange("add the configured user map '%s' to pg_ident.conf".formatted(map)));
+            plan.addLaterChange(
+                "add the configured user map '%s' to pg_ident.conf".formatted(map)));
   }
 }

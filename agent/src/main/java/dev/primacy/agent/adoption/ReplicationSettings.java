@@ -29,23 +29,24 @@ record ReplicationSettings(FoundServer server, FoundSettings found, AdoptionPlan
   private static final String SENDERS =
       "select count(*) from pg_stat_replication where application_name <> 'primacy'";
 
-  static boolean isOfRecovery(String name) {
+  static boolean isRecoverySetting(String name) {
     return name.matches("recovery_target.*|primary_(conninfo|slot_name)|restore_command");
   }
 
   /** Returns the owned settings whose value is always the same. */
-  private SortedMap<String, String> fixed() throws IOException {
+  private SortedMap<String, String> listFixedSettings() throws IOException {
     SortedMap<String, String> all =
-        OwnedSettings.detached(server.config(), server.config().directory().majorVersion());
+        OwnedSettings.buildDetachedSettings(
+            server.config(), server.config().directory().readMajorVersion());
     all.keySet().removeAll(CHANGING);
     all.put(
         OwnedSettings.COMMIT,
-        found.is(OwnedSettings.COMMIT, "remote_apply") ? "remote_apply" : "on");
-    if (!found.value(TRIGGER).isEmpty()) {
+        found.hasValue(OwnedSettings.COMMIT, "remote_apply") ? "remote_apply" : "on");
+    if (!found.getValue(TRIGGER).isEmpty()) {
       all.put(TRIGGER, "");
     }
     if (server.isPrimary()) {
-      all.keySet().removeIf(ReplicationSettings::isOfRecovery);
+      all.keySet().removeIf(ReplicationSettings::isRecoverySetting);
     }
     return all;
   }
@@ -54,48 +55,49 @@ record ReplicationSettings(FoundServer server, FoundSettings found, AdoptionPlan
    * Returns those that are harmless before the adoption. Writing them now shortens the pause of
    * writes.
    */
-  SortedMap<String, String> early() throws IOException {
-    SortedMap<String, String> all = fixed();
+  SortedMap<String, String> listHarmlessSettings() throws IOException {
+    SortedMap<String, String> all = listFixedSettings();
     all.remove("restart_after_crash"); // no agent would start the server yet
     all.entrySet()
         .removeIf(s ->
             List.of(OwnedSettings.COMMIT, OwnedSettings.RESTORE_COMMAND).contains(s.getKey())
-                && !found.is(s.getKey(), s.getValue()));
+                && !found.hasValue(s.getKey(), s.getValue()));
     return all;
   }
 
-  void add(LocalInstance instance) throws IOException, SQLException {
+  void addToPlan(LocalInstance instance) throws IOException, SQLException {
     checkCapacity();
     checkCommits();
     if (!server.isPrimary()) {
       checkStandby();
     }
-    SortedMap<String, String> fixed = fixed();
+    SortedMap<String, String> fixed = listFixedSettings();
     for (String name : found.commandLine.keySet()) {
-      if (CHANGING.contains(name) || !found.is(name, fixed.getOrDefault(name, found.value(name)))) {
-        plan.obstacle(
+      if (CHANGING.contains(name)
+          || !found.hasValue(name, fixed.getOrDefault(name, found.getValue(name)))) {
+        plan.addObstacle(
             name + " is on PostgreSQL's command line, where Primacy cannot change it",
             "move it into postgresql.conf, and start PostgreSQL again without that option");
       }
     }
     fixed.forEach((name, value) -> {
-      if (!found.is(name, value) && found.needsRestart(name)) {
-        plan.afterRestart("change " + found.change(name, value));
-      } else if (!found.is(name, value)) {
-        plan.laterChange("change " + found.change(name, value));
+      if (!found.hasValue(name, value) && found.needsRestart(name)) {
+        plan.addChangeAfterRestart("change " + found.describeChange(name, value));
+      } else if (!found.hasValue(name, value)) {
+        plan.addLaterChange("change " + found.describeChange(name, value));
       }
     });
     if (server.isPrimary()) {
       forgetRecovery(instance);
     }
-    plan.change(
+    plan.addChange(
         "keep Primacy's replication settings in postgresql.auto.conf",
         () -> {
-          if (new SettingsWriter(instance).put(early(), server.deadline())
+          if (new SettingsWriter(instance).writeAndReload(listHarmlessSettings(), server.deadline())
               instanceof EffectOutcome.Failed failed) {
             throw new IOException(failed.reason());
           }
-          if (!found.is("fsync", "on")) {
+          if (!found.hasValue("fsync", "on")) {
             server.reload();
             instance.directory().sync(); // PostgreSQL never syncs what it wrote before
           }
@@ -104,19 +106,19 @@ record ReplicationSettings(FoundServer server, FoundSettings found, AdoptionPlan
   }
 
   private void checkCapacity() throws SQLException {
-    if (found.is("wal_level", "minimal")) {
-      plan.obstacle(
+    if (found.hasValue("wal_level", "minimal")) {
+      plan.addObstacle(
           "wal_level is minimal, which allows no standby",
           "set wal_level = replica and max_wal_senders = 10, and restart PostgreSQL");
       return;
     }
     // A clone needs two more, and so does a standby that connects again before its old connection
     // has ended.
-    long needed = Math.max(Math.max(1, server.nodes().size() - 1), server.number(SENDERS)) + 2;
-    if (found.number("max_wal_senders") < needed) {
-      plan.obstacle(
+    long needed = Math.max(Math.max(1, server.nodes().size() - 1), server.queryLong(SENDERS)) + 2;
+    if (found.getInt("max_wal_senders") < needed) {
+      plan.addObstacle(
           "max_wal_senders is %s, but standbys and a clone need %d"
-              .formatted(found.value("max_wal_senders"), needed),
+              .formatted(found.getValue("max_wal_senders"), needed),
           "set it to %d, and restart PostgreSQL, the standbys first"
               .formatted(Math.max(10, needed + 3)));
     }
@@ -125,32 +127,32 @@ record ReplicationSettings(FoundServer server, FoundSettings found, AdoptionPlan
   private void checkCommits() throws SQLException {
     if (server.isPrimary() && server.config().cluster().policy().required() > 0) {
       UnprotectedWriters.find(server.session())
-          .forEach(writer -> plan.note(Findings.describe(writer)));
+          .forEach(writer -> plan.addNote(Findings.describe(writer)));
     }
     boolean forAllRoles =
-        server.holds(
+        server.queryBoolean(
             "exists (select from pg_db_role_setting where setrole = 0 and setdatabase = 0 and 'synchronous_commit=remote_apply' = any (setconfig))");
     boolean wanted = server.config().cluster().policy().remoteApply();
     if (server.isPrimary()
         && !wanted
-        && (forAllRoles || found.is(OwnedSettings.COMMIT, "remote_apply"))) {
-      plan.obstacle(
+        && (forAllRoles || found.hasValue(OwnedSettings.COMMIT, "remote_apply"))) {
+      plan.addObstacle(
           "synchronous_commit is remote_apply, but the cluster's configuration would lower it to on",
           "type: primacy config set CLUSTER synchronous.remote_apply=true");
     } else if (server.isPrimary() && wanted && !forAllRoles) {
-      plan.laterChange("make synchronous_commit = remote_apply the default of all roles");
+      plan.addLaterChange("make synchronous_commit = remote_apply the default of all roles");
     }
-    if (!found.value(CONSUMERS_WAIT).isEmpty()
+    if (!found.getValue(CONSUMERS_WAIT).isEmpty()
         && SlotSupport.of(server.session()) == SlotSupport.LOCAL) {
-      plan.obstacle(
+      plan.addObstacle(
           CONSUMERS_WAIT
               + " is set, which Primacy can keep up only from PostgreSQL 17.7 and 18.1 on",
           "install the newest minor version, or empty that setting");
     }
     if (server.isPrimary()
-        && !found.value(OwnedSettings.STANDBY_NAMES).isEmpty()
-        && server.number(SENDERS + " and sync_priority > 0") == 0) {
-      plan.note(
+        && !found.getValue(OwnedSettings.STANDBY_NAMES).isEmpty()
+        && server.queryLong(SENDERS + " and sync_priority > 0") == 0) {
+      plan.addNote(
           "synchronous_standby_names names no connected standby, so commits wait until the adoption has replaced it");
     }
   }
@@ -158,31 +160,31 @@ record ReplicationSettings(FoundServer server, FoundSettings found, AdoptionPlan
   private void checkStandby() throws SQLException {
     Optional<String> target =
         OwnedSettings.RECOVERY_TARGETS.stream()
-            .filter(name -> !found.value(name).isEmpty())
+            .filter(name -> !found.getValue(name).isEmpty())
             .findFirst()
-            .or(() -> Optional.of(TIMELINE).filter(name -> !found.is(name, "latest")));
+            .or(() -> Optional.of(TIMELINE).filter(name -> !found.hasValue(name, "latest")));
     if (!server.config().directory().startsAsStandby()) {
-      plan.obstacle(
+      plan.addObstacle(
           "PostgreSQL is in recovery without standby.signal",
           "if this is a restore, let it reach its target, and run: select pg_promote(); otherwise create that file, and restart this server");
     } else if (target.isPresent()) {
-      plan.obstacle(
+      plan.addObstacle(
           "%s is '%s', so this standby may stop following its primary"
-              .formatted(target.get(), found.value(target.get())),
+              .formatted(target.get(), found.getValue(target.get())),
           "remove that setting, and restart this standby");
-    } else if (server.holds("pg_is_wal_replay_paused()")) {
-      plan.obstacle(
+    } else if (server.queryBoolean("pg_is_wal_replay_paused()")) {
+      plan.addObstacle(
           "replay is paused, so this standby could not connect again",
           "run: select pg_wal_replay_resume()");
     }
-    if (!found.is("recovery_min_apply_delay", "0")) {
-      plan.note(
+    if (!found.hasValue("recovery_min_apply_delay", "0")) {
+      plan.addNote(
           "this delayed standby receives no WAL for up to %s, until it has replayed what it has; give it the tag acknowledge: false"
-              .formatted(found.value("recovery_min_apply_delay")));
+              .formatted(found.getValue("recovery_min_apply_delay")));
     }
-    if (!found.value(OwnedSettings.RESTORE_COMMAND).isEmpty()
+    if (!found.getValue(OwnedSettings.RESTORE_COMMAND).isEmpty()
         && server.config().cluster().postgres().backup().restoreCommand().isEmpty()) {
-      plan.note(
+      plan.addNote(
           "a standby that falls behind will not read the archive, unless you copy its restore_command to backup.restore_command");
     }
   }
@@ -191,12 +193,12 @@ record ReplicationSettings(FoundServer server, FoundSettings found, AdoptionPlan
   private void forgetRecovery(LocalInstance instance) throws IOException {
     DataDirectory directory = server.config().directory();
     List<String> left =
-        directory.autoConf().settings().entrySet().stream()
-            .filter(s -> isOfRecovery(s.getKey()) && !s.getValue().matches("|latest"))
+        directory.readAutoConf().settings().entrySet().stream()
+            .filter(s -> isRecoverySetting(s.getKey()) && !s.getValue().matches("|latest"))
             .map(Map.Entry::getKey)
             .toList();
     if (!left.isEmpty()) {
-      plan.change(
+      plan.addChange(
           "remove what an earlier recovery has left in postgresql.auto.conf: "
               + String.join(", ", left),
           () -> new SettingsWriter(instance).edit(file -> file.without(left)));
@@ -209,24 +211,24 @@ record ReplicationSettings(FoundServer server, FoundSettings found, AdoptionPlan
         hasConsumers
             ? List.of(OwnedSettings.STANDBY_NAMES, CONSUMERS_WAIT)
             : List.of(OwnedSettings.STANDBY_NAMES)) {
-      plan.laterChange(
+      plan.addLaterChange(
           "change %s from '%s' to %s"
               .formatted(
                   name,
-                  found.value(name),
+                  found.getValue(name),
                   server.isPrimary()
                       ? "the synchronous standbys that Primacy chooses"
                       : "a name that no standby has, until Primacy promotes this server"));
     }
     if (server.isPrimary()) {
-      plan.laterChange(
+      plan.addLaterChange(
           "create standby.signal, so that this server takes writes after a restart only on Primacy's order");
     } else {
-      plan.laterChange(
+      plan.addLaterChange(
           "replace primary_conninfo, and connect to the primary again as "
               + server.config().replication().user());
       if (hasConsumers) {
-        plan.laterChange(
+        plan.addLaterChange(
             "switch hot_standby_feedback and sync_replication_slots on while the primary has a failover slot");
       }
     }

@@ -24,74 +24,74 @@ record ReplicationTls(LocalServerSettings config, AdoptionPlan plan) {
   }
 
   /** Returns whether replication will need TLS. */
-  boolean add(FoundServer server, boolean offersTls) throws IOException {
+  boolean addToPlan(FoundServer server, boolean offersTls) throws IOException {
     boolean ofPrimary =
         server
             .upstream()
-            .flatMap(this::ask)
+            .flatMap(this::probeOfferedTls)
             .map(offer -> offer != OfferedTls.NONE)
             .orElse(offersTls);
     if (ofPrimary && !offersTls && config.tls().mode() != PostgresTls.Mode.OPTIONAL) {
-      plan.obstacle(
+      plan.addObstacle(
           "the primary offers TLS, but this standby does not, so the others could not follow it after a failover",
           "give it a certificate, set ssl = on, and reload");
     }
     if (server.isPrimary() && !offersTls && config.tls().mode() != PostgresTls.Mode.OFF) {
-      plan.note(
+      plan.addNote(
           "PostgreSQL has no TLS, and that stays so; to use the agents' certificates, type: primacy config set CLUSTER parameters.ssl=on");
     }
     if (server.isPrimary()
-        && server.settings().is("ssl", "on")
+        && server.settings().hasValue("ssl", "on")
         && config.tls().own().isEmpty()
         && server
             .settings()
-            .line("ssl_cert_file")
-            .filter(FoundSettings.Line::isPrimacys)
+            .findEffectiveLine("ssl_cert_file")
+            .filter(FoundSettings.Line::isWrittenByPrimacy)
             .isEmpty()) {
-      plan.note(
+      plan.addNote(
           "a clone never gets the certificate %s; give a new host its own, in agent.postgres.tls"
-              .formatted(server.settings().value("ssl_cert_file")));
+              .formatted(server.settings().getValue("ssl_cert_file")));
     }
-    return decide(ofPrimary ? OfferedTls.UNVERIFIED : OfferedTls.NONE);
+    return decideWhetherRequired(ofPrimary ? OfferedTls.UNVERIFIED : OfferedTls.NONE);
   }
 
   /** Does the same for a node that will be cloned. */
   void addForClone(Address primary) throws IOException {
-    Optional<OfferedTls> offer = ask(primary);
+    Optional<OfferedTls> offer = probeOfferedTls(primary);
     if (offer.isPresent()) {
-      boolean _ = decide(offer.get());
+      boolean _ = decideWhetherRequired(offer.get());
       if (offer.get() != OfferedTls.VERIFIED && hasVerified(config)) {
-        plan.note(
+        plan.addNote(
             "this node clones only a primary with a certificate that it can verify; see agent.postgres.tls.ca_file");
       }
     }
   }
 
-  private boolean decide(OfferedTls offer) throws IOException {
+  private boolean decideWhetherRequired(OfferedTls offer) throws IOException {
     if (hasVerified(config)) {
       return true;
     }
     boolean encrypted =
         offer != OfferedTls.NONE && config.tls().mode() != PostgresTls.Mode.OPTIONAL;
-    plan.change(
+    plan.addChange(
         encrypted
             ? "replicate only with TLS; certificates are verified once those of all nodes pass"
             : "replicate without requiring TLS",
         () -> {
-          config.tlsDirectory().encrypt(encrypted);
+          config.tlsDirectory().setEncrypted(encrypted);
           if (offer != OfferedTls.VERIFIED && config.tls().mode() != PostgresTls.Mode.OFF) {
-            config.tlsDirectory().require(false);
+            config.tlsDirectory().setRequired(false);
           }
         });
     return encrypted;
   }
 
-  private Optional<OfferedTls> ask(Address primary) {
+  private Optional<OfferedTls> probeOfferedTls(Address primary) {
     try {
-      return Optional.of(OfferedTls.by(primary, config));
+      return Optional.of(OfferedTls.probe(primary, config));
     } catch (IOException e) {
-      plan.obstacle(
-          "the primary does not answer at %s (%s)".formatted(primary, FailureText.of(e)),
+      plan.addObstacle(
+          "the primary does not answer at %s (%s)".formatted(primary, FailureText.describe(e)),
           "check the firewall, and the primary's listen_addresses and agent.postgres.replication_address");
       return Optional.empty();
     }

@@ -51,28 +51,28 @@ final class RoleAndDatabase {
     this.config = server.config();
     this.plan = plan;
     this.role = config.replication().user();
-    this.literal = SqlText.literal(role);
+    this.literal = SqlText.quoteLiteral(role);
   }
 
-  void add(boolean encrypted) throws SQLException, IOException {
-    String password = HostOwnedFiles.password(config.replication().passwordFile());
-    List<String> flaw = server.texts(FLAW + literal);
+  void addToPlan(boolean encrypted) throws SQLException, IOException {
+    String password = HostOwnedFiles.readPassword(config.replication().passwordFile());
+    List<String> flaw = server.queryStrings(FLAW + literal);
     if (password.isEmpty()) {
-      plan.obstacle(
+      plan.addObstacle(
           config.replication().passwordFile() + " is empty",
           "write the same password into it on every host");
     } else if (!flaw.isEmpty()) {
       checkRole(flaw.getFirst(), password, encrypted);
     } else if (server.isPrimary()) {
-      plan.change(
+      plan.addChange(
           "create the role %s with LOGIN and REPLICATION".formatted(role),
           () -> createRole(password));
     }
-    if (!server.holds(
+    if (!server.queryBoolean(
         "exists (select from pg_hba_file_rules where type = 'local' and database && '{all,primacy}' and auth_method in ('peer', 'trust'))")) {
-      plan.obstacle(
+      plan.addObstacle(
           "no client rule admits the agent to the database primacy",
-          ServerAdoption.howToAdmit(config));
+          ServerAdoption.describeHowToAllowLogin(config));
     }
     if (server.isPrimary()) {
       addDatabase();
@@ -80,44 +80,46 @@ final class RoleAndDatabase {
     server
         .upstream()
         .ifPresent(primary ->
-            plan.change(
+            plan.addChange(
                 "log in to the primary as %s, on trial".formatted(role), () -> tryLogin(primary)));
   }
 
   private void checkRole(String flaw, String password, boolean encrypted)
       throws SQLException, IOException {
     if (!flaw.isEmpty()) {
-      plan.obstacle("the role %s exists, but %s".formatted(role, flaw), OTHER_ROLE);
-    } else if (!ScramSecret.fits(
-        server.texts("select rolpassword from pg_authid where rolname = " + literal).getFirst(),
+      plan.addObstacle("the role %s exists, but %s".formatted(role, flaw), OTHER_ROLE);
+    } else if (!ScramSecret.matches(
+        server
+            .queryStrings("select rolpassword from pg_authid where rolname = " + literal)
+            .getFirst(),
         password)) {
-      plan.obstacle(
+      plan.addObstacle(
           "the role %s has another password than %s, and an adoption changes none"
               .formatted(role, config.replication().passwordFile()),
           "write the role's password into that file, or " + OTHER_ROLE);
-    } else if (isOperators() && server.holds(logsInWithoutPassword(literal))) {
-      plan.obstacle(
+    } else if (isOwnedByOperator() && server.queryBoolean(buildPasswordlessLoginSql(literal))) {
+      plan.addObstacle(
           "the role %s does not log in by its password alone, and Primacy's client rules would change that"
               .formatted(role),
           OTHER_ROLE);
-    } else if (isOperators()
+    } else if (isOwnedByOperator()
         && encrypted
-        && server.holds(
+        && server.queryBoolean(
             "exists (select from pg_stat_activity join pg_stat_ssl using (pid) where not ssl and client_addr is not null and usename = "
                 + literal
                 + ")")) {
-      plan.obstacle(
+      plan.addObstacle(
           "the role %s is in use without TLS, which Primacy's client rules would refuse"
               .formatted(role),
           OTHER_ROLE);
     }
   }
 
-  private boolean isOperators() throws SQLException, IOException {
+  private boolean isOwnedByOperator() throws SQLException, IOException {
     return !DurableFiles.read(config.hbaFile())
             .orElse("")
             .contains(" primacy \"" + role + "\" all ")
-        && !server.holds(
+        && !server.queryBoolean(
             "shobj_description(oid, 'pg_authid') = %s from pg_authid where rolname = %s"
                 .formatted(COMMENT, literal));
   }
@@ -130,17 +132,19 @@ final class RoleAndDatabase {
     objects.setPassword(role, password);
     server
         .session()
-        .execute("comment on role %s is %s; commit".formatted(SqlText.identifier(role), COMMENT));
+        .execute(
+            "comment on role %s is %s; commit".formatted(SqlText.quoteIdentifier(role), COMMENT));
   }
 
   private void addDatabase() throws SQLException {
-    boolean exists = server.holds("exists (select from pg_database where datname = 'primacy')");
+    boolean exists =
+        server.queryBoolean("exists (select from pg_database where datname = 'primacy')");
     if (exists && isForeignDatabase()) {
-      plan.obstacle(
+      plan.addObstacle(
           "a database primacy exists that Primacy has not made, or that others can change",
           "give it another name: alter database primacy rename to NAME");
     }
-    plan.change(
+    plan.addChange(
         "%s the database primacy for Primacy's epoch table; there %s may read the server's files, for rewinds"
             .formatted(exists ? "use" : "create", role),
         () -> {
@@ -158,19 +162,19 @@ final class RoleAndDatabase {
   }
 
   private boolean isForeignDatabase() throws SQLException {
-    if (!server.holds("datallowconn from pg_database where datname = 'primacy'")) {
+    if (!server.queryBoolean("datallowconn from pg_database where datname = 'primacy'")) {
       return true;
     }
     try (SuperuserSession inside = openOwnDatabase()) {
-      return OwnDatabase.whyUntrusted(inside.connection()).isPresent()
-          || inside.one(IS_FOREIGN, row -> row.getBoolean(1));
+      return OwnDatabase.explainIfUntrusted(inside.connection()).isPresent()
+          || inside.queryOne(IS_FOREIGN, row -> row.getBoolean(1));
     }
   }
 
   private void tryLogin(Address primary) throws SQLException, IOException {
     CopySource.Identity identity;
     try {
-      identity = new CopySource(config, primary).identify();
+      identity = new CopySource(config, primary).identifySystem();
     } catch (SQLException e) {
       throw new IOException(
           "the primary at %s refuses this standby (%s); replication goes on as before; %s must hold the same password on every host"
@@ -179,21 +183,23 @@ final class RoleAndDatabase {
     }
     if (!config
         .directory()
-        .contents()
+        .inspectContents()
         .equals(new DataDirectory.Contents.Data(identity.systemId()))) {
       throw new IOException("another database answers at " + primary);
     }
     String caughtUp =
         "select pg_last_wal_replay_lsn() >= '%s' or not exists (select from primacy.epoch)"
             .formatted(identity.end());
-    if (server.holds("exists (select from pg_database where datname = 'primacy')")) {
+    if (server.queryBoolean("exists (select from pg_database where datname = 'primacy')")) {
       try (SuperuserSession inside = openOwnDatabase()) {
-        if (inside.one("select to_regclass('primacy.epoch') is not null", row -> row.getBoolean(1))
-            && OwnDatabase.whyUntrusted(inside.connection()).isEmpty()
+        if (inside.queryOne(
+                "select to_regclass('primacy.epoch') is not null", row -> row.getBoolean(1))
+            && OwnDatabase.explainIfUntrusted(inside.connection()).isEmpty()
             && !server
                 .deadline()
                 .await(
-                    FoundServer.INTERVAL, () -> inside.one(caughtUp, row -> row.getBoolean(1)))) {
+                    FoundServer.INTERVAL,
+                    () -> inside.queryOne(caughtUp, row -> row.getBoolean(1)))) {
           throw new IOException(
               "this standby still shows the epoch markers of an earlier cluster; let its replay catch up");
         }
@@ -206,7 +212,7 @@ final class RoleAndDatabase {
   }
 
   // initdb trusts the loopback addresses, which matters only if the role uses them.
-  private static String logsInWithoutPassword(String roleLiteral) {
+  private static String buildPasswordlessLoginSql(String roleLiteral) {
     return """
     exists (select from pg_hba_file_rules, pg_roles r where rolname = %s and type <> 'local'
       and 'replication' = any (database) and user_name && array['all', rolname::text]

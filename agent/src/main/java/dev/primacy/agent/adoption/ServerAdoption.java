@@ -41,27 +41,27 @@ public record ServerAdoption(
   private static final Duration FOR_QUESTION = Duration.ofSeconds(10);
 
   /** Changes nothing, and may be called from any thread. */
-  public NodeAdoptionPlan describe(PlanAdoption question) {
+  public NodeAdoptionPlan describePlan(PlanAdoption question) {
     AdoptionPlan plan = new AdoptionPlan();
     Optional<Address> upstream =
         Address.parse(question.getPrimaryAddress())
             .filter(_ -> !question.getPrimary().equals(node));
     try {
-      addConfiguration(plan);
+      planConfiguration(plan);
       if (question.getDiscard()
-          || !(instance.directory().contents() instanceof DataDirectory.Contents.Data)) {
-        addClone(plan, upstream);
+          || !(instance.directory().inspectContents() instanceof DataDirectory.Contents.Data)) {
+        planClone(plan, upstream);
       } else {
         try (SuperuserSession session = logIn(plan, FOR_QUESTION)) {
           if (session != null) {
-            addServer(plan, session, upstream, Deadline.in(FOR_QUESTION));
+            planServerSteps(plan, session, upstream, Deadline.after(FOR_QUESTION));
           }
         }
-        addHost(plan);
+        planHostSteps(plan);
       }
     } catch (IOException | SQLException e) {
-      plan.obstacle(
-          "the agent cannot examine its server: " + FailureText.of(e),
+      plan.addObstacle(
+          "the agent cannot examine its server: " + FailureText.describe(e),
           "remove the cause, and try again");
     }
     return plan.describe();
@@ -71,18 +71,18 @@ public record ServerAdoption(
   public EffectOutcome takeOver(LocalEffect.TakeOver effect, Deadline deadline)
       throws IOException, SQLException {
     AdoptionPlan plan = new AdoptionPlan();
-    addConfiguration(plan);
+    planConfiguration(plan);
     try (SuperuserSession session = logIn(plan, instance.config().times().bootstrap())) {
       if (session == null || isPrimary(session) != effect.upstream().isEmpty()) {
-        plan.obstacle(
+        plan.addObstacle(
             "PostgreSQL has stopped, or has changed its role", "type primacy adopt again");
       } else {
-        addServer(plan, session, effect.upstream().flatMap(Address::parse), deadline);
+        planServerSteps(plan, session, effect.upstream().flatMap(Address::parse), deadline);
       }
-      addHost(plan);
-      return plan.carryOut(deadline)
+      planHostSteps(plan);
+      return plan.execute(deadline)
           .then(() -> {
-            DurableFiles.delete(observedNote());
+            DurableFiles.delete(observedMarkerFile());
             instance.directory().writeToken(effect.token());
             return EffectOutcome.DONE;
           });
@@ -90,60 +90,61 @@ public record ServerAdoption(
   }
 
   /** Notes that this host is observed. Its next clone is then part of an adoption. */
-  public void noteObserved() {
+  public void recordObserved() {
     try {
-      DurableFiles.ensure(observedNote(), "");
+      DurableFiles.writeIfChanged(observedMarkerFile(), "");
     } catch (IOException e) {
       LOGGER.debug("the next goal tries again", e);
     }
   }
 
   /** Takes over a host whose data are missing or discarded. Does nothing before any other clone. */
-  public EffectOutcome beforeClone(LocalEffect.Clone effect, Deadline deadline)
+  public EffectOutcome takeOverBeforeClone(LocalEffect.Clone effect, Deadline deadline)
       throws IOException, SQLException {
-    if (Files.notExists(observedNote())) {
+    if (Files.notExists(observedMarkerFile())) {
       return EffectOutcome.DONE;
     }
     AdoptionPlan plan = new AdoptionPlan();
-    addClone(plan, Address.parse(effect.source()));
-    return plan.carryOut(deadline)
+    planClone(plan, Address.parse(effect.source()));
+    return plan.execute(deadline)
         .then(() -> {
-          DurableFiles.delete(observedNote());
+          DurableFiles.delete(observedMarkerFile());
           return EffectOutcome.DONE;
         });
   }
 
-  private Path observedNote() {
-    return AgentFile.OBSERVED.in(instance.config());
+  private Path observedMarkerFile() {
+    return AgentFile.OBSERVED.pathIn(instance.config());
   }
 
-  private void addConfiguration(AdoptionPlan plan) {
+  private void planConfiguration(AdoptionPlan plan) {
     Optional<String> problem = configuration.awaitCheck();
     if (problem.isPresent()) {
-      plan.obstacle(problem.get(), "correct it with: primacy config edit");
-    } else if (!instance.config().knowsCluster()) {
-      plan.obstacle(
+      plan.addObstacle(problem.get(), "correct it with: primacy config edit");
+    } else if (!instance.config().hasClusterConfiguration()) {
+      plan.addObstacle(
           "the agent has not received the cluster's configuration yet", "try again in a moment");
     }
   }
 
-  private void addHost(AdoptionPlan plan) throws IOException {
+  private void planHostSteps(AdoptionPlan plan) throws IOException {
     for (HostStep step : HostSteps.all()) {
-      step.plan(instance.config(), plan);
+      step.addToPlan(instance.config(), plan);
     }
   }
 
-  private void addClone(AdoptionPlan plan, Optional<Address> primary) throws IOException {
+  private void planClone(AdoptionPlan plan, Optional<Address> primary) throws IOException {
     LocalServerSettings config = instance.config();
     if (primary.isPresent()) {
       new ReplicationTls(config, plan).addForClone(primary.get());
     }
     for (Path file : List.of(config.configFile(), config.hbaFile())) {
       if (Files.exists(file)) {
-        plan.note("the clone keeps this host's %s; compare it with the primary's".formatted(file));
+        plan.addNote(
+            "the clone keeps this host's %s; compare it with the primary's".formatted(file));
       }
     }
-    addHost(plan);
+    planHostSteps(plan);
   }
 
   private @Nullable SuperuserSession logIn(AdoptionPlan plan, Duration answer)
@@ -160,24 +161,24 @@ public record ServerAdoption(
       if (!String.valueOf(e.getSQLState()).matches("28...|08004|42501")) {
         throw e;
       }
-      plan.obstacle(
+      plan.addObstacle(
           "the agent cannot log in as the superuser %s (%s)"
               .formatted(config.admin().user(), e.getMessage()),
-          "check agent.postgres.admin.user; " + howToAdmit(config));
+          "check agent.postgres.admin.user; " + describeHowToAllowLogin(config));
       return null;
     }
   }
 
-  static String howToAdmit(LocalServerSettings config) {
+  static String describeHowToAllowLogin(LocalServerSettings config) {
     return "put the line 'local all %s peer' at the top of pg_hba.conf, and reload"
         .formatted(config.admin().user());
   }
 
   private static boolean isPrimary(SuperuserSession session) throws SQLException {
-    return session.one("select not pg_is_in_recovery()", row -> row.getBoolean(1));
+    return session.queryOne("select not pg_is_in_recovery()", row -> row.getBoolean(1));
   }
 
-  private void addServer(
+  private void planServerSteps(
       AdoptionPlan plan, SuperuserSession session, Optional<Address> upstream, Deadline deadline)
       throws IOException, SQLException {
     LocalServerSettings config = instance.config();
@@ -192,18 +193,19 @@ public record ServerAdoption(
     OperatorFiles files = new OperatorFiles(server, plan);
     ReplicationSettings replication = new ReplicationSettings(server, settings, plan);
     FoundSlots slots = new FoundSlots(server, plan);
-    match.checkAddresses(server, files.next(HostOwnedFiles.LISTEN));
-    new UnloadedEdits(server, plan).check(replication.early());
+    match.checkAddresses(server, files.findValueAfterReload(HostOwnedFiles.LISTEN));
+    new UnloadedEdits(server, plan).check(replication.listHarmlessSettings());
 
     files.addNote();
     boolean encrypted =
         new ReplicationTls(config, plan)
-            .add(server, settings.plain("ssl", files.next("ssl")).equals("on"));
+            .addToPlan(
+                server, settings.normalize("ssl", files.findValueAfterReload("ssl")).equals("on"));
     slots.addLimit(files);
     files.addSettings();
     files.addClientRules(encrypted);
-    new RoleAndDatabase(server, plan).add(encrypted);
-    slots.add();
-    replication.add(instance);
+    new RoleAndDatabase(server, plan).addToPlan(encrypted);
+    slots.addToPlan();
+    replication.addToPlan(instance);
   }
 }

@@ -28,41 +28,41 @@ final class SystemdStep implements HostStep {
   private static final Path USUAL_STATE = Path.of("/var/lib/primacy/agent");
 
   @Override
-  public void plan(LocalServerSettings config, AdoptionPlan plan) throws IOException {
+  public void addToPlan(LocalServerSettings config, AdoptionPlan plan) throws IOException {
     FormerUnits former = new FormerUnits(config);
     SortedSet<String> units = new TreeSet<>();
     for (DebianCluster cluster : DebianCluster.of(config.dataDir())) {
-      units.add(cluster.unit());
+      units.add(cluster.unitName());
       disable(cluster, plan);
     }
     Optional<Integer> pid =
         Postmaster.of(config.dataDir()).filter(Postmaster::isAlive).map(Postmaster::pid);
-    String home = pid.flatMap(SystemdUnit::nameOf).orElse("");
-    List<SystemdUnit> services = candidates(home, plan);
+    String home = pid.flatMap(SystemdUnit::findUnitOfProcess).orElse("");
+    List<SystemdUnit> services = findCandidateUnits(home, plan);
     for (SystemdUnit unit : services) {
       boolean startsThisServer =
           pid.filter(unit::hasMainProcess).isPresent()
               || (unit.startsPostgres()
-                  && (unit.name().equals(home) || namesFilesOf(config, unit)));
+                  && (unit.name().equals(home) || mentionsServerFiles(config, unit)));
       if (startsThisServer && units.add(unit.name()) && !unit.hasConditionOn(former.file())) {
-        plan.obstacle(
+        plan.addObstacle(
             unit.name() + " could start PostgreSQL beside the agent, also after a failover",
             "run this as root, which restarts nothing: " + addDropIn(config, unit));
       }
     }
-    if (!former.names().containsAll(units)) {
-      plan.change(
+    if (!former.readNames().containsAll(units)) {
+      plan.addChange(
           "start PostgreSQL in place of %s from now on, also at a boot"
               .formatted(String.join(" and ", units)),
           () -> former.remember(units));
     }
     if (units.contains(home)) {
-      plan.afterRestart(
+      plan.addChangeAfterRestart(
           "PostgreSQL leaves "
               + home
               + "; until then, a stop of that unit or an upgrade of PostgreSQL's package stops it without a switchover");
-    } else if (endsWith(home, services)) {
-      plan.note(
+    } else if (isStoppedWithUnit(home, services)) {
+      plan.addNote(
           "PostgreSQL was started from "
               + home
               + ", and ends with it; make sure that no script or supervisor starts it again");
@@ -70,51 +70,52 @@ final class SystemdStep implements HostStep {
   }
 
   /** A question about all units would take seconds on a busy host. */
-  private static List<SystemdUnit> candidates(String home, AdoptionPlan plan) {
-    SortedSet<String> names = new TreeSet<>(SystemdUnit.enabledNames());
+  private static List<SystemdUnit> findCandidateUnits(String home, AdoptionPlan plan) {
+    SortedSet<String> names = new TreeSet<>(SystemdUnit.listEnabledNames());
     names.add("postgres*.service");
     if (home.endsWith(".service")) {
       names.add(home);
     }
     try {
-      return SystemdUnit.show(names, FOR_ANSWER);
+      return SystemdUnit.query(names, FOR_ANSWER);
     } catch (IOException e) {
-      plan.obstacle(
-          "the agent cannot ask systemd which units start PostgreSQL: " + FailureText.of(e),
+      plan.addObstacle(
+          "the agent cannot ask systemd which units start PostgreSQL: " + FailureText.describe(e),
           "try again; systemctl status must work for the agent's user, which needs the package dbus");
       return List.of();
     }
   }
 
   private static void disable(DebianCluster cluster, AdoptionPlan plan) throws IOException {
-    Path file = cluster.startFile();
+    Path file = cluster.startConfFile();
     if (cluster.isDisabled()) {
       return;
     }
     if (Files.isWritable(cluster.directory())) {
-      plan.change("write disabled into " + file + ", until a release", cluster::disable);
+      plan.addChange("write disabled into " + file + ", until a release", cluster::disable);
     } else {
-      plan.obstacle(
+      plan.addObstacle(
           "the agent cannot replace " + file + ", so Debian could start PostgreSQL beside it",
           "run as root: chown %s %s"
               .formatted(System.getProperty("user.name"), cluster.directory()));
     }
   }
 
-  private static boolean namesFilesOf(LocalServerSettings config, SystemdUnit unit) {
-    return unit.names(config.dataDir())
-        || unit.names(config.configFile())
-        || unit.names(DurableFiles.parentOf(config.configFile()));
+  private static boolean mentionsServerFiles(LocalServerSettings config, SystemdUnit unit) {
+    return unit.mentionsPath(config.dataDir())
+        || unit.mentionsPath(config.configFile())
+        || unit.mentionsPath(DurableFiles.parentOf(config.configFile()));
   }
 
   /** Such a unit may be that of SSH or of cron, so it must not get the condition. */
-  private static boolean endsWith(String home, List<SystemdUnit> services) {
+  private static boolean isStoppedWithUnit(String home, List<SystemdUnit> services) {
     boolean isOwn =
-        SystemdUnit.nameOf((int) ProcessHandle.current().pid()).equals(Optional.of(home));
+        SystemdUnit.findUnitOfProcess((int) ProcessHandle.current().pid())
+            .equals(Optional.of(home));
     return !isOwn
         && (home.startsWith("session-")
             || services.stream()
-                .anyMatch(unit -> unit.name().equals(home) && unit.endsItsProcesses()));
+                .anyMatch(unit -> unit.name().equals(home) && unit.killsProcessesOnStop()));
   }
 
   private static String addDropIn(LocalServerSettings config, SystemdUnit unit) {

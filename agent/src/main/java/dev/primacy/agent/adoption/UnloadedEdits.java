@@ -24,7 +24,8 @@ record UnloadedEdits(FoundServer server, AdoptionPlan plan) {
   void check(Map<String, String> own) throws SQLException, IOException {
     Instant loadedAt =
         Instant.ofEpochMilli(
-            server.number("select ceil(extract(epoch from pg_conf_load_time()) * 1000)::bigint"));
+            server.queryLong(
+                "select ceil(extract(epoch from pg_conf_load_time()) * 1000)::bigint"));
     if (checkErrors()) {
       for (FoundSettings.Loaded setting : server.settings().loaded.values()) {
         check(setting, own, loadedAt);
@@ -35,19 +36,19 @@ record UnloadedEdits(FoundServer server, AdoptionPlan plan) {
         .distinct()
         .filter(file -> isNewer(file, loadedAt))
         .forEach(file ->
-            plan.note(file + " was changed since the last reload, and the adoption loads it"));
+            plan.addNote(file + " was changed since the last reload, and the adoption loads it"));
     for (String error :
-        server.texts(
+        server.queryStrings(
             "select format('line %s: %s', line_number, error) from pg_hba_file_rules where error is not null")) {
-      plan.obstacle(
+      plan.addObstacle(
           "%s has a mistake in %s".formatted(server.config().hbaFile(), error),
           "correct or remove that line, and run: select pg_reload_conf()");
     }
     for (String name : List.of("hba_file", "ident_file")) {
-      String file = server.settings().value(name);
+      String file = server.settings().getValue(name);
       if (isNewer(file, loadedAt)
           && !DurableFiles.read(Path.of(file)).orElse("").contains("# BEGIN: Primacy")) {
-        plan.obstacle(
+        plan.addObstacle(
             file + " was changed since the last reload, so an adoption might change who can log in",
             RELOAD);
       }
@@ -61,10 +62,12 @@ record UnloadedEdits(FoundServer server, AdoptionPlan plan) {
       if (!line.error().isEmpty()
           && !line.error().endsWith("without restarting the server")
           && (setting == null || !setting.pending())) {
-        plan.obstacle(
+        plan.addObstacle(
             "PostgreSQL cannot use %s: %s%s"
                 .formatted(
-                    line.place(), line.name().isEmpty() ? "" : line.name() + ": ", line.error()),
+                    line.formatLocation(),
+                    line.name().isEmpty() ? "" : line.name() + ": ",
+                    line.error()),
             "correct or remove that line");
         good = false;
       }
@@ -75,7 +78,7 @@ record UnloadedEdits(FoundServer server, AdoptionPlan plan) {
   private void check(FoundSettings.Loaded setting, Map<String, String> own, Instant loadedAt) {
     FoundSettings all = server.settings();
     String name = setting.name();
-    Optional<FoundSettings.Line> line = all.line(name);
+    Optional<FoundSettings.Line> line = all.findEffectiveLine(name);
     String next = line.map(FoundSettings.Line::value).orElse(setting.byDefault());
     String file = line.map(FoundSettings.Line::file).orElse(setting.file());
     if (all.commandLine.containsKey(name)
@@ -83,19 +86,20 @@ record UnloadedEdits(FoundServer server, AdoptionPlan plan) {
         || file.endsWith("/" + AgentFile.SETTINGS.path())
         || setting.file().endsWith("/" + AgentFile.SETTINGS.path())
         || next.equals(own.get(name))
-        || (server.isPrimary() && ReplicationSettings.isOfRecovery(name))) {
+        || (server.isPrimary() && ReplicationSettings.isRecoverySetting(name))) {
       return;
     }
     if (setting.pending()) {
-      plan.afterRestart("%s already changes %s".formatted(file, all.change(name, next)));
+      plan.addChangeAfterRestart(
+          "%s already changes %s".formatted(file, all.describeChange(name, next)));
     } else if (!setting.needsRestart()
         && (isNewer(file, loadedAt)
             || !line.map(FoundSettings.Line::file).orElse("").equals(setting.file()))
-        && !all.is(name, next)
+        && !all.hasValue(name, next)
         && !isRespelled(setting.value(), next)) {
-      plan.obstacle(
+      plan.addObstacle(
           "%s changes %s, which the server has not loaded yet"
-              .formatted(file, all.change(name, next)),
+              .formatted(file, all.describeChange(name, next)),
           RELOAD);
     }
   }

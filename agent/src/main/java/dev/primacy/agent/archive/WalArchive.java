@@ -78,8 +78,8 @@ public final class WalArchive {
     Map<Character, String> values = Map.of('f', name, 'p', target.toAbsolutePath().toString());
     // In asynchronous mode, pgBackRest leaves a process behind, which holds the archiver's lock.
     ShellCommand.Ended ended =
-        new ShellCommand(ShellCommand.fill(command.get(), values))
-            .with(
+        new ShellCommand(ShellCommand.fillPlaceholders(command.get(), values))
+            .withEnvironment(
                 Map.of("PGBACKREST_ARCHIVE_ASYNC", "n", "PGBACKREST_PG1_PATH", dataDir.toString()))
             .run(deadline);
     if (ended.failure().isEmpty() && Files.isRegularFile(target) && Files.size(target) > 0) {

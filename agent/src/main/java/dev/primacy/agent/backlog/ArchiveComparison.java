@@ -43,7 +43,7 @@ final class ArchiveComparison {
   private final WalArchive archive;
   private final Path wal;
   private final ArchiveStatus status;
-  private final BackgroundTask task = BackgroundTask.named("backlog-comparison");
+  private final BackgroundTask task = BackgroundTask.create("backlog-comparison");
   private Optional<String> lastRefused = Optional.empty();
 
   ArchiveComparison(LocalInstance instance, BacklogStore store, WalArchive archive) {
@@ -51,7 +51,7 @@ final class ArchiveComparison {
     this.store = store;
     this.editor = new BacklogEditor(instance, store);
     this.archive = archive;
-    this.wal = instance.directory().wal();
+    this.wal = instance.directory().walDirectory();
     this.status = new ArchiveStatus(wal);
   }
 
@@ -77,7 +77,7 @@ final class ArchiveComparison {
         refused.isPresent() ? compareFrom(view, refused.get()) : Optional.empty();
     // At first, the old primary's command may still be writing, or that node may soon answer.
     boolean lasts = refused.equals(lastRefused);
-    store.check(view);
+    store.requireCurrent(view);
     instance.findings().publish(SUBJECT, found.filter(_ -> lasts).stream().toList());
     lastRefused = refused;
     forgetArchived(view, hole);
@@ -122,23 +122,23 @@ final class ArchiveComparison {
 
   private void forgetArchived(View view, List<Long> hole) throws IOException {
     for (long segment : hole) {
-      if (!fetch(view, view.chain().name(segment))
+      if (!fetch(view, view.chain().toFileName(segment))
           || Files.size(scratchFile()) != view.chain().segmentBytes()) {
         return;
       }
-      store.change(view, backlog -> backlog.withoutLate(List.of(segment)));
+      store.update(view, backlog -> backlog.withoutLate(List.of(segment)));
     }
   }
 
   private boolean fetch(View view, String name) throws IOException {
-    Deadline deadline = Deadline.in(FOR_FETCH, () -> store.generation() != view.generation());
+    Deadline deadline = Deadline.after(FOR_FETCH, () -> store.generation() != view.generation());
     WalArchive.Answer answer = archive.fetch(name, scratchFile(), deadline);
-    store.check(view);
+    store.requireCurrent(view);
     return answer instanceof WalArchive.Answer.Found;
   }
 
   private Path scratchFile() {
-    return AgentFile.COMPARED_WAL.in(instance.config());
+    return AgentFile.COMPARED_WAL.pathIn(instance.config());
   }
 
   private ServerFinding describeMismatch(String name, boolean isCut) {

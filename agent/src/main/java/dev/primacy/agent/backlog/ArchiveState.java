@@ -26,7 +26,7 @@ record ArchiveState(
           .formatted(SlotNames.ARCHIVE);
 
   static ArchiveState read(SuperuserSession session) throws SQLException {
-    return session.one(
+    return session.queryOne(
         QUERY,
         row ->
             new ArchiveState(

@@ -22,7 +22,7 @@ record ArchiveStatus(Path wal) {
   }
 
   StatusFiles read() throws IOException {
-    return StatusFiles.parse(DurableFiles.names(directory()));
+    return StatusFiles.parse(DurableFiles.listNames(directory()));
   }
 
   /** Looks in the order in which the archiver renames a status file, so that it misses none. */

@@ -16,12 +16,12 @@ public record Archiver(ProcessHandle process) {
       Pattern.compile("postgres: (.*?: )?archiver( +(archiving|last was|failed on) .*)?");
 
   static Optional<Archiver> of(Postmaster postmaster) throws IOException {
-    return children(postmaster, TITLE).stream().findFirst().map(Archiver::new);
+    return findChildren(postmaster, TITLE).stream().findFirst().map(Archiver::new);
   }
 
-  static List<ProcessHandle> children(Postmaster postmaster, Pattern title) throws IOException {
-    return postmaster.children().stream()
-        .filter(child -> title.matcher(RunningProcesses.title(child.pid()).strip()).matches())
+  static List<ProcessHandle> findChildren(Postmaster postmaster, Pattern title) throws IOException {
+    return postmaster.listChildren().stream()
+        .filter(child -> title.matcher(RunningProcesses.readTitle(child.pid()).strip()).matches())
         .flatMap(child -> ProcessHandle.of(child.pid()).stream())
         .toList();
   }
@@ -38,12 +38,12 @@ public record Archiver(ProcessHandle process) {
   /**
    * Lets it finish its file and begin no other. After a minute or two, PostgreSQL starts a new one.
    */
-  void hold() {
+  void stopAfterCurrentFile() {
     signal(Libc.SIGTERM);
   }
 
   /** Makes a held archiver end, so that PostgreSQL starts a new one now. */
-  void release() {
+  void restart() {
     signal(Libc.SIGUSR2);
   }
 

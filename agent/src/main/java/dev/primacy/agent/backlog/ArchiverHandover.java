@@ -34,7 +34,7 @@ public final class ArchiverHandover {
 
   private final LocalInstance instance;
   private final WalArchive archive;
-  private final BackgroundTask watch = BackgroundTask.named("archiver-handover");
+  private final BackgroundTask watch = BackgroundTask.create("archiver-handover");
   private volatile Optional<Archiver> held = Optional.empty();
   private volatile boolean preparing;
   private volatile boolean stopping;
@@ -45,13 +45,13 @@ public final class ArchiverHandover {
   }
 
   /** Lets the archiver go on if the switchover was cancelled. */
-  public void noteGoal(Goal goal) {
+  public void recordGoal(Goal goal) {
     preparing = goal instanceof Goal.PrepareSwitchover;
     stopping = goal instanceof Goal.StopPrimary;
     if (!preparing && !stopping && held.isPresent()) {
       instance
           .gate()
-          .runUnchecked(ChangeKind.ARCHIVER_CLEANUP, () -> held.ifPresent(Archiver::release));
+          .runUnchecked(ChangeKind.ARCHIVER_CLEANUP, () -> held.ifPresent(Archiver::restart));
       held = Optional.empty();
     }
   }
@@ -65,10 +65,11 @@ public final class ArchiverHandover {
     Optional<Postmaster> postmaster = Postmaster.of(instance.config().dataDir());
     Optional<Archiver> archiver =
         preparing && postmaster.isPresent() ? Archiver.of(postmaster.get()) : Optional.empty();
-    if (archiver.isPresent() && instance.gate().run(ChangeKind.ROLE, archiver.get()::hold)) {
+    if (archiver.isPresent()
+        && instance.gate().run(ChangeKind.ROLE, archiver.get()::stopAfterCurrentFile)) {
       held = archiver;
       if (!archive.isConfigured()) {
-        Deadline.in(FOR_CURRENT_FILE, () -> !preparing)
+        Deadline.after(FOR_CURRENT_FILE, () -> !preparing)
             .await(INTERVAL, () -> archiver.get().process().children().findAny().isEmpty());
       }
     }
@@ -76,7 +77,7 @@ public final class ArchiverHandover {
 
   /** Is called when a clean stop begins. A stop without a successor lets the archiver finish. */
   public void beginStop() throws IOException {
-    Optional<Postmaster> postmaster = instance.postmaster();
+    Optional<Postmaster> postmaster = instance.findPostmaster();
     if (stopping && postmaster.isPresent()) {
       watch.start(
           Duration.ZERO,
@@ -85,7 +86,8 @@ public final class ArchiverHandover {
               instance.gate().run(ChangeKind.ROLE, () -> terminateArchiver(postmaster.get()));
             } catch (IOException | SQLException e) {
               LOGGER.warn(
-                  "cannot terminate the archiver, so the stop waits for it: {}", FailureText.of(e));
+                  "cannot terminate the archiver, so the stop waits for it: {}",
+                  FailureText.describe(e));
             }
           });
     }
@@ -96,17 +98,17 @@ public final class ArchiverHandover {
     if (found.isEmpty()) {
       return;
     }
-    found.get().hold();
+    found.get().stopAfterCurrentFile();
     ProcessHandle archiver = found.get().process();
     // PostgreSQL takes the end of its archiver for a crash. That must not cut off the last WAL.
     boolean isSent =
-        Deadline.in(FOR_SHUTDOWN, () -> !stopping || !archiver.isAlive())
+        Deadline.after(FOR_SHUTDOWN, () -> !stopping || !archiver.isAlive())
             .await(
                 INTERVAL,
                 () ->
                     instance.directory().isShutDown()
-                        && Archiver.children(postmaster, WALSENDER).isEmpty());
-    if (!isSent || Deadline.in(FOR_IDLE_ARCHIVER).await(INTERVAL, () -> !archiver.isAlive())) {
+                        && Archiver.findChildren(postmaster, WALSENDER).isEmpty());
+    if (!isSent || Deadline.after(FOR_IDLE_ARCHIVER).await(INTERVAL, () -> !archiver.isAlive())) {
       return;
     }
     List<ProcessHandle> command = archiver.descendants().toList();
@@ -114,7 +116,7 @@ public final class ArchiverHandover {
     LOGGER.info(
         "the agent terminated the archiver after the last checkpoint; the next primary archives the rest");
     // Its command goes on for a while, because cp would leave half a file in the archive.
-    BackgroundTask.named("archive-command-limit")
+    BackgroundTask.create("archive-command-limit")
         .schedule(
             FOR_LAST_COMMAND,
             () -> {

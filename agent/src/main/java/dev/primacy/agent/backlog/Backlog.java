@@ -43,18 +43,18 @@ record Backlog(String next, NavigableSet<Long> late, int history, Optional<Owner
   record Owner(long token, Timeline timeline) {}
 
   /** Begins the bookkeeping on a primary that writes the segment {@code current}. */
-  static Backlog first(SegmentChain chain, long current, StatusFiles status) {
+  static Backlog createInitial(SegmentChain chain, long current, StatusFiles status) {
     long next =
         status.ready().stream()
             .filter(chain::contains)
-            .mapToLong(chain::number)
+            .mapToLong(chain::toSegmentNumber)
             .reduce(current, Math::min);
     int waiting = listHistories(chain, status.ready()).reduce(chain.timeline() + 1, Math::min);
-    return new Backlog(chain.name(next), new TreeSet<>(), waiting - 1, Optional.empty());
+    return new Backlog(chain.toFileName(next), new TreeSet<>(), waiting - 1, Optional.empty());
   }
 
-  boolean wants(SegmentChain chain, long segment) {
-    return late.contains(segment) || chain.name(segment).compareTo(next) >= 0;
+  boolean needsArchiving(SegmentChain chain, long segment) {
+    return late.contains(segment) || chain.toFileName(segment).compareTo(next) >= 0;
   }
 
   /**
@@ -62,15 +62,15 @@ record Backlog(String next, NavigableSet<Long> late, int history, Optional<Owner
    * number is left to {@code SkippedHistory}, because the archive needs other bytes than {@code
    * pg_wal} has.
    */
-  boolean wants(SegmentChain chain, String name) {
+  boolean needsArchiving(SegmentChain chain, String name) {
     return WalFileNames.isHistory(name)
-        ? WalFileNames.timelineOf(name) > Math.max(1, history) && chain.hasTimelineOf(name)
-        : chain.contains(name) && wants(chain, chain.number(name));
+        ? WalFileNames.parseTimeline(name) > Math.max(1, history) && chain.hasTimelineOf(name)
+        : chain.contains(name) && needsArchiving(chain, chain.toSegmentNumber(name));
   }
 
   /** Returns the wanted segments before {@code end}, oldest first. */
   List<Long> listWanted(SegmentChain chain, long end) {
-    long first = Math.max(chain.firstFrom(next), end - MOST_LATE);
+    long first = Math.max(chain.findFirstNotBefore(next), end - MOST_LATE);
     return Stream.concat(
             late.headSet(Math.min(first, end)).stream(), LongStream.range(first, end).boxed())
         .toList();
@@ -84,18 +84,19 @@ record Backlog(String next, NavigableSet<Long> late, int history, Optional<Owner
       return this;
     }
     int own = owner.get().timeline().number();
-    Predicate<String> counts = name -> chain.contains(name) && WalFileNames.timelineOf(name) <= own;
+    Predicate<String> counts =
+        name -> chain.contains(name) && WalFileNames.parseTimeline(name) <= own;
     // Only a .done file proves something: a listing can miss a file that is being made.
     long waiting =
         status.ready().stream()
             .filter(name -> name.compareTo(next) >= 0 && counts.test(name))
-            .mapToLong(chain::number)
+            .mapToLong(chain::toSegmentNumber)
             .reduce(Long.MAX_VALUE, Math::min);
-    List<Long> done = status.done().stream().filter(counts).map(chain::number).toList();
+    List<Long> done = status.done().stream().filter(counts).map(chain::toSegmentNumber).toList();
     Optional<Long> last = done.stream().filter(n -> n < waiting).max(Long::compare);
     int waitingHistory = listHistories(chain, status.ready()).reduce(own + 1, Math::min);
     return new Backlog(
-            max(next, last.map(n -> chain.name(n + 1)).orElse(next)),
+            max(next, last.map(n -> chain.toFileName(n + 1)).orElse(next)),
             late,
             listHistories(chain, status.done())
                 .filter(n -> n < waitingHistory)
@@ -111,7 +112,8 @@ record Backlog(String next, NavigableSet<Long> late, int history, Optional<Owner
     }
     NavigableSet<Long> both = new TreeSet<>(late);
     both.addAll(other.late);
-    both.removeIf(segment -> !wants(chain, segment) || !other.wants(chain, segment));
+    both.removeIf(
+        segment -> !needsArchiving(chain, segment) || !other.needsArchiving(chain, segment));
     boolean isAncestor = chain.timelines().anyMatch(timeline -> timeline.number() == other.history);
     return new Backlog(
         max(next, other.next),
@@ -184,7 +186,7 @@ record Backlog(String next, NavigableSet<Long> late, int history, Optional<Owner
     return names.stream()
         .filter(WalFileNames::isHistory)
         .filter(chain::hasTimelineOf)
-        .mapToInt(WalFileNames::timelineOf);
+        .mapToInt(WalFileNames::parseTimeline);
   }
 
   private static String max(String one, String other) {

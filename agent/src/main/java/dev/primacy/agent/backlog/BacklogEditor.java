@@ -38,13 +38,14 @@ record BacklogEditor(LocalInstance instance, BacklogStore store) {
   }
 
   private void carryOut(View view, BacklogChange change) throws IOException {
-    store.check(view);
-    Path wal = instance.directory().wal();
+    store.requireCurrent(view);
+    Path wal = instance.directory().walDirectory();
     KeptSegments kept = new KeptSegments(wal);
     switch (change) {
       case SetStatus status -> store.setStatus(view, status);
       case CompletePadding(String name) ->
-          new SwitchPadding(wal, view.chain()).complete(name, new WalOriginals(instance)::keep);
+          new SwitchPadding(wal, view.chain())
+              .padSegment(name, new WalOriginals(instance)::saveCopy);
       case Offer(String name) -> {
         if (kept.has(name)) {
           kept.moveIntoWal(name);

@@ -42,7 +42,7 @@ public final class BacklogKeeper implements AutoCloseable {
   private final StandbyBacklog asStandby;
   private final PrimaryBacklog asPrimary;
   private final KeptSession session;
-  private final BackgroundTask rounds = BackgroundTask.named("backlog");
+  private final BackgroundTask rounds = BackgroundTask.create("backlog");
   private volatile List<String> nodes = List.of();
   private volatile long withoutArchive; // an incarnation
   private Optional<Situation> last = Optional.empty();
@@ -72,10 +72,10 @@ public final class BacklogKeeper implements AutoCloseable {
   }
 
   /** Begins a round if one is due. Is called with each observation, while no effect runs. */
-  public void keepIfDue(LocalFacts facts) {
+  public void startRoundIfDue(LocalFacts facts) {
     long incarnation = facts.incarnation();
     if (incarnation == 0) {
-      store.outdateViews();
+      store.invalidateViews();
       asStandby.close();
       asPrimary.withdrawFindings();
     }
@@ -88,7 +88,7 @@ public final class BacklogKeeper implements AutoCloseable {
     } else if (facts.server() instanceof ObservedServer.Standby standby) {
       Optional<Address> upstream =
           standby
-              .followed()
+              .followedUpstream()
               .filter(_ -> standby.receiving())
               .flatMap(u -> Address.parse(u.primaryAddress()));
       startRound(
@@ -99,7 +99,7 @@ public final class BacklogKeeper implements AutoCloseable {
   private void startRound(Situation now, Lineage lineage, Lsn end) {
     if (!last.equals(Optional.of(now))) {
       last = Optional.of(now);
-      store.outdateViews();
+      store.invalidateViews();
       rounds.postpone(Duration.ZERO);
     }
     long generation = store.generation();
@@ -109,10 +109,11 @@ public final class BacklogKeeper implements AutoCloseable {
   private void runRound(Situation now, long generation, Lineage lineage, Lsn end)
       throws IOException, SQLException {
     try {
-      SuperuserSession open = session.of(now.incarnation(), FOR_ANSWER);
+      SuperuserSession open = session.getOrOpen(now.incarnation(), FOR_ANSWER);
       ArchiveState state = ArchiveState.read(open);
       SegmentChain chain = new SegmentChain(lineage, state.segmentBytes());
-      OptionalLong oldest = update(now, new View(generation, chain, chain.number(end)), state);
+      OptionalLong oldest =
+          update(now, new View(generation, chain, chain.toSegmentNumber(end)), state);
       if (oldest.isPresent()) {
         instance
             .gate()
@@ -123,7 +124,7 @@ public final class BacklogKeeper implements AutoCloseable {
         throw e;
       }
     } finally {
-      session.endRound();
+      session.finishRound();
     }
   }
 
@@ -137,13 +138,13 @@ public final class BacklogKeeper implements AutoCloseable {
     asPrimary.withdrawFindings();
     if (!state.mode().equals("on")) {
       asStandby.close();
-      Set<String> kept = new KeptSegments(instance.directory().wal()).list();
+      Set<String> kept = new KeptSegments(instance.directory().walDirectory()).list();
       if (editor.apply(view, BacklogPlan.planWithoutArchive(kept)) && state.mode().equals("off")) {
         withoutArchive = now.incarnation();
         session.close();
       }
     } else if (now.upstream().isPresent()) {
-      asStandby.follow(view, state, now.upstream().get());
+      asStandby.startPollingPrimary(view, state, now.upstream().get());
     } else if (store.read(view).isPresent()) {
       editor.saveBacklog(view); // what it archived as a primary, for its successor
     }
@@ -157,21 +158,21 @@ public final class BacklogKeeper implements AutoCloseable {
    * Creates the {@code .ready} files for what the next primary has to archive. A failure does not
    * hold up the promotion.
    */
-  public void beforePromotion(Position end, Timeline next) {
+  public void preparePromotion(Position end, Timeline next) {
     try {
       if (next.number() > end.timeline().number()) {
-        store.promote(end, next);
+        store.takeOverAtPromotion(end, next);
       }
     } catch (IOException e) {
       LOGGER.warn(
           "cannot create the .ready files for unarchived WAL; the agent tries again after the promotion: {}",
-          FailureText.of(e));
+          FailureText.describe(e));
     }
   }
 
   /** Notes what this node has archived, before it follows another or its data are replaced. */
-  public void beforeRejoin() {
-    store.outdateViews();
+  public void prepareRejoin() {
+    store.invalidateViews();
     try {
       store.readOwnStatus();
     } catch (IOException e) {
@@ -182,7 +183,7 @@ public final class BacklogKeeper implements AutoCloseable {
 
   @Override
   public void close() {
-    store.outdateViews();
+    store.invalidateViews();
     rounds.enqueue(asStandby::close);
     rounds.enqueue(session::close);
     rounds.shutDown();

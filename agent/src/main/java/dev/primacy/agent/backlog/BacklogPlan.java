@@ -37,9 +37,9 @@ final class BacklogPlan {
         files.inWal().stream().filter(ArchiveStatus::isArchivable).sorted().toList()) {
       boolean isAhead =
           WalFileNames.isHistory(name)
-              ? WalFileNames.timelineOf(name) > chain.timeline()
-              : chain.number(name) >= view.end();
-      boolean isWanted = !isAhead && backlog.wants(chain, name);
+              ? WalFileNames.parseTimeline(name) > chain.timeline()
+              : chain.toSegmentNumber(name) >= view.end();
+      boolean isWanted = !isAhead && backlog.needsArchiving(chain, name);
       boolean isReady = files.status().ready().contains(name);
       if (isWanted && !isReady && WalFileNames.isSegment(name)) {
         changes.add(new CompletePadding(name));
@@ -48,7 +48,7 @@ final class BacklogPlan {
         planStatus(name, isWanted, files.status()).ifPresent(changes::add);
       }
     }
-    changes.addAll(planDeletions(files.kept(), name -> backlog.wants(chain, name)));
+    changes.addAll(planDeletions(files.kept(), name -> backlog.needsArchiving(chain, name)));
     return changes;
   }
 
@@ -63,7 +63,7 @@ final class BacklogPlan {
       View view, Backlog backlog, WalFiles files, long slot, Set<String> onPrimary) {
     List<Long> copies = new ArrayList<>();
     for (long segment : backlog.listWanted(view.chain(), view.end())) {
-      String name = view.chain().name(segment);
+      String name = view.chain().toFileName(segment);
       boolean canFetch = !backlog.late().contains(segment) || onPrimary.contains(name);
       if (!files.kept().contains(name)
           && (files.inWal().contains(name) ? segment < slot : canFetch)) {
@@ -83,18 +83,18 @@ final class BacklogPlan {
     List<SetStatus> changes = new ArrayList<>();
     for (String name : files) {
       if (ArchiveStatus.isArchivable(name) && chain.isInherited(name)) {
-        boolean isWanted = backlog.wants(chain, name);
+        boolean isWanted = backlog.needsArchiving(chain, name);
         // A segment without a status may lack its padding, or is only kept for reuse.
         if (!WalFileNames.isSegment(name)
             || status.has(name)
-            || (!isWanted && chain.number(name) <= chain.firstOwn())) {
+            || (!isWanted && chain.toSegmentNumber(name) <= chain.findFirstOfNewestTimeline())) {
           planStatus(name, isWanted, status).ifPresent(changes::add);
         }
       }
     }
     Set<String> present = new HashSet<>(files);
-    for (long segment : backlog.listWanted(chain, chain.firstOwn())) {
-      String name = chain.name(segment);
+    for (long segment : backlog.listWanted(chain, chain.findFirstOfNewestTimeline())) {
+      String name = chain.toFileName(segment);
       if (status.has(name) && !present.contains(name)) {
         changes.add(new SetStatus(name, Status.NONE));
       }
@@ -118,7 +118,8 @@ final class BacklogPlan {
     }
     changes.addAll(
         planDeletions(
-            files.kept(), name -> backlog.wants(chain, name) && !files.status().has(name)));
+            files.kept(),
+            name -> backlog.needsArchiving(chain, name) && !files.status().has(name)));
     return changes;
   }
 
@@ -127,7 +128,9 @@ final class BacklogPlan {
       SegmentChain chain, Backlog own, Backlog other, StatusFiles status) {
     List<BacklogChange> changes = new ArrayList<>();
     for (String name : new TreeSet<>(status.ready())) {
-      if (own.wants(chain, name) && !other.wants(chain, name) && chain.isInherited(name)) {
+      if (own.needsArchiving(chain, name)
+          && !other.needsArchiving(chain, name)
+          && chain.isInherited(name)) {
         changes.add(new SetStatus(name, Status.DONE));
       }
     }

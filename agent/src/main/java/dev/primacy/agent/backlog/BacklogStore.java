@@ -40,7 +40,7 @@ final class BacklogStore {
 
   BacklogStore(DataDirectory directory) {
     this.directory = directory;
-    this.status = new ArchiveStatus(directory.wal());
+    this.status = new ArchiveStatus(directory.walDirectory());
   }
 
   long generation() {
@@ -48,11 +48,11 @@ final class BacklogStore {
   }
 
   /** Makes all work fail that began with an earlier observation. */
-  void outdateViews() {
+  void invalidateViews() {
     generation.incrementAndGet();
   }
 
-  void check(View view) throws IOException {
+  void requireCurrent(View view) throws IOException {
     if (view.generation() != generation()) {
       throw new InterruptedIOException("the node's role or data have changed");
     }
@@ -60,13 +60,13 @@ final class BacklogStore {
 
   /** Returns the backlog, with all that this node's own archiver has done. */
   synchronized Optional<Backlog> read(View view) throws IOException {
-    check(view);
+    requireCurrent(view);
     refresh(view.chain());
     return known;
   }
 
   private void refresh(SegmentChain chain) throws IOException {
-    OptionalLong present = directory.token();
+    OptionalLong present = directory.readToken();
     if (!present.equals(token)) {
       // A rewind replaces the file, but the old primary may know more than its successor.
       Optional<Backlog> earlier = known;
@@ -84,17 +84,17 @@ final class BacklogStore {
     }
   }
 
-  synchronized void change(View view, UnaryOperator<Backlog> change) throws IOException {
+  synchronized void update(View view, UnaryOperator<Backlog> change) throws IOException {
     known = read(view).map(change);
   }
 
   /** Takes in the backlog of this standby's primary. */
-  synchronized Backlog follow(View view, Backlog ofPrimary) throws IOException {
+  synchronized Backlog mergeFromPrimary(View view, Backlog ofPrimary) throws IOException {
     SegmentChain chain = view.chain();
     // A standby that is behind may not have reached that timeline.
     Backlog reached =
-        WalFileNames.timelineOf(ofPrimary.next()) > chain.timeline()
-            ? ofPrimary.withNext(chain.name(view.end()))
+        WalFileNames.parseTimeline(ofPrimary.next()) > chain.timeline()
+            ? ofPrimary.withNext(chain.toFileName(view.end()))
             : ofPrimary;
     Backlog merged =
         read(view)
@@ -107,54 +107,54 @@ final class BacklogStore {
 
   /** Holds the lock, so that no round undoes what a promotion has set. */
   synchronized void setStatus(View view, SetStatus change) throws IOException {
-    check(view);
+    requireCurrent(view);
     status.set(change.name(), change.status());
   }
 
   /** Prepares the status files of a standby whose WAL ends at {@code end} for its promotion. */
-  synchronized void promote(Position end, Timeline next) throws IOException {
-    outdateViews();
-    List<String> files = DurableFiles.names(directory.wal());
-    long bytes = segmentBytes(files);
-    Lineage lineage = directory.history().lineage(end.timeline().number());
-    SegmentChain chain = new SegmentChain(lineage.forkedAt(end.lsn(), next), bytes);
+  synchronized void takeOverAtPromotion(Position end, Timeline next) throws IOException {
+    invalidateViews();
+    List<String> files = DurableFiles.listNames(directory.walDirectory());
+    long bytes = readSegmentSize(files);
+    Lineage lineage = directory.historyFiles().readLineage(end.timeline().number());
+    SegmentChain chain = new SegmentChain(lineage.forkAt(end.lsn(), next), bytes);
     refresh(new SegmentChain(lineage, bytes));
     // Without .done, PostgreSQL renames the last segment to .partial and archives it. Two
     // promotions would offer that name with two contents, and pg_rewind would miss the file.
-    String last = chain.name(chain.firstOwn()).substring(8);
+    String last = chain.toFileName(chain.findFirstOfNewestTimeline()).substring(8);
     for (String name : files) {
       if (name.endsWith(last) && WalFileNames.isSegment(name) && !chain.contains(name)) {
         status.set(name, Status.DONE);
       }
     }
     if (known.isPresent()) {
-      takeOver(chain, known.get(), files);
+      takeOverEarlierTimelines(chain, known.get(), files);
     }
   }
 
   /**
    * Does the same for a primary that this agent has not promoted. Returns whether it was needed.
    */
-  synchronized boolean adopt(View view) throws IOException {
+  synchronized boolean takeOverRunningPrimary(View view) throws IOException {
     if (read(view).filter(backlog -> isOwner(view.chain(), backlog)).isPresent()) {
       return false;
     }
-    Backlog backlog = known.orElse(Backlog.first(view.chain(), view.end(), status.read()));
+    Backlog backlog = known.orElse(Backlog.createInitial(view.chain(), view.end(), status.read()));
     // The file of a skipped number may be on offer already, and would then pass for archived.
     List<String> files =
-        DurableFiles.names(directory.wal()).stream()
+        DurableFiles.listNames(directory.walDirectory()).stream()
             .filter(name -> !WalFileNames.isHistory(name) || view.chain().hasTimelineOf(name))
             .toList();
-    takeOver(view.chain(), backlog, files);
+    takeOverEarlierTimelines(view.chain(), backlog, files);
     return true;
   }
 
-  private long segmentBytes(List<String> files) throws IOException {
+  private long readSegmentSize(List<String> files) throws IOException {
     // PostgreSQL removes only the oldest files meanwhile.
     Optional<String> newest = files.stream().filter(WalFileNames::isSegment).max(String::compareTo);
-    long bytes = newest.isEmpty() ? 0 : Files.size(directory.wal().resolve(newest.get()));
+    long bytes = newest.isEmpty() ? 0 : Files.size(directory.walDirectory().resolve(newest.get()));
     if (bytes == 0) {
-      throw new IOException(directory.wal() + " has no usable segment");
+      throw new IOException(directory.walDirectory() + " has no usable segment");
     }
     return bytes;
   }
@@ -166,25 +166,26 @@ final class BacklogStore {
     if (known.isEmpty() ? Files.exists(file()) : known.get().owner().isPresent()) {
       refresh(
           new SegmentChain(
-              directory.history().newest(), segmentBytes(DurableFiles.names(directory.wal()))));
+              directory.historyFiles().readNewestLineage(),
+              readSegmentSize(DurableFiles.listNames(directory.walDirectory()))));
     }
   }
 
   synchronized boolean isOwner(SegmentChain chain, Backlog backlog) {
-    return backlog.owner().equals(ownerOn(chain));
+    return backlog.owner().equals(computeOwner(chain));
   }
 
-  private Optional<Backlog.Owner> ownerOn(SegmentChain chain) {
+  private Optional<Backlog.Owner> computeOwner(SegmentChain chain) {
     return Optional.of(new Backlog.Owner(token.orElse(0), chain.lineage().current()));
   }
 
-  private void takeOver(SegmentChain chain, Backlog backlog, List<String> files)
+  private void takeOverEarlierTimelines(SegmentChain chain, Backlog backlog, List<String> files)
       throws IOException {
     for (SetStatus change : BacklogPlan.planTakeover(chain, backlog, files, status.read())) {
       status.set(change.name(), change.status());
     }
-    List<Long> late = backlog.listWanted(chain, chain.firstOwn());
-    known = Optional.of(backlog.withLate(late).withOwner(ownerOn(chain)));
+    List<Long> late = backlog.listWanted(chain, chain.findFirstOfNewestTimeline());
+    known = Optional.of(backlog.withLate(late).withOwner(computeOwner(chain)));
   }
 
   /** Saves the backlog if it has changed, after the status files on which it relies. */
@@ -193,7 +194,7 @@ final class BacklogStore {
       Optional<String> text = known().map(Backlog::format);
       if (text.isPresent() && !text.equals(DurableFiles.read(file()))) {
         status.sync();
-        check(view);
+        requireCurrent(view);
         DurableFiles.write(file(), text.get());
       }
     }
@@ -205,7 +206,7 @@ final class BacklogStore {
 
   /** Ends the bookkeeping, because nothing is archived. Returns whether there was any. */
   synchronized boolean forget(View view) throws IOException {
-    check(view);
+    requireCurrent(view);
     known = Optional.empty();
     return Files.deleteIfExists(file());
   }

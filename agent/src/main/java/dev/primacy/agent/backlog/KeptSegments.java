@@ -26,7 +26,9 @@ record KeptSegments(Path wal) {
   }
 
   Set<String> list() throws IOException {
-    return Files.isDirectory(directory()) ? Set.copyOf(DurableFiles.names(directory())) : Set.of();
+    return Files.isDirectory(directory())
+        ? Set.copyOf(DurableFiles.listNames(directory()))
+        : Set.of();
   }
 
   boolean has(String name) {
@@ -36,7 +38,7 @@ record KeptSegments(Path wal) {
   /** Leaves as much space free as waiting WAL takes. That WAL may have filled its source's disk. */
   void add(String name, long bytes, Source source) throws IOException, SQLException {
     long waiting = 1L + list().size() + new ArchiveStatus(wal).read().ready().size();
-    if (CopySpace.lacks(wal, waiting * bytes)) {
+    if (CopySpace.lacksSpace(wal, waiting * bytes)) {
       throw new IOException("the disk of " + wal + " has too little space for more waiting WAL");
     }
     if (!Files.isDirectory(directory())) {

@@ -34,7 +34,7 @@ final class PeerWal implements AutoCloseable {
     return address;
   }
 
-  boolean archives() throws SQLException {
+  boolean isArchiving() throws SQLException {
     return queryColumn("select pg_catalog.current_setting(?)", "archive_mode").contains("on");
   }
 
@@ -62,14 +62,14 @@ final class PeerWal implements AutoCloseable {
   boolean copy(String path, long bytes, Path target) throws SQLException, IOException {
     try (OutputStream out = Files.newOutputStream(target)) {
       for (long at = 0; at < bytes; at += PIECE) {
-        byte[] piece = read(path, at, PIECE);
+        byte[] piece = readBytes(path, at, PIECE);
         if (piece.length < PIECE) {
           return false;
         }
         out.write(piece);
       }
     }
-    return read(path, 0, 1).length == 1;
+    return readBytes(path, 0, 1).length == 1;
   }
 
   private StatusFiles readStatus() throws SQLException {
@@ -81,16 +81,17 @@ final class PeerWal implements AutoCloseable {
   }
 
   private List<String> queryColumn(String query, String argument) throws SQLException {
-    return Queries.all(connection, query, row -> row.getString(1), argument);
+    return Queries.queryAll(connection, query, row -> row.getString(1), argument);
   }
 
   private String readText(String path) throws SQLException {
-    return new String(read(path, 0, PIECE), StandardCharsets.UTF_8);
+    return new String(readBytes(path, 0, PIECE), StandardCharsets.UTF_8);
   }
 
-  private byte[] read(String path, long from, long length) throws SQLException {
+  private byte[] readBytes(String path, long from, long length) throws SQLException {
     String query = "select coalesce(pg_catalog.pg_read_binary_file(?, ?, ?, true), '')";
-    return Queries.all(connection, query, row -> row.getBytes(1), path, from, length).getFirst();
+    return Queries.queryAll(connection, query, row -> row.getBytes(1), path, from, length)
+        .getFirst();
   }
 
   @Override

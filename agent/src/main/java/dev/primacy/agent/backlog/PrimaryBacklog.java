@@ -58,7 +58,7 @@ final class PrimaryBacklog {
     this.instance = instance;
     this.store = store;
     this.editor = new BacklogEditor(instance, store);
-    this.wal = instance.directory().wal();
+    this.wal = instance.directory().walDirectory();
     this.status = new ArchiveStatus(wal);
     this.kept = new KeptSegments(wal);
     this.comparison = new ArchiveComparison(instance, store, archive);
@@ -68,23 +68,26 @@ final class PrimaryBacklog {
   OptionalLong advance(View view, ArchiveState state, Collection<String> nodes)
       throws IOException, SQLException {
     SegmentChain chain = view.chain();
-    if (instance.gate().call(ChangeKind.ARCHIVE, () -> store.adopt(view)).orElse(false)) {
+    if (instance
+        .gate()
+        .call(ChangeKind.ARCHIVE, () -> store.takeOverRunningPrimary(view))
+        .orElse(false)) {
       editor.apply(view, List.of(new WakeArchiver()));
     }
     if (store.read(view).filter(backlog -> store.isOwner(chain, backlog)).isEmpty()) {
       return OptionalLong.empty();
     }
-    store.change(view, backlog -> withoutRemoved(view, backlog));
+    store.update(view, backlog -> dropRemovedSegments(view, backlog));
     editor.saveBacklog(view);
     Backlog backlog = store.read(view).orElseThrow();
-    List<Long> hole = offerLate(view, backlog);
+    List<Long> hole = markLateSegmentsReady(view, backlog);
     if (hole.isEmpty()) {
       // It must not count for a later hole.
       instance.gate().run(ChangeKind.NOTES, () -> Files.deleteIfExists(confirmationFile()));
     } else if (isBackedUpAfter(chain, hole.getLast())) {
       LOGGER.info(
           "a backup is newer than the hole in the archive, which lacks {}", chain.describe(hole));
-      store.change(view, known -> known.withoutLate(hole));
+      store.update(view, known -> known.withoutLate(hole));
     }
     instance
         .findings()
@@ -97,13 +100,13 @@ final class PrimaryBacklog {
     if (refused.filter(chain::isInherited).isPresent() || !hole.isEmpty()) {
       for (String node : nodes) {
         searches
-            .computeIfAbsent(node, _ -> BackgroundTask.named("backlog-search"))
+            .computeIfAbsent(node, _ -> BackgroundTask.create("backlog-search"))
             .start(
                 BETWEEN_SEARCHES,
                 () -> Address.parse(node).ifPresent(a -> searchNode(view, a, hole)));
       }
     }
-    long next = chain.firstFrom(backlog.next());
+    long next = chain.findFirstNotBefore(backlog.next());
     return OptionalLong.of(
         backlog.late().stream()
             .filter(segment -> segment < next && Collections.binarySearch(hole, segment) < 0)
@@ -112,9 +115,10 @@ final class PrimaryBacklog {
   }
 
   /** A primary removes a segment and its status file only after it was archived. */
-  private Backlog withoutRemoved(View view, Backlog backlog) {
-    LongPredicate isGone = segment -> Files.notExists(wal.resolve(view.chain().name(segment)));
-    long next = view.chain().firstFrom(backlog.next());
+  private Backlog dropRemovedSegments(View view, Backlog backlog) {
+    LongPredicate isGone =
+        segment -> Files.notExists(wal.resolve(view.chain().toFileName(segment)));
+    long next = view.chain().findFirstNotBefore(backlog.next());
     while (next < view.end() && isGone.test(next)) {
       next++;
     }
@@ -124,18 +128,19 @@ final class PrimaryBacklog {
     }
     seenWaiting.retainAll(backlog.late());
     return backlog
-        .withNext(view.chain().name(next))
+        .withNext(view.chain().toFileName(next))
         .withoutLate(seenWaiting.stream().filter(isGone::test).toList());
   }
 
   /** Offers the late segments that this node has by now, and returns those that it lacks. */
-  private List<Long> offerLate(View view, Backlog backlog) throws IOException, SQLException {
+  private List<Long> markLateSegmentsReady(View view, Backlog backlog)
+      throws IOException, SQLException {
     SegmentChain chain = view.chain();
     Set<String> aside = kept.list();
     Set<String> complete = new HashSet<>();
     List<String> awaited = new ArrayList<>();
-    for (long segment : backlog.late().headSet(chain.firstOwn())) {
-      String name = chain.name(segment);
+    for (long segment : backlog.late().headSet(chain.findFirstOfNewestTimeline())) {
+      String name = chain.toFileName(segment);
       // An operator may still be copying it here.
       if (wal.resolve(name).toFile().length() == chain.segmentBytes()) {
         complete.add(name);
@@ -152,11 +157,11 @@ final class PrimaryBacklog {
         break;
       }
       if (change instanceof Offer(String name)) {
-        seenWaiting.add(chain.number(name));
+        seenWaiting.add(chain.toSegmentNumber(name));
       }
     }
     awaited.removeIf(name -> complete.contains(name) || aside.contains(name));
-    return awaited.stream().map(chain::number).toList();
+    return awaited.stream().map(chain::toSegmentNumber).toList();
   }
 
   /** Learns what another node knows to be archived, and fetches what it has of the hole. */
@@ -169,10 +174,10 @@ final class PrimaryBacklog {
       }
       Map<String, String> waiting = hole.isEmpty() ? Map.of() : peer.listWaiting();
       for (long segment : hole) {
-        String name = chain.name(segment);
+        String name = chain.toFileName(segment);
         String path = waiting.get(name);
         if (path != null && !kept.has(name) && !status.exists(name)) {
-          store.check(view);
+          store.requireCurrent(view);
 
           instance
               .gate()
@@ -195,7 +200,7 @@ final class PrimaryBacklog {
     SegmentChain chain = view.chain();
     Backlog own = store.read(view).orElse(other);
     if (editor.apply(view, BacklogPlan.planWithdrawal(chain, own, other, status.read()))) {
-      store.change(view, backlog -> backlog.merge(chain, other));
+      store.update(view, backlog -> backlog.merge(chain, other));
     }
   }
 
@@ -204,8 +209,8 @@ final class PrimaryBacklog {
     for (String name : status.read().done()) {
       if (name.endsWith(".backup")
           && ArchiveStatus.isArchivable(name)
-          && WalFileNames.timelineOf(name) == chain.timeline()
-          && chain.number(name) > segment
+          && WalFileNames.parseTimeline(name) == chain.timeline()
+          && chain.toSegmentNumber(name) > segment
           && DurableFiles.read(wal.resolve(name))
               .filter(text -> !text.contains("LABEL: " + CopySource.CLONE_LABEL))
               .isPresent()) {
@@ -216,7 +221,7 @@ final class PrimaryBacklog {
   }
 
   private Path confirmationFile() {
-    return AgentFile.BACKUP_TAKEN.in(instance.config());
+    return AgentFile.BACKUP_TAKEN.pathIn(instance.config());
   }
 
   private ServerFinding describeHole(SegmentChain chain, List<Long> hole) {

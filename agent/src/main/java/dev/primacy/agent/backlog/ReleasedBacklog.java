@@ -16,10 +16,10 @@ public final class ReleasedBacklog {
    * @param follows whether it has a primary, which archives the waiting files. After a later
    *     promotion by hand, the archive would refuse them, and all WAL would wait behind them
    */
-  public static void end(DataDirectory directory, boolean follows) throws IOException {
+  public static void cleanUp(DataDirectory directory, boolean follows) throws IOException {
     Path notes = directory.path().resolve(Backlog.FILE);
     if (follows && Files.exists(notes)) {
-      ArchiveStatus status = new ArchiveStatus(directory.wal());
+      ArchiveStatus status = new ArchiveStatus(directory.walDirectory());
       for (String name : status.read().ready()) {
         status.set(name, Status.DONE);
       }

@@ -24,55 +24,56 @@ record SegmentChain(Lineage lineage, long segmentBytes) {
   }
 
   boolean hasTimelineOf(String name) {
-    return timelines().anyMatch(timeline -> timeline.number() == WalFileNames.timelineOf(name));
+    return timelines().anyMatch(timeline -> timeline.number() == WalFileNames.parseTimeline(name));
   }
 
   /** Whether an earlier primary wrote the file. */
   boolean isInherited(String name) {
-    return WalFileNames.timelineOf(name) < timeline();
+    return WalFileNames.parseTimeline(name) < timeline();
   }
 
-  long number(Lsn position) {
+  long toSegmentNumber(Lsn position) {
     return position.value() / segmentBytes;
   }
 
-  long number(String name) {
-    return WalFileNames.numberOf(name, segmentBytes);
+  long toSegmentNumber(String name) {
+    return WalFileNames.parseSegmentNumber(name, segmentBytes);
   }
 
   /** Returns the number of the first segment of the newest timeline. */
-  long firstOwn() {
-    return lineage.branches().isEmpty() ? 0 : number(lineage.branches().getLast().lsn());
+  long findFirstOfNewestTimeline() {
+    return lineage.branches().isEmpty() ? 0 : toSegmentNumber(lineage.branches().getLast().lsn());
   }
 
   /** Returns the number of the first segment whose name is not below this one. */
-  long firstFrom(String name) {
+  long findFirstNotBefore(String name) {
     return lineage.branches().stream()
-        .filter(fork -> fork.timeline().number() >= WalFileNames.timelineOf(name))
-        .mapToLong(fork -> number(fork.lsn()))
-        .reduce(number(name), Math::min);
+        .filter(fork -> fork.timeline().number() >= WalFileNames.parseTimeline(name))
+        .mapToLong(fork -> toSegmentNumber(fork.lsn()))
+        .reduce(toSegmentNumber(name), Math::min);
   }
 
-  String name(long number) {
+  String toFileName(long number) {
     int timeline = timeline();
     for (Position fork : lineage.branches().reversed()) {
-      if (number(fork.lsn()) <= number) {
+      if (toSegmentNumber(fork.lsn()) <= number) {
         break;
       }
       timeline = fork.timeline().number();
     }
-    return WalFileNames.segment(timeline, number, segmentBytes);
+    return WalFileNames.formatSegmentName(timeline, number, segmentBytes);
   }
 
   boolean contains(String name) {
-    return WalFileNames.isSegment(name) && name(number(name)).equals(name);
+    return WalFileNames.isSegment(name) && toFileName(toSegmentNumber(name)).equals(name);
   }
 
   /** Names ascending segments for operators. */
   String describe(List<Long> numbers) {
     return numbers.size() == 1
-        ? "the WAL file " + name(numbers.getFirst())
+        ? "the WAL file " + toFileName(numbers.getFirst())
         : "%d WAL files from %s to %s"
-            .formatted(numbers.size(), name(numbers.getFirst()), name(numbers.getLast()));
+            .formatted(
+                numbers.size(), toFileName(numbers.getFirst()), toFileName(numbers.getLast()));
   }
 }

@@ -38,8 +38,8 @@ final class StandbyBacklog implements AutoCloseable {
   private final BacklogEditor editor;
   private final Path wal;
   private final KeptSegments kept;
-  private final BackgroundTask polls = BackgroundTask.named("backlog-of-primary");
-  private final BackgroundTask copies = BackgroundTask.named("backlog-copy");
+  private final BackgroundTask polls = BackgroundTask.create("backlog-of-primary");
+  private final BackgroundTask copies = BackgroundTask.create("backlog-copy");
   private volatile Optional<PeerWal> primary = Optional.empty();
   private volatile String progress = FETCHING;
   private int lackingRounds;
@@ -48,17 +48,17 @@ final class StandbyBacklog implements AutoCloseable {
     this.instance = instance;
     this.store = store;
     this.editor = new BacklogEditor(instance, store);
-    this.wal = instance.directory().wal();
+    this.wal = instance.directory().walDirectory();
     this.kept = new KeptSegments(wal);
   }
 
   /** Returns at once, so that a silent primary holds up nothing after a promotion. */
-  void follow(View view, ArchiveState state, Address upstream) {
+  void startPollingPrimary(View view, ArchiveState state, Address upstream) {
     polls.start(
         Duration.ZERO,
         () -> {
           try {
-            poll(view, state, upstream);
+            pollPrimary(view, state, upstream);
           } catch (IOException | SQLException e) {
             disconnect();
             throw e;
@@ -66,24 +66,24 @@ final class StandbyBacklog implements AutoCloseable {
         });
   }
 
-  private void poll(View view, ArchiveState state, Address upstream)
+  private void pollPrimary(View view, ArchiveState state, Address upstream)
       throws IOException, SQLException {
     PeerWal peer = connect(upstream);
     Optional<Backlog> ofPrimary = peer.readBacklog(view.chain());
     if (ofPrimary.isEmpty()) {
-      if (!peer.archives()) {
+      if (!peer.isArchiving()) {
         editor.apply(view, BacklogPlan.planWithoutArchive(kept.list()));
         instance.findings().publish(SUBJECT, List.of());
       }
       return;
     }
-    Backlog backlog = store.follow(view, ofPrimary.get());
+    Backlog backlog = store.mergeFromPrimary(view, ofPrimary.get());
     editor.saveBacklog(view);
     WalFiles files =
         new WalFiles(
-            Set.copyOf(DurableFiles.names(wal)), new ArchiveStatus(wal).read(), kept.list());
+            Set.copyOf(DurableFiles.listNames(wal)), new ArchiveStatus(wal).read(), kept.list());
     editor.apply(view, BacklogPlan.planStandby(view, backlog, files));
-    long slot = state.slot().map(view.chain()::number).orElse(view.end());
+    long slot = state.slot().map(view.chain()::toSegmentNumber).orElse(view.end());
     Set<String> onPrimary = backlog.late().isEmpty() ? Set.of() : peer.listWaiting().keySet();
     List<Long> toKeep = BacklogPlan.planCopies(view, backlog, files, slot, onPrimary);
     long segments = view.end() - slot + kept.list().size() + toKeep.size();
@@ -95,14 +95,15 @@ final class StandbyBacklog implements AutoCloseable {
     } else if (!toKeep.isEmpty()) {
       copies.start(Duration.ZERO, () -> copyAll(view, upstream, toKeep));
     }
-    report(
-        view, toKeep.stream().filter(n -> !files.inWal().contains(view.chain().name(n))).toList());
+    reportMissingSegments(
+        view,
+        toKeep.stream().filter(n -> !files.inWal().contains(view.chain().toFileName(n))).toList());
   }
 
   /** Copies must not take the space that was freed when the archive's slot was given up. */
   private boolean exceedsDisk(long bytes) throws IOException {
     return new SlotLimit(instance.config())
-        .megabytes()
+        .readMegabytes()
         .filter(most -> (bytes >> 20) > most)
         .isPresent();
   }
@@ -114,8 +115,8 @@ final class StandbyBacklog implements AutoCloseable {
     try (PeerWal peer = new PeerWal(instance.config(), upstream)) {
       Map<String, String> waiting = peer.listWaiting();
       for (long segment : segments.reversed()) {
-        store.check(view);
-        String name = view.chain().name(segment);
+        store.requireCurrent(view);
+        String name = view.chain().toFileName(segment);
         if (!instance.gate().run(ChangeKind.ARCHIVE, () -> copy(name, bytes, peer, waiting))) {
           progress = "the agent fetches that WAL when it is resumed";
           copies.postpone(AFTER_REFUSAL);
@@ -124,7 +125,7 @@ final class StandbyBacklog implements AutoCloseable {
         progress = FETCHING;
       }
     } catch (IOException | SQLException e) {
-      progress = "the agent cannot fetch that WAL, and tries again: " + FailureText.of(e);
+      progress = "the agent cannot fetch that WAL, and tries again: " + FailureText.describe(e);
       throw e;
     }
   }
@@ -139,8 +140,8 @@ final class StandbyBacklog implements AutoCloseable {
     }
   }
 
-  private void report(View view, List<Long> lacking) throws IOException {
-    store.check(view);
+  private void reportMissingSegments(View view, List<Long> lacking) throws IOException {
+    store.requireCurrent(view);
     lackingRounds = lacking.isEmpty() ? 0 : lackingRounds + 1;
     List<ServerFinding> found = new ArrayList<>();
     if (lackingRounds > QUIET_ROUNDS) {
@@ -172,7 +173,7 @@ final class StandbyBacklog implements AutoCloseable {
     open.ifPresent(peer -> TaskSupervisor.spawn("close-sessions", peer::close));
   }
 
-  /** Ends the work until the next call of {@link #follow}. */
+  /** Ends the work until the next call of {@link #startPollingPrimary}. */
   @Override
   public void close() {
     disconnect();

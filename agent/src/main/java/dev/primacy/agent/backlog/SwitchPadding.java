@@ -30,10 +30,10 @@ record SwitchPadding(Path wal, SegmentChain chain) {
    *
    * @param beforeChange keeps a copy of a file
    */
-  void complete(String name, Consumer<Path> beforeChange) throws IOException {
+  void padSegment(String name, Consumer<Path> beforeChange) throws IOException {
     Path file = wal.resolve(name);
     long bytes = chain.segmentBytes();
-    long start = chain.number(name) * bytes;
+    long start = chain.toSegmentNumber(name) * bytes;
     ByteBuffer page = ByteBuffer.allocate(PAGE).order(ByteOrder.nativeOrder());
     ByteBuffer zeros = ByteBuffer.allocate(PAGE);
     long used = bytes;
@@ -70,15 +70,17 @@ record SwitchPadding(Path wal, SegmentChain chain) {
 
   /** Begins a page earlier if it can, because the switch record may lie on two pages. */
   private boolean endsWithSwitch(String name, long start, long used) throws IOException {
-    int timeline = WalFileNames.timelineOf(name);
+    int timeline = WalFileNames.parseTimeline(name);
     WholeRecords records = new WholeRecords(wal, chain.segmentBytes());
     Lsn upTo = new Lsn(start + used);
     Optional<Lsn> from =
-        used > PAGE ? records.endBefore(timeline, new Lsn(upTo.value() - PAGE)) : Optional.empty();
+        used > PAGE
+            ? records.findEndBefore(timeline, new Lsn(upTo.value() - PAGE))
+            : Optional.empty();
     Optional<Lsn> end =
         from.isPresent()
-            ? Optional.of(records.intactUpTo(timeline, from.get(), upTo))
-            : records.endBefore(timeline, upTo);
+            ? Optional.of(records.findIntactEnd(timeline, from.get(), upTo))
+            : records.findEndBefore(timeline, upTo);
     return end.equals(Optional.of(new Lsn(start + chain.segmentBytes())));
   }
 }

@@ -32,17 +32,17 @@ public final class CloneSlots {
   public static final String PREFIX = "primacy__clone_";
 
   private static final long CAUGHT_UP_BYTES = 16L << 20;
-  private static final Duration PAUSE = Duration.ofSeconds(10);
+  private static final Duration INTERVAL = Duration.ofSeconds(10);
   private static final String UNDEFINED_OBJECT = "42704";
   private static final List<String> EXISTS_OR_NONE_FREE = List.of("42710", "53400", "55000");
 
   private final LocalServerSettings config;
   private final Path slotsFile;
-  private final BackgroundTask releases = BackgroundTask.named("clone-slots");
+  private final BackgroundTask releases = BackgroundTask.create("clone-slots");
 
   public CloneSlots(LocalServerSettings config) {
     this.config = config;
-    this.slotsFile = AgentFile.CLONE_SLOTS.in(config);
+    this.slotsFile = AgentFile.CLONE_SLOTS.pathIn(config);
   }
 
   /**
@@ -52,11 +52,11 @@ public final class CloneSlots {
    * only a few.
    */
   public synchronized List<String> create(Address source) throws IOException, SQLException {
-    String name = newName(source);
+    String name = generateSlotName(source);
     try (Connection connection = new CopySource(config, source).connectForReplication();
         Statement statement = connection.createStatement()) {
       // Under a limit of a few segments, the backup's own checkpoint would invalidate the slot.
-      if (Queries.all(connection, "SHOW max_slot_wal_keep_size", row -> row.getString(1))
+      if (Queries.queryAll(connection, "SHOW max_slot_wal_keep_size", row -> row.getString(1))
           .getFirst()
           .matches("0|\\d\\d?MB")) {
         return List.of("--create-slot", "--slot=" + name);
@@ -76,7 +76,7 @@ public final class CloneSlots {
               .lines()
               .filter(slot -> slot.startsWith(source + " "))
               .findFirst();
-      String name = earlier.isPresent() ? earlier.get().split(" ", 2)[1] : newName(source);
+      String name = earlier.isPresent() ? earlier.get().split(" ", 2)[1] : generateSlotName(source);
       statement.execute("CREATE_REPLICATION_SLOT " + name + " PHYSICAL RESERVE_WAL");
     } catch (SQLException e) {
       if (!EXISTS_OR_NONE_FREE.contains(String.valueOf(e.getSQLState()))) {
@@ -89,7 +89,7 @@ public final class CloneSlots {
     release(Optional.empty());
   }
 
-  private String newName(Address source) throws IOException {
+  private String generateSlotName(Address source) throws IOException {
     releaseAll();
     String name = PREFIX + Long.toHexString(new SecureRandom().nextLong());
     DurableFiles.write(
@@ -105,7 +105,7 @@ public final class CloneSlots {
   public void releaseIfDue(Lsn end, ChangeGate gate) {
     if (Files.exists(slotsFile)) {
       releases.start(
-          PAUSE, () -> gate.run(ChangeKind.WAL_RETENTION, () -> release(Optional.of(end))));
+          INTERVAL, () -> gate.run(ChangeKind.WAL_RETENTION, () -> release(Optional.of(end))));
     }
   }
 
@@ -138,7 +138,7 @@ public final class CloneSlots {
     }
     try (Connection connection = new CopySource(config, source.get()).connectForReplication();
         Statement statement = connection.createStatement()) {
-      if (end.isPresent() && end(statement).bytesSince(end.get()) > CAUGHT_UP_BYTES) {
+      if (end.isPresent() && queryWalEnd(statement).bytesSince(end.get()) > CAUGHT_UP_BYTES) {
         return false;
       }
       statement.execute("DROP_REPLICATION_SLOT " + words[1]);
@@ -148,7 +148,7 @@ public final class CloneSlots {
     }
   }
 
-  private static Lsn end(Statement statement) throws SQLException {
+  private static Lsn queryWalEnd(Statement statement) throws SQLException {
     try (ResultSet row = statement.executeQuery("IDENTIFY_SYSTEM")) {
       row.next();
       return Lsn.parse(row.getString("xlogpos"));

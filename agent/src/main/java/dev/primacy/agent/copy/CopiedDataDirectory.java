@@ -31,12 +31,12 @@ public record CopiedDataDirectory(DataDirectory directory) {
     EditedFiles edited = new HostFileBackup(config).restoreInto(directory.path());
     DurableFiles.write(
         directory.autoConfFile(),
-        InheritedFiles.settingsByHand(directory, edited)
-            .with(OwnedSettings.detached(config, directory.majorVersion()))
-            .text());
-    new StandbyNote(directory).put();
-    new HostOwnedFiles(config).put(directory.path(), edited);
-    new CopySource(config, source).fetchHistory(directory.history());
+        InheritedFiles.chooseAlterSystemSettings(directory, edited)
+            .with(OwnedSettings.buildDetachedSettings(config, directory.readMajorVersion()))
+            .format());
+    new StandbyNote(directory).write();
+    new HostOwnedFiles(config).writeInto(directory.path(), edited);
+    new CopySource(config, source).fetchHistory(directory.historyFiles());
     DataFiles.keepGroupAccess(config.dataDir(), directory);
     directory.writeToken(token);
   }

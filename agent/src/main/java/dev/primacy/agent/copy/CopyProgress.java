@@ -17,7 +17,7 @@ public final class CopyProgress {
   private long firstBytes;
   private long firstNanos;
 
-  public synchronized void note(Copying progress, long nowNanos) {
+  public synchronized void record(Copying progress, long nowNanos) {
     if (last.filter(before -> before.getMethod().equals(progress.getMethod())).isEmpty()) {
       firstBytes = progress.getDoneBytes();
       firstNanos = nowNanos;
@@ -25,12 +25,12 @@ public final class CopyProgress {
     last = Optional.of(progress);
   }
 
-  public synchronized void end() {
+  public synchronized void clear() {
     last = Optional.empty();
   }
 
   /** Returns the progress of the running copy. While it stalls, the time left grows. */
-  public synchronized Optional<Copying> at(long nowNanos) {
+  public synchronized Optional<Copying> getProgressAt(long nowNanos) {
     return last.map(progress -> {
       long copied = progress.getDoneBytes() - firstBytes;
       long left = progress.getTotalBytes() - progress.getDoneBytes();

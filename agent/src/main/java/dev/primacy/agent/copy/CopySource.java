@@ -81,7 +81,7 @@ public final class CopySource {
   }
 
   /** Returns the statements that grant these rights, for the database {@link OwnDatabase#NAME}. */
-  public static List<String> rights(String role) {
+  public static List<String> buildGrantStatements(String role) {
     return List.of(
         "grant execute on function primacy.checkpoint() to " + role,
         "grant usage on schema primacy to " + role,
@@ -107,7 +107,7 @@ public final class CopySource {
     // A slow source is waited for. These end the wait for a host that is gone.
     parameters.put("keepalives_idle", "30");
     parameters.put("keepalives_interval", "30");
-    return new ConnInfo(parameters).text();
+    return new ConnInfo(parameters).format();
   }
 
   /**
@@ -116,16 +116,16 @@ public final class CopySource {
    * version 15 then finds nothing to do and reports success. The checkpoint writes all changed
    * pages, so only the deadline limits it.
    */
-  public EffectOutcome checkpoint(Deadline deadline) throws SQLException, IOException {
+  public EffectOutcome runCheckpoint(Deadline deadline) throws SQLException, IOException {
     try (Connection connection = connect()) {
-      Optional<String> distrust = OwnDatabase.whyUntrusted(connection);
+      Optional<String> distrust = OwnDatabase.explainIfUntrusted(connection);
       if (distrust.isPresent()) {
         return EffectOutcome.failed(distrust.get());
       }
       Statement statement = connection.createStatement(); // ends with the connection
       try (ResultSet row =
           statement.executeQuery("select timeline_id from pg_control_checkpoint()")) {
-        if (row.next() && row.getInt(1) == WalFileNames.timelineOf(segment())) {
+        if (row.next() && row.getInt(1) == WalFileNames.parseTimeline(readCurrentSegmentName())) {
           return EffectOutcome.DONE; // another one would only remove WAL
         }
       }
@@ -151,7 +151,7 @@ public final class CopySource {
   }
 
   /** Returns the directories of the tablespaces outside the data directory, by OID. */
-  public SortedMap<Long, Path> tablespaces() throws SQLException, IOException {
+  public SortedMap<Long, Path> readTablespaces() throws SQLException, IOException {
     SortedMap<Long, Path> locations = new TreeMap<>();
     try (Connection connection = connect();
         Statement statement = connection.createStatement();
@@ -167,12 +167,12 @@ public final class CopySource {
    * Returns one of the things beside the source's tablespaces, if these are too large for {@code
    * pg_rewind} to copy them in vain.
    */
-  public Optional<Path> largeForeignFile() throws SQLException, IOException {
+  public Optional<Path> findLargeForeignFile() throws SQLException, IOException {
     return query(BESIDE_TABLESPACES, row -> Path.of(row.getString(1))).stream().findFirst();
   }
 
   /** Returns the name of the segment file that the source is writing. */
-  public String segment() throws SQLException, IOException {
+  public String readCurrentSegmentName() throws SQLException, IOException {
     return query("select pg_walfile_name(pg_current_wal_flush_lsn())", row -> row.getString(1))
         .getFirst();
   }
@@ -180,7 +180,7 @@ public final class CopySource {
   private <T> List<T> query(String sql, SuperuserSession.Reader<T> reader)
       throws SQLException, IOException {
     try (Connection connection = connect()) {
-      return Queries.all(connection, sql, reader);
+      return Queries.queryAll(connection, sql, reader);
     }
   }
 
@@ -189,13 +189,14 @@ public final class CopySource {
    * may not see {@code primary_conninfo}, but it may read the file. An agent reports its standby as
    * detached only if that file names no upstream.
    */
-  public Optional<Upstream> upstream() throws SQLException, IOException {
+  public Optional<Upstream> readUpstream() throws SQLException, IOException {
     String sql = "select pg_read_binary_file('postgresql.auto.conf') where pg_is_in_recovery()";
     try (Connection connection = connectEvenIfFull()) {
-      return Queries.all(connection, sql, row -> TextWithAnyBytes.decode(row.getBytes(1))).stream()
+      return Queries.queryAll(connection, sql, row -> TextWithAnyBytes.decode(row.getBytes(1)))
+          .stream()
           .findFirst()
-          .flatMap(text -> AutoConf.parse(text).value(OwnedSettings.PRIMARY_CONNINFO))
-          .flatMap(ConnInfo::upstream);
+          .flatMap(text -> AutoConf.parse(text).getValue(OwnedSettings.PRIMARY_CONNINFO))
+          .flatMap(ConnInfo::parseUpstream);
     }
   }
 
@@ -203,7 +204,7 @@ public final class CopySource {
     try {
       return connect();
     } catch (SQLException e) {
-      if (!SuperuserSession.lacksRoom(e)) {
+      if (!SuperuserSession.isOutOfConnections(e)) {
         throw e;
       }
       return connectAsWalsender();
@@ -213,7 +214,7 @@ public final class CopySource {
   /** Which database a server has, and where its flushed WAL ends. */
   public record Identity(long systemId, int timeline, Lsn end) {}
 
-  public Identity identify() throws SQLException, IOException {
+  public Identity identifySystem() throws SQLException, IOException {
     try (Connection connection = connectForReplication();
         Statement statement = connection.createStatement();
         ResultSet row = statement.executeQuery("IDENTIFY_SYSTEM")) {
@@ -267,7 +268,7 @@ public final class CopySource {
    * that follows this node later requests all of them.
    */
   void fetchHistory(HistoryFiles copy) throws SQLException, IOException {
-    fetchHistory(copy, copy.newestNumber());
+    fetchHistory(copy, copy.findNewestNumber());
   }
 
   /** Fetches the missing history files up to that of the timeline {@code own}. */
@@ -279,7 +280,7 @@ public final class CopySource {
         Statement statement = connection.createStatement()) {
       for (int timeline = 2; timeline <= own; timeline++) {
         if (!copy.exists(timeline)) {
-          Optional<String> text = historyFile(statement, timeline);
+          Optional<String> text = fetchHistoryFile(statement, timeline);
           if (text.isPresent()) {
             DurableFiles.write(copy.file(timeline), text.get());
           }
@@ -289,12 +290,14 @@ public final class CopySource {
   }
 
   /** Returns the first timeline from {@code first} on of which the source has a twin. */
-  public OptionalInt twin(HistoryFiles own, int first) throws SQLException, IOException {
-    int newest = own.newestNumber();
+  public OptionalInt findTwinTimeline(HistoryFiles own, int first)
+      throws SQLException, IOException {
+    int newest = own.findNewestNumber();
     try (Connection connection = connectForReplication();
         Statement statement = connection.createStatement()) {
       for (int timeline = Math.max(2, first); timeline <= newest; timeline++) {
-        if (new TwinTimelines(own).isTwin(timeline, historyFile(statement, timeline).orElse(""))) {
+        if (new TwinTimelines(own)
+            .isTwin(timeline, fetchHistoryFile(statement, timeline).orElse(""))) {
           return OptionalInt.of(timeline);
         }
       }
@@ -302,7 +305,7 @@ public final class CopySource {
     return OptionalInt.empty();
   }
 
-  private static Optional<String> historyFile(Statement statement, int timeline)
+  private static Optional<String> fetchHistoryFile(Statement statement, int timeline)
       throws SQLException {
     try (ResultSet file = statement.executeQuery("TIMELINE_HISTORY " + timeline)) {
       return file.next()
@@ -338,10 +341,10 @@ public final class CopySource {
     options.forEach(properties::setProperty);
     properties.setProperty("user", config.replication().user());
     properties.setProperty(
-        "password", HostOwnedFiles.password(config.replication().passwordFile()));
+        "password", HostOwnedFiles.readPassword(config.replication().passwordFile()));
     config
         .tlsDirectory()
-        .options(address)
+        .buildLibpqOptions(address)
         .forEach((key, value) -> properties.setProperty(DRIVER_KEYS.getOrDefault(key, key), value));
     properties.remove("sslcert"); // unlike libpq, the driver fails if that file is missing
     properties.setProperty("sslhostnameverifier", ServerNames.class.getName());

@@ -48,38 +48,38 @@ public final class CopySpace {
    * Whether {@code bytes} more would nearly fill the disk. A full disk would do more harm than a
    * node that comes back later.
    */
-  public static boolean lacks(Path place, long bytes) throws IOException {
-    return room(place) < bytes;
+  public static boolean lacksSpace(Path place, long bytes) throws IOException {
+    return measureUsableBytes(place) < bytes;
   }
 
-  /** Throws if {@link #lacks} holds. */
+  /** Throws if {@link #lacksSpace} holds. */
   public static void require(Path place, long bytes) throws IOException {
-    long missing = bytes - room(place);
+    long missing = bytes - measureUsableBytes(place);
     if (missing > 0) {
       throw new IOException(
           "the disk of %s is nearly full, and needs %s more"
-              .formatted(place, Amounts.bytes(missing)));
+              .formatted(place, Amounts.formatBytes(missing)));
     }
   }
 
   /** Returns how many bytes may still be written there; negative if the disk is nearly full. */
-  public static long room(Path place) throws IOException {
+  public static long measureUsableBytes(Path place) throws IOException {
     FileStore disk = Files.getFileStore(place);
-    return disk.getUsableSpace() - reserve(disk);
+    return disk.getUsableSpace() - computeReserveBytes(disk);
   }
 
   /** Returns the size of a directory's files, as far as they can be counted in time. */
-  public static long sizeOf(Path path, Deadline deadline) {
+  public static long measureSize(Path path, Deadline deadline) {
     String[] names = path.toFile().list();
     return names == null
         ? path.toFile().length()
         : Stream.of(names)
             .takeWhile(_ -> !deadline.hasPassed())
-            .mapToLong(name -> sizeOf(path.resolve(name), deadline))
+            .mapToLong(name -> measureSize(path.resolve(name), deadline))
             .sum();
   }
 
-  private static long reserve(FileStore disk) throws IOException {
+  private static long computeReserveBytes(FileStore disk) throws IOException {
     return DiskSpace.computeReserve(disk.getTotalSpace());
   }
 
@@ -89,7 +89,7 @@ public final class CopySpace {
       Optional<Copying> progress = CopyProgress.parse(line);
       if (progress.isPresent() && shortage.isEmpty()) {
         Copying copy = progress.get();
-        shortage = shortage(copy.getTotalBytes() - copy.getDoneBytes());
+        shortage = describeShortage(copy.getTotalBytes() - copy.getDoneBytes());
       }
       return shortage.isPresent();
     } catch (IOException e) {
@@ -97,25 +97,25 @@ public final class CopySpace {
     }
   }
 
-  private Optional<String> shortage(long rest) throws IOException {
-    Set<FileStore> disks = disks();
+  private Optional<String> describeShortage(long rest) throws IOException {
+    Set<FileStore> disks = listDisks();
     long free = 0;
     for (FileStore disk : disks) {
-      free += Math.max(0, disk.getUsableSpace() - reserve(disk));
+      free += Math.max(0, disk.getUsableSpace() - computeReserveBytes(disk));
     }
     if (free < rest && disks.stream().noneMatch(d -> COMPRESSING.contains(d.type()))) {
       return Optional.of(describe(rest, disks));
     }
     // Each disk gets only a part of the copy, and how much is not known beforehand.
     for (Path place : Stream.concat(places.stream(), wal.stream()).toList()) {
-      if (lacks(place, 0)) {
-        return Optional.of("the disk of %s is nearly full; %s".formatted(place, remedy()));
+      if (lacksSpace(place, 0)) {
+        return Optional.of("the disk of %s is nearly full; %s".formatted(place, describeRemedy()));
       }
     }
     return Optional.empty();
   }
 
-  private Set<FileStore> disks() throws IOException {
+  private Set<FileStore> listDisks() throws IOException {
     Set<FileStore> disks = new HashSet<>();
     for (Path place : places) {
       disks.add(Files.getFileStore(place));
@@ -128,11 +128,11 @@ public final class CopySpace {
     return "%s; %s (%s)"
         .formatted(
             DiskSpace.describeFull(disks).orElse("the copy does not fit beside the old data"),
-            remedy(),
+            describeRemedy(),
             failure);
   }
 
-  private String remedy() {
+  private String describeRemedy() {
     return "free some space; or, to have this node's old data deleted before the next attempt, type on its host: touch "
         + signal;
   }
@@ -144,11 +144,11 @@ public final class CopySpace {
     }
     String where = places.stream().map(Path::toString).collect(Collectors.joining(" and "));
     return "the copy needs %d MB beside the old data, but only %d MB are free at %s; %s"
-        .formatted(rest / MEGABYTE, free / MEGABYTE, where, remedy());
+        .formatted(rest / MEGABYTE, free / MEGABYTE, where, describeRemedy());
   }
 
   /** Fails if the copy was ended because of too little space. */
-  public EffectOutcome outcome() {
+  public EffectOutcome failIfOutOfSpace() {
     return shortage.<EffectOutcome>map(EffectOutcome::failed).orElse(EffectOutcome.DONE);
   }
 }

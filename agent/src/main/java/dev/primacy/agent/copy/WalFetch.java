@@ -39,24 +39,24 @@ public final class WalFetch {
    * @param first the first segment file to fetch; an existing one is replaced
    * @param until the end; must be before the source's flush position
    */
-  public EffectOutcome into(DataDirectory copy, String first, Lsn until, Deadline deadline)
+  public EffectOutcome fetchInto(DataDirectory copy, String first, Lsn until, Deadline deadline)
       throws IOException {
-    Path draft = draftIn(copy);
+    Path draft = draftDirectory(copy);
     DurableFiles.deleteTree(draft);
     Files.createDirectory(draft);
     // pg_receivewal has no option for the start. It continues with the newest file that it finds.
     Files.createFile(draft.resolve(first + PARTIAL));
     EffectOutcome received =
         EffectOutcome.of(
-            new ProgramRunner(command(draft, until))
-                .with(SessionOptions.environment(config, source))
-                .inEnglish()
+            new ProgramRunner(buildCommand(draft, until))
+                .withEnvironment(SessionOptions.buildEnvironment(config, source))
+                .withEnglishOutput()
                 .run(deadline));
     if (received instanceof EffectOutcome.Done) {
       try (DirectoryStream<Path> files = Files.newDirectoryStream(draft)) {
         for (Path file : files) {
           String name = String.valueOf(file.getFileName()).replace(PARTIAL, "");
-          DurableFiles.move(file, copy.wal().resolve(name));
+          DurableFiles.move(file, copy.walDirectory().resolve(name));
         }
       }
     }
@@ -64,13 +64,13 @@ public final class WalFetch {
     return received;
   }
 
-  public static Path draftIn(DataDirectory copy) {
-    return copy.wal().resolve(AgentFile.CLONE_WAL.fileName());
+  public static Path draftDirectory(DataDirectory copy) {
+    return copy.walDirectory().resolve(AgentFile.CLONE_WAL.fileName());
   }
 
-  private List<String> command(Path draft, Lsn until) {
+  private List<String> buildCommand(Path draft, Lsn until) {
     return List.of(
-        config.program("pg_receivewal").toString(),
+        config.programPath("pg_receivewal").toString(),
         "--directory=" + draft,
         "--endpos=" + until,
         "--no-loop",

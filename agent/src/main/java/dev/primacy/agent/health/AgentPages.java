@@ -41,11 +41,12 @@ public final class AgentPages {
     try {
       HttpServer http = HttpPort.open(new InetSocketAddress(address.host(), address.port()), tls);
       UnaryOperator<HttpHandler> guarded =
-          page -> HttpPort.guarded(tls, HttpPort.ofCluster(cluster.name(), page));
+          page ->
+              HttpPort.guardAgainstRevoked(tls, HttpPort.restrictToCluster(cluster.name(), page));
       http.createContext(MetricsPage.PATH, guarded.apply(new MetricsPage(metrics)));
       return start(http, guarded.apply(exchange -> answer(exchange, checks)));
     } catch (IOException e) {
-      throw cannotListen(address, "agent.http", e);
+      throw buildListenFailure(address, "agent.http", e);
     }
   }
 
@@ -57,7 +58,7 @@ public final class AgentPages {
           HttpPort.openToAll(new InetSocketAddress(address.host(), address.port()), tls),
           exchange -> answer(exchange, checks));
     } catch (IOException e) {
-      throw cannotListen(address, "agent.health", e);
+      throw buildListenFailure(address, "agent.health", e);
     }
   }
 
@@ -68,7 +69,7 @@ public final class AgentPages {
     return http;
   }
 
-  private static IOException cannotListen(Address address, String key, IOException cause) {
+  private static IOException buildListenFailure(Address address, String key, IOException cause) {
     return new IOException(
         "cannot listen on %s: %s; stop the program that uses this port, or choose another port (%s)"
             .formatted(address, cause.getMessage(), key),
@@ -83,7 +84,7 @@ public final class AgentPages {
         return;
       }
       String stateName =
-          checks.report().map(report -> stateName(report.server())).orElse("unknown");
+          checks.findRecentReport().map(report -> stateName(report.server())).orElse("unknown");
       byte[] body = ("{\"state\": \"" + stateName + "\"}\n").getBytes(StandardCharsets.UTF_8);
       exchange.getResponseHeaders().set("Content-Type", "application/json");
       exchange.sendResponseHeaders(status, body.length);

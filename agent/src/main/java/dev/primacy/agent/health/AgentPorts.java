@@ -46,7 +46,7 @@ public final class AgentPorts implements AutoCloseable {
 
   private record Port(Address address, boolean isRequired, Opener opener) {}
 
-  private final BackgroundTask task = BackgroundTask.named("health-port");
+  private final BackgroundTask task = BackgroundTask.create("health-port");
   private final Findings findings = new Findings();
   private final HealthChecks checks;
   private final LocalPatroni patroni;
@@ -72,14 +72,14 @@ public final class AgentPorts implements AutoCloseable {
     this.checks = checks;
     forChecks = health.orElse(new HealthAddress(http, Optional.empty()));
     patroni = new LocalPatroni(dataDir);
-    expectsPatroni = patroni.runs() || patroni.startsAtBoot();
+    expectsPatroni = patroni.isRunning() || patroni.startsAtBoot();
     sharedPort =
         expectsPatroni || patroni.hasLeftTrace()
             ? patroni.port().orElse(health.isPresent() ? forChecks.address().port() : USUAL_PORT)
             : 0;
     add(new Port(http, true, () -> AgentPages.serve(http, tls, cluster, checks, metrics)));
     if (health.isPresent()) {
-      add(healthPort(forChecks.address(), true));
+      add(createHealthPort(forChecks.address(), true));
     }
     if (expectsPatroni && http.port() == sharedPort) {
       LOGGER.warn(
@@ -90,21 +90,21 @@ public final class AgentPorts implements AutoCloseable {
 
   public synchronized void start() {
     if (!shared.isEmpty()) {
-      task.repeat(Duration.ZERO, Duration.ofMillis(INTERVAL_MILLIS), this::follow);
+      task.repeat(Duration.ZERO, Duration.ofMillis(INTERVAL_MILLIS), this::updateSharedPorts);
     }
   }
 
   /** Reads the certificate now, so that a bad one is noticed long before Patroni stops. */
-  private Port healthPort(Address address, boolean isRequired) throws IOException {
+  private Port createHealthPort(Address address, boolean isRequired) throws IOException {
     Optional<PostgresTls.KeyFiles> files = forChecks.tls();
     Optional<SSLContext> tls =
-        files.isPresent() ? Optional.of(context(files.get())) : Optional.empty();
+        files.isPresent() ? Optional.of(createSslContext(files.get())) : Optional.empty();
     return new Port(address, isRequired, () -> AgentPages.serveHealth(address, tls, checks));
   }
 
-  private static SSLContext context(PostgresTls.KeyFiles files) throws IOException {
+  private static SSLContext createSslContext(PostgresTls.KeyFiles files) throws IOException {
     try {
-      return HttpPort.presenting(files.certificate(), files.key());
+      return HttpPort.createSslContext(files.certificate(), files.key());
     } catch (IOException e) {
       throw new IOException("agent.health_tls: " + e.getMessage(), e);
     }
@@ -115,7 +115,7 @@ public final class AgentPorts implements AutoCloseable {
     Address own = forChecks.address();
     try {
       if (!own.isLoopback() && !List.of("0.0.0.0", "::").contains(own.host())) {
-        add(healthPort(new Address("127.0.0.1", own.port()), false));
+        add(createHealthPort(new Address("127.0.0.1", own.port()), false));
       }
     } catch (IOException e) {
       LOGGER.debug("there is no port for health checks on loopback", e);
@@ -131,18 +131,18 @@ public final class AgentPorts implements AutoCloseable {
   }
 
   /** Opens or closes the shared port, as Patroni comes and goes. */
-  synchronized void follow() {
+  synchronized void updateSharedPorts() {
     if (task.isShutDown()) {
       return;
     }
     if (checks.isManaged()) {
       expectsPatroni = false;
-      take();
-    } else if (patroni.runs()) {
+      openSharedPorts();
+    } else if (patroni.isRunning()) {
       expectsPatroni = true;
       followRunningPatroni();
-    } else if (checks.serverRuns() && (!expectsPatroni || patroni.isPaused())) {
-      take();
+    } else if (checks.isServerRunning() && (!expectsPatroni || patroni.isPaused())) {
+      openSharedPorts();
     }
   }
 
@@ -152,16 +152,16 @@ public final class AgentPorts implements AutoCloseable {
    */
   private void followRunningPatroni() {
     if (!patroni.hasListened()) {
-      giveBack();
+      closeSharedPorts();
       if (patroni.isPaused()) {
-        patroni.lookForListener(sharedPort);
+        patroni.findListener(sharedPort);
       }
     }
     boolean hasLeft =
         patroni.hasListened() && patroni.isPaused() && isFree(shared.getFirst().address());
     roundsFree = hasLeft ? roundsFree + 1 : 0;
     if (roundsFree > 1) {
-      take();
+      openSharedPorts();
     }
   }
 
@@ -180,7 +180,7 @@ public final class AgentPorts implements AutoCloseable {
     }
   }
 
-  private void take() {
+  private void openSharedPorts() {
     for (Port port : shared) {
       if (!open.containsKey(port) && !tryToOpen(port)) {
         return;
@@ -195,12 +195,12 @@ public final class AgentPorts implements AutoCloseable {
       tryToBind(address);
       open.put(port, port.opener().open());
       LOGGER.info("this agent now answers the health checks on {}", address);
-      report(List.of());
+      publishFindings(List.of());
       return true;
     } catch (IOException e) {
       if (port.isRequired()) {
         expectsPatroni = true; // perhaps one that the agent cannot see
-        report(
+        publishFindings(
             checks.isManaged()
                 ? List.of(
                     Findings.problem(
@@ -215,8 +215,8 @@ public final class AgentPorts implements AutoCloseable {
     }
   }
 
-  private void giveBack() {
-    report(List.of());
+  private void closeSharedPorts() {
+    publishFindings(List.of());
     for (Port port : shared) {
       HttpServer server = open.remove(port);
       if (server != null) {
@@ -226,7 +226,7 @@ public final class AgentPorts implements AutoCloseable {
     }
   }
 
-  private void report(List<ServerFinding> found) {
+  private void publishFindings(List<ServerFinding> found) {
     findings.publish("the port for health checks", found);
   }
 

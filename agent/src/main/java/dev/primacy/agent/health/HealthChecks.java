@@ -33,7 +33,7 @@ public final class HealthChecks {
   private volatile long handoverAt;
 
   /**
-   * @param requestCommit begins a test commit, whose success is passed to {@link #committed}
+   * @param requestCommit begins a test commit, whose success is passed to {@link #onCommit}
    */
   public HealthChecks(Runnable requestCommit) {
     this(requestCommit, System::nanoTime);
@@ -45,7 +45,7 @@ public final class HealthChecks {
     handoverAt = nanoTime.getAsLong() - HANDOVER.toNanos();
   }
 
-  public void reported(AgentReport report) {
+  public void onReport(AgentReport report) {
     long now = nanoTime.getAsLong();
     boolean isObserved = report.memory().goal().isObserving();
     if (report.memory().goal() instanceof Goal.Adopt
@@ -58,18 +58,18 @@ public final class HealthChecks {
       lastAnswering = Optional.of(report);
     }
     latest = Optional.of(new Timed<>(report, now));
-    Optional.of(checks(report))
-        .filter(PatroniChecks::streams)
+    Optional.of(buildChecks(report))
+        .filter(PatroniChecks::isStreaming)
         .ifPresent(checks -> lastStreaming = Optional.of(new Timed<>(checks, now)));
   }
 
   /** Takes the {@link System#nanoTime} at which an acknowledged commit began. */
-  public void committed(long begun) {
-    evidence.committed(begun);
+  public void onCommit(long begun) {
+    evidence.onCommit(begun);
   }
 
-  public void confirmed(NodeStanding standing) {
-    evidence.confirmed(standing);
+  public void onConfirmation(NodeStanding standing) {
+    evidence.onConfirmation(standing);
     lastHeard = evidence.nodeStatus().orElse(standing);
     hadStandbys = hasStandbys() || (hadStandbys && isWithin(HANDOVER, handoverAt));
   }
@@ -84,7 +84,7 @@ public final class HealthChecks {
         .isPresent();
   }
 
-  boolean serverRuns() {
+  boolean isServerRunning() {
     return lastAnswering
         .filter(report ->
             report.server() instanceof ObservedServer.Primary
@@ -93,13 +93,13 @@ public final class HealthChecks {
   }
 
   /** Empty while the agent knows nothing recent about its server. */
-  Optional<AgentReport> report() {
+  Optional<AgentReport> findRecentReport() {
     return latest.filter(last -> isWithin(REPORT_IS_OLD, last.at())).map(Timed::value);
   }
 
   boolean passes(URI request) {
-    return report()
-        .map(this::checks)
+    return findRecentReport()
+        .map(this::buildChecks)
         .filter(checks -> checks.passes(request) || passedBeforeHandover(checks, request))
         .isPresent();
   }
@@ -111,7 +111,7 @@ public final class HealthChecks {
   private boolean passedBeforeHandover(PatroniChecks now, URI request) {
     return isWithin(HANDOVER, handoverAt)
         && now.mayServeReads()
-        && !now.streams()
+        && !now.isStreaming()
         && lastAnswering
             .filter(report -> report.server() instanceof ObservedServer.Standby)
             .isPresent()
@@ -120,18 +120,18 @@ public final class HealthChecks {
             .isPresent();
   }
 
-  private PatroniChecks checks(AgentReport report) {
+  private PatroniChecks buildChecks(AgentReport report) {
     return new PatroniChecks(
         report,
-        standing(),
+        currentStanding(),
         epoch ->
             report.memory().goal().isObserving()
                 ? isOnlyPrimary(report)
                 : evidence.isCurrent(epoch, requestCommit));
   }
 
-  private Optional<NodeStanding> standing() {
-    return evidence.nodeStatus(nanoTime.getAsLong());
+  private Optional<NodeStanding> currentStanding() {
+    return evidence.findRecentNodeStatus(nanoTime.getAsLong());
   }
 
   /**
@@ -150,7 +150,9 @@ public final class HealthChecks {
         lastHeard.getOtherPrimary()
             || (hadStandbys && report.memory().goal() instanceof Goal.Adopt);
     return isPrimary
-        && standing().map(said -> !said.getOtherPrimary()).orElse(!mayBeReplaced || hasStandbys());
+        && currentStanding()
+            .map(said -> !said.getOtherPrimary())
+            .orElse(!mayBeReplaced || hasStandbys());
   }
 
   private boolean hasStandbys() {

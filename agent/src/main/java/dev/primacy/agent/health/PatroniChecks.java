@@ -74,7 +74,7 @@ record PatroniChecks(
   }
 
   /** Whether this is a standby with a known lag. */
-  boolean streams() {
+  boolean isStreaming() {
     return report.server() instanceof ObservedServer.Standby standby
         && writeLag(standby).isPresent();
   }
@@ -101,10 +101,10 @@ record PatroniChecks(
     return report.server() instanceof ObservedServer.Standby standby
         && mayServeReads()
         && query.entrySet().stream()
-            .allMatch(filter -> fits(standby, filter.getKey(), filter.getValue()));
+            .allMatch(filter -> matchesFilter(standby, filter.getKey(), filter.getValue()));
   }
 
-  private boolean fits(ObservedServer.Standby standby, String filter, String value) {
+  private boolean matchesFilter(ObservedServer.Standby standby, String filter, String value) {
     return switch (filter) {
       case "lag" -> lagsAtMost(standby, value, true);
       case "replication_state" -> value.equals("streaming") && writeLag(standby).isPresent();

@@ -25,13 +25,13 @@ final class PrimaryEvidence {
   private NodeStanding nodeStatus = NodeStanding.getDefaultInstance();
 
   /** Takes the {@link System#nanoTime} at which an acknowledged commit began. */
-  synchronized void committed(long begun) {
+  synchronized void onCommit(long begun) {
     committedAt = begun;
     notifyAll();
   }
 
   /** Takes a manager's confirmation, unless another manager has reported a newer epoch. */
-  synchronized void confirmed(NodeStanding received) {
+  synchronized void onConfirmation(NodeStanding received) {
     if (received.getEpoch() >= nodeStatus.getEpoch() || nodeStatus().isEmpty()) {
       nodeStatus = received;
       confirmedAt = System.nanoTime();
@@ -41,10 +41,10 @@ final class PrimaryEvidence {
 
   /** Returns what the managers said last; empty if they are silent. */
   Optional<NodeStanding> nodeStatus() {
-    return nodeStatus(System.nanoTime());
+    return findRecentNodeStatus(System.nanoTime());
   }
 
-  synchronized Optional<NodeStanding> nodeStatus(long now) {
+  synchronized Optional<NodeStanding> findRecentNodeStatus(long now) {
     return Optional.of(nodeStatus)
         .filter(s ->
             (s.getEpoch() > 0 || s.getObserved())

@@ -34,14 +34,14 @@ public final class ClosedStandbyPromotion {
   public EffectOutcome run(Promote effect, Position end) throws SQLException, IOException {
     StandbyPromoter promoter = new StandbyPromoter(instance);
     return promoter
-        .prepare(effect, end.timeline().number())
+        .prepareHistoryFiles(effect, end.timeline().number())
         .then(this::promote)
         .then(() -> promoter.verifyTimeline(effect.timeline()));
   }
 
-  private boolean answers() throws IOException {
+  private boolean answersAsPrimary() throws IOException {
     try {
-      return !instance.state().inRecovery();
+      return !instance.readState().inRecovery();
     } catch (SQLException e) {
       return false; // after a session that timed out, the agent opens none for a second
     }
@@ -49,33 +49,33 @@ public final class ClosedStandbyPromotion {
 
   /** Does what {@code pg_ctl promote} does, until the server accepts connections as a primary. */
   private EffectOutcome promote() throws SQLException, IOException {
-    ServerLogExcerpt serverLog = ServerLogExcerpt.begin(instance.config());
+    ServerLogExcerpt serverLog = ServerLogExcerpt.startAtCurrentEnd(instance.config());
     boolean ready =
         instance
             .lock()
             .await(
-                instance.lock().deadline(LIMIT),
+                instance.lock().createDeadline(LIMIT),
                 INTERVAL,
                 () -> {
-                  Optional<Postmaster> running = instance.postmaster();
+                  Optional<Postmaster> running = instance.findPostmaster();
                   if (running.isEmpty()) {
                     return true;
                   }
                   if (running.get().acceptsSessions() && !instance.directory().runsAsStandby()) {
-                    return answers();
+                    return answersAsPrimary();
                   }
                   instance.directory().requestPromotion();
                   running.get().signal(Libc.SIGUSR1);
                   return false;
                 });
-    if (ready && instance.postmaster().isPresent()) {
+    if (ready && instance.findPostmaster().isPresent()) {
       return EffectOutcome.DONE;
     }
     EffectOutcome _ =
-        new ServerStopper(instance).run(Deadline.in(instance.config().times().effect()));
+        new ServerStopper(instance).stop(Deadline.after(instance.config().times().effect()));
     instance.directory().putStandbySignal();
     return EffectOutcome.failed(
         "the server did not become ready as a primary: "
-            + serverLog.failedRecovery().orElse("see " + instance.config().serverLog()));
+            + serverLog.findRecoveryFailure().orElse("see " + instance.config().serverLog()));
   }
 }

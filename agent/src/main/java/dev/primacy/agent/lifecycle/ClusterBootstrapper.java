@@ -44,14 +44,16 @@ public final class ClusterBootstrapper {
     DataDirectory directory = instance.directory();
     DataMover.of(instance.config()).recover();
     EffectOutcome made =
-        switch (directory.contents()) {
+        switch (directory.inspectContents()) {
           case DataDirectory.Contents.Nothing _ -> initialize(token, deadline);
           case DataDirectory.Contents.Foreign foreign -> EffectOutcome.failed(foreign.reason());
           case DataDirectory.Contents.Data _ ->
-              directory.isBeingBootstrapped() ? EffectOutcome.DONE : complete(token, deadline);
+              directory.isBeingBootstrapped()
+                  ? EffectOutcome.DONE
+                  : resumeExistingCluster(token, deadline);
         };
     return made instanceof EffectOutcome.Done && directory.isBeingBootstrapped()
-        ? populate(token, deadline)
+        ? startAndCreateCatalog(token, deadline)
         : made;
   }
 
@@ -63,13 +65,15 @@ public final class ClusterBootstrapper {
    * <p>The data are not marked as unfinished again. The managers may just be recording them as the
    * cluster's first, and would then find no node with data.
    */
-  private EffectOutcome complete(long token, Deadline deadline) throws SQLException, IOException {
+  private EffectOutcome resumeExistingCluster(long token, Deadline deadline)
+      throws SQLException, IOException {
     DataDirectory directory = instance.directory();
-    if (!directory.token().equals(OptionalLong.of(token))) {
+    if (!directory.readToken().equals(OptionalLong.of(token))) {
       return EffectOutcome.failed("the data directory already contains data");
     }
-    if (instance.postmaster().isPresent()) {
-      return EffectOutcome.doneIf(!instance.state().inRecovery(), "the server runs as a standby");
+    if (instance.findPostmaster().isPresent()) {
+      return EffectOutcome.doneIf(
+          !instance.readState().inRecovery(), "the server runs as a standby");
     }
     if (directory.hadDurabilityRule()) {
       return EffectOutcome.failed(
@@ -84,8 +88,8 @@ public final class ClusterBootstrapper {
 
   private EffectOutcome initialize(long token, Deadline deadline) throws SQLException, IOException {
     LocalServerSettings config = instance.config();
-    Path draft = instance.replacementPaths().created();
-    Optional<String> obstacle = DataMountCheck.obstacle(config);
+    Path draft = instance.replacementPaths().bootstrapDirectory();
+    Optional<String> obstacle = DataMountCheck.findObstacle(config);
     if (obstacle.isPresent()) {
       return EffectOutcome.failed(obstacle.get());
     }
@@ -95,8 +99,9 @@ public final class ClusterBootstrapper {
     EffectOutcome initialized =
         instance
             .lock()
-            .withoutLock(
-                () -> EffectOutcome.of(new ProgramRunner(initdb(config, draft)).run(deadline)));
+            .runWithoutLock(() ->
+                EffectOutcome.of(
+                    new ProgramRunner(buildInitdbCommand(config, draft)).run(deadline)));
     if (initialized instanceof EffectOutcome.Failed) {
       return initialized;
     }
@@ -105,19 +110,21 @@ public final class ClusterBootstrapper {
     made.writeToken(token);
     DurableFiles.write(
         made.autoConfFile(),
-        made.autoConf().with(OwnedSettings.detached(config, made.majorVersion())).text());
+        made.readAutoConf()
+            .with(OwnedSettings.buildDetachedSettings(config, made.readMajorVersion()))
+            .format());
     // The rules that initdb writes would let in every user of this host.
     DurableFiles.delete(draft.resolve("pg_hba.conf"));
-    new HostOwnedFiles(config).put(draft, EditedFiles.NONE);
+    new HostOwnedFiles(config).writeInto(draft, EditedFiles.NONE);
     DataFiles.keepGroupAccess(config.dataDir(), made);
     mover.moveIn(draft);
     return EffectOutcome.DONE;
   }
 
-  private static List<String> initdb(LocalServerSettings config, Path directory)
+  private static List<String> buildInitdbCommand(LocalServerSettings config, Path directory)
       throws IOException {
-    List<String> command = new InitdbOptions(config).command(directory);
-    command.addAll(SeparateWalDisk.option(config, directory));
+    List<String> command = new InitdbOptions(config).buildCommand(directory);
+    command.addAll(SeparateWalDisk.buildWaldirOption(config, directory));
     return command;
   }
 
@@ -134,18 +141,19 @@ public final class ClusterBootstrapper {
   }
 
   /** Starts the new server and creates its roles and schema. */
-  private EffectOutcome populate(long token, Deadline deadline) throws SQLException, IOException {
+  private EffectOutcome startAndCreateCatalog(long token, Deadline deadline)
+      throws SQLException, IOException {
     DataDirectory directory = instance.directory();
     directory.writeToken(token);
     EffectOutcome started =
-        instance.postmaster().isEmpty() ? startAsPrimary(deadline) : EffectOutcome.DONE;
+        instance.findPostmaster().isEmpty() ? startAsPrimary(deadline) : EffectOutcome.DONE;
     if (started instanceof EffectOutcome.Failed) {
       return started;
     }
     createSchema(); // before any other role exists that could take its name
     createRoles();
     directory.putStandbySignal();
-    directory.endBootstrap();
+    directory.finishBootstrap();
     return EffectOutcome.DONE;
   }
 
@@ -164,7 +172,7 @@ public final class ClusterBootstrapper {
       throws SQLException, IOException {
     CatalogObjects objects = new CatalogObjects(instance.session());
     objects.createRole(name, attributes);
-    objects.setPassword(name, HostOwnedFiles.password(passwordFile));
+    objects.setPassword(name, HostOwnedFiles.readPassword(passwordFile));
   }
 
   private void createSchema() throws SQLException, IOException {

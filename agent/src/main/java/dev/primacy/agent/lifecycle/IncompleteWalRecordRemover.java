@@ -43,13 +43,13 @@ public final class IncompleteWalRecordRemover {
    */
   Optional<Position> find(IncarnationObservations observations, ServerState state)
       throws IOException {
-    Optional<Lsn> last = observations.settledEnd(state);
+    Optional<Lsn> last = observations.findFinalWalEnd(state);
     if (last.isEmpty()) {
       return Optional.empty();
     }
     WholeRecords records =
-        new WholeRecords(instance.directory().wal(), state.settings().segmentBytes());
-    Optional<Position> end = WalEndFinder.at(instance.directory(), last.get(), state);
+        new WholeRecords(instance.directory().walDirectory(), state.settings().segmentBytes());
+    Optional<Position> end = WalEndFinder.findEndUpTo(instance.directory(), last.get(), state);
     return end.isPresent()
             && records.continuesInNextSegment(end.get().timeline().number(), end.get().lsn())
         ? end
@@ -58,9 +58,9 @@ public final class IncompleteWalRecordRemover {
 
   /** Stops the server, and removes the record that begins at {@code start}. */
   EffectOutcome remove(Position start, Deadline deadline) throws SQLException, IOException {
-    EffectOutcome stopped = new ServerStopper(instance).run(deadline);
+    EffectOutcome stopped = new ServerStopper(instance).stop(deadline);
     if (stopped instanceof EffectOutcome.Done) {
-      instance.directory().segments().removeIncomplete(start, new WalOriginals(instance)::keep);
+      instance.directory().segments().removeIncomplete(start, new WalOriginals(instance)::saveCopy);
     }
     return stopped;
   }
@@ -71,15 +71,16 @@ public final class IncompleteWalRecordRemover {
    */
   public void removeIfNeeded(ObservedServer.Standby standby) throws SQLException, IOException {
     if (standby.upstream().isEmpty()
-        || instance.directory().history().newestNumber() == standby.end().timeline().number()) {
+        || instance.directory().historyFiles().findNewestNumber()
+            == standby.end().timeline().number()) {
       return;
     }
-    Lsn awaited = instance.state().received().orElse(Lsn.ZERO);
+    Lsn awaited = instance.readState().received().orElse(Lsn.ZERO);
     if (instance.directory().segments().isStartSkipped(standby.end(), awaited)) {
       LOGGER.warn(
           "the last record of the WAL is incomplete; PostgreSQL starts again without that record");
       // If the server cannot be stopped now, the next observation tries again.
-      EffectOutcome _ = remove(standby.end(), Deadline.in(instance.config().times().effect()));
+      EffectOutcome _ = remove(standby.end(), Deadline.after(instance.config().times().effect()));
     }
   }
 }

@@ -32,21 +32,21 @@ public final class InterruptedPromotion {
 
   public InterruptedPromotion(LocalInstance instance) {
     this.instance = instance;
-    this.history = instance.directory().history();
+    this.history = instance.directory().historyFiles();
   }
 
   /** Forgets this server's own promotion if it wrote no record. The server must be down. */
-  void forgetOwn(Deadline deadline) throws IOException {
+  void deleteOwnHistoryFiles(Deadline deadline) throws IOException {
     DataDirectory directory = instance.directory();
-    int newest = history.newestNumber();
-    if (newest <= directory.checkpointTimeline()
+    int newest = history.findNewestNumber();
+    if (newest <= directory.readCheckpointTimeline()
         || Files.exists(new StandbyNote(directory).file())
-        || directory.segments().hasRecordAt(newest, history.forks(newest).getLast().lsn())) {
+        || directory.segments().hasRecordAt(newest, history.readForks(newest).getLast().lsn())) {
       return;
     }
     // The record may only be damaged. The control file names a timeline before its first commit.
     if (ControlData.of(instance.config(), directory, deadline).timeline() < newest) {
-      new WalOriginals(instance).keep(history.file(newest));
+      new WalOriginals(instance).saveCopy(history.file(newest));
       history.delete(history.file(newest));
     }
   }
@@ -62,17 +62,19 @@ public final class InterruptedPromotion {
     List<Path> files =
         end.isEmpty() || history.exists(ordered.number())
             ? List.of()
-            : new TwinTimelines(history).unreached(end.get().timeline().number(), Lineage.FIRST);
-    return files.isEmpty() ? EffectOutcome.DONE : forget(files, deadline);
+            : new TwinTimelines(history)
+                .listUnreachedHistoryFiles(end.get().timeline().number(), Lineage.FIRST);
+    return files.isEmpty() ? EffectOutcome.DONE : stopAndDeleteHistoryFiles(files, deadline);
   }
 
   /** Stops the server and deletes history files. Only a start makes PostgreSQL forget them. */
-  EffectOutcome forget(List<Path> files, Deadline deadline) throws SQLException, IOException {
-    if (new ServerStopper(instance).run(deadline) instanceof EffectOutcome.Failed failed) {
+  EffectOutcome stopAndDeleteHistoryFiles(List<Path> files, Deadline deadline)
+      throws SQLException, IOException {
+    if (new ServerStopper(instance).stop(deadline) instanceof EffectOutcome.Failed failed) {
       return failed;
     }
     for (Path file : files) {
-      new WalOriginals(instance).keep(file);
+      new WalOriginals(instance).saveCopy(file);
       history.delete(file);
     }
     return EffectOutcome.failed(

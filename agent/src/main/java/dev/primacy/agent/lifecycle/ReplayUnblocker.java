@@ -52,7 +52,7 @@ public final class ReplayUnblocker {
 
   private final LocalInstance instance;
   private volatile boolean acknowledges;
-  private Deadline next = Deadline.in(Duration.ZERO);
+  private Deadline next = Deadline.after(Duration.ZERO);
 
   /**
    * @param acknowledges whether the node may be a synchronous standby; otherwise its readers stay
@@ -77,23 +77,23 @@ public final class ReplayUnblocker {
     if (mayRest || (standby.receiving() && !next.hasPassed())) {
       return;
     }
-    next = Deadline.in(INTERVAL);
+    next = Deadline.after(INTERVAL);
     SuperuserSession session = instance.session();
     // That pause would never end, and commits with remote_apply would wait for it.
-    if (session.one(IS_PAUSED, row -> row.getBoolean(1))
+    if (session.queryOne(IS_PAUSED, row -> row.getBoolean(1))
         && StandbyLimits.areTooLow(session, instance.config())) {
       LOGGER.warn(
           "PostgreSQL is restarted: it replays no WAL, because the primary has a higher max_connections or a similar limit");
-      EffectOutcome _ = new ServerStopper(instance).beginCleanly();
+      EffectOutcome _ = new ServerStopper(instance).beginCleanStop();
       return;
     }
-    if (!session.one(GETS_NO_WAL, row -> row.getBoolean(1))) {
+    if (!session.queryOne(GETS_NO_WAL, row -> row.getBoolean(1))) {
       return;
     }
     resume(session);
     if (acknowledges
-        && instance.state().heldUp().equals(Optional.of(ReplayBlockReason.IN_CONFLICT))) {
-      endReaders(session);
+        && instance.readState().heldUp().equals(Optional.of(ReplayBlockReason.IN_CONFLICT))) {
+      terminateBlockingSessions(session);
     }
   }
 
@@ -109,7 +109,7 @@ public final class ReplayUnblocker {
    * max_standby_streaming_delay} allows, perhaps forever, and reads no new value meanwhile. Readers
    * can repeat their queries, but no client may be able to write until then.
    */
-  public static void endReaders(SuperuserSession session) throws SQLException {
+  public static void terminateBlockingSessions(SuperuserSession session) throws SQLException {
     int ended = session.query(READERS_IN_THE_WAY, row -> true).size();
     if (ended > 0) {
       LOGGER.warn(

@@ -55,10 +55,10 @@ public record ServerLogExcerpt(LocalServerSettings config, SortedMap<Path, Long>
       Pattern.compile(
           "FATAL: .*(primary|WAL stream|walreceiver due to timeout|\"pg_wal/).*|LOG: (new timeline|incorrect resource manager|primary server contains no more).*");
 
-  public static ServerLogExcerpt begin(LocalServerSettings config) throws IOException {
+  public static ServerLogExcerpt startAtCurrentEnd(LocalServerSettings config) throws IOException {
     SortedMap<Path, Long> sizes = new TreeMap<>();
     sizes.put(config.serverLog(), config.serverLog().toFile().length());
-    collectorFile(config).ifPresent(file -> sizes.put(file, file.toFile().length()));
+    findCollectorFile(config).ifPresent(file -> sizes.put(file, file.toFile().length()));
     return new ServerLogExcerpt(config, sizes);
   }
 
@@ -66,27 +66,29 @@ public record ServerLogExcerpt(LocalServerSettings config, SortedMap<Path, Long>
    * Returns the last fatal message with the lines around it, or else the last lines. Waits for the
    * logging collector, which writes the last messages after the server has ended.
    */
-  String reason() throws IOException, SQLException {
+  String readFailureReason() throws IOException, SQLException {
     var _ =
-        Deadline.in(COLLECTED)
-            .await(INTERVAL, () -> find(ServerLogExcerpt::fatal).isPresent() || !isCollected());
-    Optional<String> reason = find(ServerLogExcerpt::fatal);
+        Deadline.after(COLLECTED)
+            .await(
+                INTERVAL,
+                () -> find(ServerLogExcerpt::findFatalMessage).isPresent() || !isCollected());
+    Optional<String> reason = find(ServerLogExcerpt::findFatalMessage);
     return reason.isPresent()
         ? reason.get()
-        : last(
-            lines(
+        : joinLastLines(
+            readNewLines(
                 isCollected()
-                    ? collectorFile(config).orElse(config.serverLog())
+                    ? findCollectorFile(config).orElse(config.serverLog())
                     : config.serverLog()));
   }
 
   private boolean isCollected() throws IOException {
-    return lines(config.serverLog()).stream().anyMatch(line -> line.contains(COLLECTOR));
+    return readNewLines(config.serverLog()).stream().anyMatch(line -> line.contains(COLLECTOR));
   }
 
   /** Returns why a running recovery failed; empty if it did not. */
-  public Optional<String> failedRecovery() throws IOException {
-    return find(ServerLogExcerpt::beforeRecoveryFailed);
+  public Optional<String> findRecoveryFailure() throws IOException {
+    return find(ServerLogExcerpt::findLinesBeforeRecoveryFailure);
   }
 
   /** Returns the message with which the last crash began; empty if none was logged. */
@@ -139,13 +141,13 @@ public record ServerLogExcerpt(LocalServerSettings config, SortedMap<Path, Long>
 
   private Optional<String> find(Function<List<String>, Optional<String>> reason)
       throws IOException {
-    Optional<String> found = reason.apply(lines(config.serverLog()));
-    Optional<Path> collected = found.isPresent() ? Optional.empty() : collectorFile(config);
-    return collected.isPresent() ? reason.apply(lines(collected.get())) : found;
+    Optional<String> found = reason.apply(readNewLines(config.serverLog()));
+    Optional<Path> collected = found.isPresent() ? Optional.empty() : findCollectorFile(config);
+    return collected.isPresent() ? reason.apply(readNewLines(collected.get())) : found;
   }
 
   /** Returns the file that the logging collector has written to. */
-  private static Optional<Path> collectorFile(LocalServerSettings config) throws IOException {
+  private static Optional<Path> findCollectorFile(LocalServerSettings config) throws IOException {
     Path names = config.dataDir().resolve("current_logfiles");
     if (!Files.exists(names)) {
       return Optional.empty();
@@ -156,7 +158,7 @@ public record ServerLogExcerpt(LocalServerSettings config, SortedMap<Path, Long>
         .findFirst();
   }
 
-  private static Optional<String> fatal(List<String> lines) {
+  private static Optional<String> findFatalMessage(List<String> lines) {
     for (int i = lines.size() - 1; i >= 0; i--) {
       if (lines.get(i).contains("FATAL:") || lines.get(i).contains("PANIC:")) {
         int first = Math.max(0, i - LINES_BEFORE);
@@ -166,13 +168,13 @@ public record ServerLogExcerpt(LocalServerSettings config, SortedMap<Path, Long>
     return Optional.empty();
   }
 
-  private static Optional<String> beforeRecoveryFailed(List<String> lines) {
+  private static Optional<String> findLinesBeforeRecoveryFailure(List<String> lines) {
     List<String> before =
         lines.stream().takeWhile(line -> !line.contains(RECOVERY_FAILED)).toList();
-    return before.size() == lines.size() ? Optional.empty() : Optional.of(last(before));
+    return before.size() == lines.size() ? Optional.empty() : Optional.of(joinLastLines(before));
   }
 
-  private static String last(List<String> lines) {
+  private static String joinLastLines(List<String> lines) {
     return join(lines.stream().skip(Math.max(0, lines.size() - LINES)));
   }
 
@@ -181,7 +183,7 @@ public record ServerLogExcerpt(LocalServerSettings config, SortedMap<Path, Long>
   }
 
   /** Returns the last whole lines that were added to a file. */
-  private List<String> lines(Path logFile) throws IOException {
+  private List<String> readNewLines(Path logFile) throws IOException {
     if (!Files.exists(logFile)) {
       return List.of(); // somebody else has started the server, and it logs elsewhere
     }

@@ -26,13 +26,13 @@ import java.time.Duration;
 public final class ServerLogRotation {
 
   private static final long LARGEST = 64L << 20;
-  private static final Duration PAUSE = Duration.ofSeconds(10);
+  private static final Duration INTERVAL = Duration.ofSeconds(10);
   private static final FileAttribute<?> OWNER_ONLY =
       PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
 
   private final Path logFile;
   private final long largest;
-  private final BackgroundTask rotations = BackgroundTask.named("server-log");
+  private final BackgroundTask rotations = BackgroundTask.create("server-log");
 
   public ServerLogRotation(Path logFile) {
     this(logFile, LARGEST);
@@ -55,7 +55,7 @@ public final class ServerLogRotation {
   /** Begins to move the content to a second file if there is too much. */
   public void rotateIfNeeded(ChangeGate gate) {
     if (logFile.toFile().length() > largest) {
-      rotations.start(PAUSE, () -> gate.run(ChangeKind.STATE_DIRECTORY, this::move));
+      rotations.start(INTERVAL, () -> gate.run(ChangeKind.STATE_DIRECTORY, this::move));
     }
   }
 
@@ -65,7 +65,7 @@ public final class ServerLogRotation {
     Files.deleteIfExists(old);
     try (FileChannel from = FileChannel.open(logFile, READ, WRITE)) {
       long kept = Math.min(from.size(), largest);
-      if (!CopySpace.lacks(DurableFiles.parentOf(logFile), kept)) {
+      if (!CopySpace.lacksSpace(DurableFiles.parentOf(logFile), kept)) {
         create(old);
         try (FileChannel to = FileChannel.open(old, WRITE)) {
           from.position(from.size() - kept);

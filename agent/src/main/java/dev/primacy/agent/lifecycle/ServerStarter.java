@@ -50,47 +50,49 @@ public final class ServerStarter {
    * Starts the server as a standby without an upstream, with the sentinel as durability rule, even
    * if it was a primary.
    */
-  public EffectOutcome detached(Deadline deadline) throws SQLException, IOException {
+  public EffectOutcome startDetached(Deadline deadline) throws SQLException, IOException {
     return startDetached(false, deadline);
   }
 
   /**
-   * Like {@link #detached}, but lets a primary that was stopped cleanly lower {@code
+   * Like {@link #startDetached}, but lets a primary that was stopped cleanly lower {@code
    * max_connections} and its relatives. PostgreSQL refuses that to a hot standby, and every primary
    * begins as a standby. So this one starts with {@code hot_standby = off}, which means nothing
    * after its promotion.
    */
-  public EffectOutcome asCandidate(Deadline deadline) throws SQLException, IOException {
+  public EffectOutcome startAsCandidate(Deadline deadline) throws SQLException, IOException {
     return startDetached(true, deadline);
   }
 
   private EffectOutcome startDetached(boolean mayLower, Deadline deadline)
       throws SQLException, IOException {
-    Optional<Postmaster> running = instance.postmaster();
+    Optional<Postmaster> running = instance.findPostmaster();
     if (running.isPresent()) {
       return awaitReady(deadline) instanceof EffectOutcome.Failed failed
           ? failed
           : detachRunning(deadline);
     }
-    if (instance.isAttached()) {
-      return EffectOutcome.failed("processes of the last start still run" + instance.survivors());
+    if (instance.isSharedMemoryAttached()) {
+      return EffectOutcome.failed(
+          "processes of the last start still run" + instance.describeSurvivingProcesses());
     }
     DataDirectory directory = instance.directory();
-    if (!(directory.contents() instanceof DataDirectory.Contents.Data)) {
+    if (!(directory.inspectContents() instanceof DataDirectory.Contents.Data)) {
       return EffectOutcome.failed("the data directory contains no data");
     }
     HostOwnedFiles files = new HostOwnedFiles(instance.config());
     files.refresh();
     files.refreshPassFile();
     new SettingsWriter(instance)
-        .write(OwnedSettings.detached(instance.config(), directory.majorVersion()));
+        .write(
+            OwnedSettings.buildDetachedSettings(instance.config(), directory.readMajorVersion()));
     directory.putStandbySignal();
-    new InterruptedPromotion(instance).forgetOwn(deadline);
+    new InterruptedPromotion(instance).deleteOwnHistoryFiles(deadline);
     // These files were prepared for a promotion that did not happen. The server would take them for
     // its ancestry.
-    directory.history().forgetPreparations();
-    new WalEndAtFollow(directory).restore(new WalOriginals(instance)::keep);
-    return launchWithLimits(mayLower && directory.cleanEnd().isPresent(), deadline);
+    directory.historyFiles().forgetPreparations();
+    new WalEndAtFollow(directory).restore(new WalOriginals(instance)::saveCopy);
+    return launchWithLimits(mayLower && directory.findCleanWalEnd().isPresent(), deadline);
   }
 
   /**
@@ -102,11 +104,12 @@ public final class ServerStarter {
     SortedMap<String, String> raised = new TreeMap<>();
     while (true) {
       EffectOutcome started = launch(raised, deadline);
-      if (!(started instanceof EffectOutcome.Failed failed) || instance.postmaster().isPresent()) {
+      if (!(started instanceof EffectOutcome.Failed failed)
+          || instance.findPostmaster().isPresent()) {
         return started;
       }
       SortedMap<String, String> needed =
-          StandbyLimits.needed(instance.config(), failed.reason(), deadline);
+          StandbyLimits.computeRequired(instance.config(), failed.reason(), deadline);
       if (raised.entrySet().containsAll(needed.entrySet())) {
         return started;
       }
@@ -118,10 +121,10 @@ public final class ServerStarter {
   }
 
   private EffectOutcome detachRunning(Deadline deadline) throws SQLException, IOException {
-    if (!instance.state().inRecovery()) {
+    if (!instance.readState().inRecovery()) {
       return EffectOutcome.failed("the server runs as a primary and must be stopped first");
     }
-    return new StandbyDetacher(instance, observations).run(deadline);
+    return new StandbyDetacher(instance, observations).detach(deadline);
   }
 
   /**
@@ -135,45 +138,47 @@ public final class ServerStarter {
   private EffectOutcome launch(SortedMap<String, String> raised, Deadline deadline)
       throws SQLException, IOException {
     LocalServerSettings config = instance.config();
-    List<ServerFinding> obstacles = ConfigurationFiles.obstacles(config);
+    List<ServerFinding> obstacles = ConfigurationFiles.findObstacles(config);
     if (!obstacles.isEmpty()) {
       return EffectOutcome.failed(ConfigurationFiles.describe(obstacles.getFirst()));
     }
-    new FormerUnits(config).awaitEnd();
+    new FormerUnits(config).awaitStopped();
     Files.createDirectories(config.stateDir());
     ServerLogRotation.create(config.serverLog());
-    ServerLogExcerpt serverLog = ServerLogExcerpt.begin(config);
+    ServerLogExcerpt serverLog = ServerLogExcerpt.startAtCurrentEnd(config);
     new StaleLockFiles(config).remove();
-    Process process = new ProgramRunner(command(config, raised)).start(config.serverLog());
+    Process process = new ProgramRunner(buildCommand(config, raised)).start(config.serverLog());
     // Until its postmaster is there, an observation would take the server for one that has failed.
     deadline
-        .orIn(POSTMASTER_TIMEOUT)
-        .await(INTERVAL, () -> !process.isAlive() || instance.postmaster().isPresent());
+        .limitTo(POSTMASTER_TIMEOUT)
+        .await(INTERVAL, () -> !process.isAlive() || instance.findPostmaster().isPresent());
     boolean ended =
         instance
                 .lock()
                 .await(deadline, INTERVAL, () -> !process.isAlive() || isReady() || isClosed())
             && !process.isAlive()
-            && instance.postmaster().isEmpty();
+            && instance.findPostmaster().isEmpty();
     return ended
         ? EffectOutcome.failed(
-            "PostgreSQL exited while it started: " + serverLog.reason() + seeLog())
+            "PostgreSQL exited while it started: "
+                + serverLog.readFailureReason()
+                + formatLogHint())
         : awaitReady(deadline);
   }
 
-  private static List<String> command(LocalServerSettings config, SortedMap<String, String> raised)
-      throws IOException {
+  private static List<String> buildCommand(
+      LocalServerSettings config, SortedMap<String, String> raised) throws IOException {
     // In a new session, neither a signal to the agent's process group nor the agent's end reaches
     // the server.
     List<String> command = new ArrayList<>(List.of("setsid"));
-    command.add(config.program("postgres").toString());
+    command.add(config.programPath("postgres").toString());
     command.addAll(List.of("-D", config.dataDir().toString()));
     SortedMap<String, String> settings =
-        OwnedSettings.commandLine(config, config.directory().majorVersion());
+        OwnedSettings.buildCommandLineSettings(config, config.directory().readMajorVersion());
     settings.putAll(raised);
     settings.put("data_directory", config.dataDir().toString()); // a file would override -D
     settings.forEach((name, value) -> command.addAll(List.of("-c", name + "=" + value)));
-    if (!config.configFileIsInside()) {
+    if (!config.isConfigFileInDataDir()) {
       command.addAll(List.of("-c", "config_file=" + config.configFile()));
     }
     return command;
@@ -184,7 +189,7 @@ public final class ServerStarter {
         ? EffectOutcome.DONE
         : EffectOutcome.failed(
             instance
-                    .postmaster()
+                    .findPostmaster()
                     .map(p ->
                         "postmaster "
                             + p.pid()
@@ -192,23 +197,23 @@ public final class ServerStarter {
                             + p.status()
                             + "'")
                     .orElse("no postmaster has started")
-                + seeLog());
+                + formatLogHint());
   }
 
   private boolean isClosed() throws IOException {
     return instance
-        .postmaster()
-        .filter(p -> p.isWarmStandby() || observations.closedEnd(p).isPresent())
+        .findPostmaster()
+        .filter(p -> p.isWarmStandby() || observations.findClosedStandbyWalEnd(p).isPresent())
         .isPresent();
   }
 
   // Reads the file instead of connecting, because each attempt would cost the starting server a
   // process.
   private boolean isReady() throws IOException {
-    return instance.postmaster().filter(Postmaster::acceptsSessions).isPresent();
+    return instance.findPostmaster().filter(Postmaster::acceptsSessions).isPresent();
   }
 
-  private String seeLog() {
+  private String formatLogHint() {
     return "; see " + instance.config().serverLog();
   }
 }

@@ -29,53 +29,53 @@ public final class ServerStopper {
     this.instance = instance;
   }
 
-  public EffectOutcome run(Deadline deadline) throws SQLException, IOException {
-    Optional<Postmaster> running = instance.postmaster(); // also reads the memory key
+  public EffectOutcome stop(Deadline deadline) throws SQLException, IOException {
+    Optional<Postmaster> running = instance.findPostmaster(); // also reads the memory key
     if (running.isPresent()) {
-      endImmediately(running.get(), deadline);
+      stopImmediately(running.get(), deadline);
       if (running.get().isAlive()) {
         killOneByOne(running.get(), deadline);
       }
     }
-    boolean dead = deadline.orIn(INTERVAL.multipliedBy(50)).await(INTERVAL, instance::hasEnded);
+    boolean dead = deadline.limitTo(INTERVAL.multipliedBy(50)).await(INTERVAL, instance::hasEnded);
     if (!dead) {
-      killHolders();
+      killSharedMemoryHolders();
       dead = deadline.await(INTERVAL.multipliedBy(5), instance::hasEnded);
     }
     return dead
         ? EffectOutcome.DONE
         : EffectOutcome.failed(
             "some processes do not exit%s; a process in state D waits for a disk"
-                .formatted(instance.survivors()));
+                .formatted(instance.describeSurvivingProcesses()));
   }
 
   /**
    * Begins a fast shutdown and returns without waiting. The postmaster writes a last checkpoint and
    * sends the remaining WAL to its standbys. Later observations notice its end.
    */
-  public EffectOutcome beginCleanly() throws IOException {
-    Optional<Postmaster> running = instance.postmaster();
+  public EffectOutcome beginCleanStop() throws IOException {
+    Optional<Postmaster> running = instance.findPostmaster();
     boolean signalled = running.isEmpty() || running.get().signal(Libc.SIGINT);
     return EffectOutcome.doneIf(signalled, "the postmaster cannot be signalled");
   }
 
   /** Requests an immediate stop and returns without waiting. May be called from any thread. */
-  public void quit() {
-    present().ifPresent(p -> p.signal(Libc.SIGQUIT));
+  public void requestImmediateShutdown() {
+    findPostmaster().ifPresent(p -> p.signal(Libc.SIGQUIT));
   }
 
   /**
    * Requests a fast shutdown of one incarnation and returns without waiting. Returns false if that
    * one does not run any more. May be called from any thread.
    */
-  public boolean endCleanly(long incarnation) {
-    return present()
+  public boolean requestFastShutdown(long incarnation) {
+    return findPostmaster()
         .filter(p -> p.incarnation() == incarnation)
         .filter(p -> p.signal(Libc.SIGINT))
         .isPresent();
   }
 
-  private Optional<Postmaster> present() {
+  private Optional<Postmaster> findPostmaster() {
     try {
       return Postmaster.of(instance.config().dataDir());
     } catch (IOException e) {
@@ -83,14 +83,14 @@ public final class ServerStopper {
     }
   }
 
-  private void endImmediately(Postmaster postmaster, Deadline deadline)
+  private void stopImmediately(Postmaster postmaster, Deadline deadline)
       throws SQLException, IOException {
     if (isFrozen(postmaster)) {
       return; // a frozen postmaster would act on the signal only after it is resumed
     }
     postmaster.signal(Libc.SIGQUIT);
     deadline
-        .orIn(instance.config().times().immediate())
+        .limitTo(instance.config().times().immediate())
         .await(INTERVAL, () -> !postmaster.isAlive());
   }
 
@@ -109,7 +109,7 @@ public final class ServerStopper {
         INTERVAL,
         () -> {
           List<RunningProcesses.ProcessInfo> living =
-              postmaster.children().stream().filter(p -> !p.isZombie()).toList();
+              postmaster.listChildren().stream().filter(p -> !p.isZombie()).toList();
           living.forEach(child -> Libc.kill(child.pid(), Libc.SIGKILL));
           return living.isEmpty();
         });
@@ -117,13 +117,13 @@ public final class ServerStopper {
   }
 
   /** Kills the processes that remain after only the postmaster was killed. */
-  private void killHolders() throws IOException {
-    if (instance.postmaster().isPresent()) {
+  private void killSharedMemoryHolders() throws IOException {
+    if (instance.findPostmaster().isPresent()) {
       return;
     }
-    Optional<SharedMemory> memory = instance.memory();
+    Optional<SharedMemory> memory = instance.lastSharedMemory();
     if (memory.isPresent()) {
-      memory.get().holders().forEach(pid -> Libc.kill(pid, Libc.SIGKILL));
+      memory.get().listAttachedPids().forEach(pid -> Libc.kill(pid, Libc.SIGKILL));
     }
   }
 }

@@ -77,16 +77,17 @@ public final class ShutdownSupervisor {
     if (runs && System.nanoTime() - observedAt >= INTERVAL.toNanos()) {
       try {
         measure(ShutdownWait.of(instance, postmaster));
-        act();
+        unblockShutdown();
       } catch (IOException | SQLException e) {
         hasFailed = true;
-        LOGGER.warn("cannot complete the shutdown of PostgreSQL: {}", FailureText.of(e));
+        LOGGER.warn("cannot complete the shutdown of PostgreSQL: {}", FailureText.describe(e));
       }
     }
     String description = String.join("; ", heldUpBy.values());
     int seconds = (int) Duration.ofNanos(observedAt - beganAt).toSeconds();
     LocalFacts updated =
-        facts.with(new LocalFacts.Shutdown(runs && !hasFailed, seconds, description, false));
+        facts.withShutdown(
+            new LocalFacts.Shutdown(runs && !hasFailed, seconds, description, false));
     return runs && !description.isEmpty()
         ? updated.withTrouble("its shutdown is held up by " + description)
         : updated;
@@ -94,7 +95,7 @@ public final class ShutdownSupervisor {
 
   private void measure(ShutdownWait wait) {
     long now = System.nanoTime();
-    Duration step = ObservedDuration.between(observedAt, now, MAX_OBSERVATION_GAP);
+    Duration step = ObservedDuration.countObservedTime(observedAt, now, MAX_OBSERVATION_GAP);
     observedAt = now;
     boolean sameStage = wait.stage() == last.stage();
     inStage = sameStage ? inStage.plus(step) : Duration.ZERO;
@@ -107,10 +108,10 @@ public final class ShutdownSupervisor {
     last = wait;
   }
 
-  private void act() throws IOException, SQLException {
+  private void unblockShutdown() throws IOException, SQLException {
     boolean isLong = inStage.compareTo(ShutdownLimits.FOR_CLIENTS) >= 0;
     if (isLong) {
-      heldUpBy.putIfAbsent(last.stage(), last.names());
+      heldUpBy.putIfAbsent(last.stage(), last.describeProcesses());
     }
     if (isLong && !isFast && last.stage() == Stage.SESSIONS) {
       LOGGER.info("PostgreSQL is still stopping: terminating the sessions for which it may wait");
@@ -123,8 +124,8 @@ public final class ShutdownSupervisor {
       signalBlockers();
     } else {
       String ofNode = "walsender " + instance.config().replication().user();
-      signal(c -> c.is(ofNode) && goneStandbys.contains(c.process().pid()), Libc.SIGTERM);
-      endConsumers();
+      signal(c -> c.isOfKind(ofNode) && goneStandbys.contains(c.process().pid()), Libc.SIGTERM);
+      terminateLogicalWalsenders();
     }
   }
 
@@ -133,11 +134,11 @@ public final class ShutdownSupervisor {
    * Progress says nothing here: on PostgreSQL 18, the walsender of a silent consumer reads its last
    * page again and again.
    */
-  private void endConsumers() {
-    signal(c -> c.is("walsender") && resumable.contains(c.process().pid()), Libc.SIGTERM);
+  private void terminateLogicalWalsenders() {
+    signal(c -> c.isOfKind("walsender") && resumable.contains(c.process().pid()), Libc.SIGTERM);
     if (inStage.compareTo(ShutdownLimits.FOR_CONSUMERS) >= 0
         && signal(Child::sendsLogicalChanges, Libc.SIGTERM)) {
-      note("the agent terminated the logical consumer's connection");
+      recordStep("the agent terminated the logical consumer's connection");
     }
   }
 
@@ -147,20 +148,20 @@ public final class ShutdownSupervisor {
   private void signalBlockers() {
     if (last.stage() == Stage.FROZEN) {
       signal(_ -> true, Libc.SIGCONT);
-      note("frozen, so the agent sent SIGCONT");
-    } else if (signal(c -> c.isSession() || c.is("walsender"), Libc.SIGTERM)) {
-      note("the agent terminated the connection");
+      recordStep("frozen, so the agent sent SIGCONT");
+    } else if (signal(c -> c.isSession() || c.isOfKind("walsender"), Libc.SIGTERM)) {
+      recordStep("the agent terminated the connection");
     }
   }
 
   private void stopImmediately() throws IOException, SQLException {
-    boolean archives = last.processes().stream().anyMatch(c -> c.is("archiver"));
-    note(
+    boolean archives = last.processes().stream().anyMatch(c -> c.isOfKind("archiver"));
+    recordStep(
         "the agent stopped PostgreSQL immediately"
             + (archives ? "; the next primary archives the WAL that still waits" : ""));
     idle = Duration.ZERO;
     hasFailed =
-        new ServerStopper(instance).run(Deadline.in(instance.config().times().effect()))
+        new ServerStopper(instance).stop(Deadline.after(instance.config().times().effect()))
             instanceof EffectOutcome.Failed;
   }
 
@@ -170,8 +171,8 @@ public final class ShutdownSupervisor {
     return !found.isEmpty();
   }
 
-  private void note(String step) {
-    String description = last.names() + ": " + step;
+  private void recordStep(String step) {
+    String description = last.describeProcesses() + ": " + step;
     if (!description.equals(heldUpBy.put(last.stage(), description))) {
       LOGGER.warn("the shutdown of PostgreSQL was held up by {}", description);
     }

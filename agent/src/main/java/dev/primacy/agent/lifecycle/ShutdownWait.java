@@ -43,16 +43,16 @@ record ShutdownWait(Stage stage, List<Child> processes, List<String> progress) {
   record Child(ProcessInfo process, String title) {
 
     static Optional<Child> of(ProcessInfo process) {
-      Matcher title = TITLE.matcher(RunningProcesses.title(process.pid()).strip());
+      Matcher title = TITLE.matcher(RunningProcesses.readTitle(process.pid()).strip());
       return title.matches() ? Optional.of(new Child(process, title.group(1))) : Optional.empty();
     }
 
-    boolean is(String kind) {
+    boolean isOfKind(String kind) {
       return (title + " ").startsWith(kind + " ");
     }
 
     boolean sendsLogicalChanges() {
-      return is("walsender") && title.endsWith(" START_REPLICATION");
+      return isOfKind("walsender") && title.endsWith(" START_REPLICATION");
     }
 
     boolean isSession() {
@@ -62,12 +62,13 @@ record ShutdownWait(Stage stage, List<Child> processes, List<String> progress) {
     /** With {@code update_process_title = off}, a title ends with the client's port. */
     boolean sendsPhysicalWal(String standbyUser) {
       return title.contains(" streaming ")
-          || (is("walsender " + standbyUser) && title.endsWith(")"));
+          || (isOfKind("walsender " + standbyUser) && title.endsWith(")"));
     }
   }
 
   static ShutdownWait of(LocalInstance instance, Postmaster postmaster) throws IOException {
-    List<Child> all = postmaster.children().stream().flatMap(p -> Child.of(p).stream()).toList();
+    List<Child> all =
+        postmaster.listChildren().stream().flatMap(p -> Child.of(p).stream()).toList();
     Stream<Child> itself =
         RunningProcesses.find(postmaster.pid()).map(p -> new Child(p, "postmaster")).stream();
     List<Child> frozen =
@@ -77,28 +78,29 @@ record ShutdownWait(Stage stage, List<Child> processes, List<String> progress) {
     }
     List<Child> sessions = all.stream().filter(Child::isSession).toList();
     if (!sessions.isEmpty()) {
-      return new ShutdownWait(Stage.SESSIONS, sessions, progressOf(sessions));
+      return new ShutdownWait(Stage.SESSIONS, sessions, readProgress(sessions));
     }
     if (instance.directory().isShutDown()) {
-      List<Child> last = all.stream().filter(c -> c.is("walsender") || c.is("archiver")).toList();
-      List<String> progress = new ArrayList<>(progressOf(last));
+      List<Child> last =
+          all.stream().filter(c -> c.isOfKind("walsender") || c.isOfKind("archiver")).toList();
+      List<String> progress = new ArrayList<>(readProgress(last));
       // The archiver itself only waits while archive_command works.
       last.stream()
-          .filter(c -> c.is("archiver"))
+          .filter(c -> c.isOfKind("archiver"))
           .flatMap(c -> ProcessHandle.of(c.process().pid()).stream())
           .flatMap(ProcessHandle::descendants)
           .flatMap(p -> RunningProcesses.find((int) p.pid()).stream())
-          .map(RunningProcesses::progress)
+          .map(RunningProcesses::readIoProgress)
           .forEach(progress::add);
       progress.add(
-          Files.getLastModifiedTime(instance.directory().wal().resolve("archive_status"))
+          Files.getLastModifiedTime(instance.directory().walDirectory().resolve("archive_status"))
               .toString());
       return new ShutdownWait(Stage.STANDBYS_AND_ARCHIVER, last, progress);
     }
-    List<Child> readers = beforeCheckpoint(all, instance.config().replication().user());
-    List<Child> checkpointer = all.stream().filter(c -> c.is("checkpointer")).toList();
+    List<Child> readers = findCheckpointBlockers(all, instance.config().replication().user());
+    List<Child> checkpointer = all.stream().filter(c -> c.isOfKind("checkpointer")).toList();
     List<String> progress =
-        progressOf(Stream.concat(readers.stream(), checkpointer.stream()).toList());
+        readProgress(Stream.concat(readers.stream(), checkpointer.stream()).toList());
     return readers.isEmpty()
         ? new ShutdownWait(Stage.CHECKPOINT, checkpointer, progress)
         : new ShutdownWait(Stage.WALSENDERS, readers, progress);
@@ -108,8 +110,8 @@ record ShutdownWait(Stage stage, List<Child> processes, List<String> progress) {
    * The checkpoint waits for logical walsenders and backups, and for physical ones whose socket is
    * full. The others must stay, because they send it to the standbys.
    */
-  private static List<Child> beforeCheckpoint(List<Child> all, String standbyUser) {
-    List<Child> senders = all.stream().filter(c -> c.is("walsender")).toList();
+  private static List<Child> findCheckpointBlockers(List<Child> all, String standbyUser) {
+    List<Child> senders = all.stream().filter(c -> c.isOfKind("walsender")).toList();
     List<Child> known =
         senders.stream()
             .filter(c ->
@@ -122,12 +124,12 @@ record ShutdownWait(Stage stage, List<Child> processes, List<String> progress) {
         : known;
   }
 
-  private static List<String> progressOf(List<Child> children) {
-    return children.stream().map(c -> RunningProcesses.progress(c.process())).toList();
+  private static List<String> readProgress(List<Child> children) {
+    return children.stream().map(c -> RunningProcesses.readIoProgress(c.process())).toList();
   }
 
   /** Names the newest processes, because the oldest are PostgreSQL's own. */
-  String names() {
+  String describeProcesses() {
     if (processes.isEmpty()) {
       return "the postmaster, or a client that has not logged in";
     }

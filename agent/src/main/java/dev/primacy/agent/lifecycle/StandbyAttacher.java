@@ -46,22 +46,23 @@ public final class StandbyAttacher {
     this.instance = instance;
   }
 
-  public EffectOutcome run(Attach effect, IncarnationObservations observations, Deadline deadline)
+  public EffectOutcome attach(
+      Attach effect, IncarnationObservations observations, Deadline deadline)
       throws SQLException, IOException {
     Optional<Address> upstream = Address.parse(effect.upstream().address());
     if (upstream.isEmpty()) {
       return EffectOutcome.failed(
           "'" + effect.upstream().address() + "' is not an address of the form host:port");
     }
-    Optional<Postmaster> running = instance.postmaster();
-    Optional<Position> closedEnd = running.flatMap(observations::closedEnd);
+    Optional<Postmaster> running = instance.findPostmaster();
+    Optional<Position> closedEnd = running.flatMap(observations::findClosedStandbyWalEnd);
     if (running.isPresent() && closedEnd.isPresent()) {
-      List<Path> files = unreached(effect, closedEnd);
+      List<Path> files = findUnreachedHistoryFiles(effect, closedEnd);
       return files.isEmpty()
-          ? withoutSession(effect, upstream.get(), running.get(), closedEnd.get())
-          : new InterruptedPromotion(instance).forget(files, deadline);
+          ? attachWithoutSession(effect, upstream.get(), running.get(), closedEnd.get())
+          : new InterruptedPromotion(instance).stopAndDeleteHistoryFiles(files, deadline);
     }
-    ServerState state = instance.state();
+    ServerState state = instance.readState();
     if (!state.inRecovery()) {
       return EffectOutcome.failed("the server runs as a primary");
     }
@@ -78,60 +79,65 @@ public final class StandbyAttacher {
               EffectOutcome.failed(
                   "the last record of its WAL was incomplete; PostgreSQL starts again without it"));
     }
-    Optional<Lsn> settled = observations.settledEnd(state);
+    Optional<Lsn> settled = observations.findFinalWalEnd(state);
     List<Path> files =
         settled.isEmpty()
             ? List.of()
-            : unreached(effect, WalEndFinder.at(instance.directory(), settled.get(), state));
+            : findUnreachedHistoryFiles(
+                effect, WalEndFinder.findEndUpTo(instance.directory(), settled.get(), state));
     if (!files.isEmpty()) {
-      return new InterruptedPromotion(instance).forget(files, deadline);
+      return new InterruptedPromotion(instance).stopAndDeleteHistoryFiles(files, deadline);
     }
     instance.directory().writeToken(effect.token());
-    new StandbyNote(instance.directory()).put(effect.lineage().current());
-    Optional<Position> held = WalEndFinder.at(instance.directory(), state.replayed(), state);
+    new StandbyNote(instance.directory()).write(effect.lineage().current());
+    Optional<Position> held =
+        WalEndFinder.findEndUpTo(instance.directory(), state.replayed(), state);
     if (held.isPresent()) {
-      new WalEndAtFollow(instance.directory()).note(held.get());
+      new WalEndAtFollow(instance.directory()).record(held.get());
     }
     SortedMap<String, String> settings =
-        settings(ipAddress.addTo(conninfo(effect, upstream.get()), upstream.get()));
+        buildSettings(ipAddress.addTo(buildConninfo(effect, upstream.get()), upstream.get()));
     slot.ifPresent(name -> settings.put(OwnedSettings.PRIMARY_SLOT, name));
     if (!state.settings().primaryConninfo().equals(settings.get(OwnedSettings.PRIMARY_CONNINFO))) {
-      observations.forgetEnd();
+      observations.forgetWalEnd();
     }
-    return new SettingsWriter(instance).put(settings, deadline);
+    return new SettingsWriter(instance).writeAndReload(settings, deadline);
   }
 
-  private List<Path> unreached(Attach effect, Optional<Position> end) throws IOException {
+  private List<Path> findUnreachedHistoryFiles(Attach effect, Optional<Position> end)
+      throws IOException {
     return end.isEmpty()
         ? List.of()
-        : new TwinTimelines(instance.directory().history())
-            .unreached(end.get().timeline().number(), effect.lineage());
+        : new TwinTimelines(instance.directory().historyFiles())
+            .listUnreachedHistoryFiles(end.get().timeline().number(), effect.lineage());
   }
 
   /** Attaches a standby that accepts no sessions before it has heard from its primary. */
-  private EffectOutcome withoutSession(
+  private EffectOutcome attachWithoutSession(
       Attach effect, Address upstream, Postmaster postmaster, Position end) throws IOException {
     instance.directory().writeToken(effect.token());
-    new StandbyNote(instance.directory()).put(effect.lineage().current());
-    new WalEndAtFollow(instance.directory()).note(end);
-    new SettingsWriter(instance).write(settings(conninfo(effect, upstream)));
+    new StandbyNote(instance.directory()).write(effect.lineage().current());
+    new WalEndAtFollow(instance.directory()).record(end);
+    new SettingsWriter(instance).write(buildSettings(buildConninfo(effect, upstream)));
     return EffectOutcome.doneIf(SettingsWriter.reload(postmaster), "the server has exited");
   }
 
-  private SortedMap<String, String> settings(ConnInfo conninfo) throws IOException {
+  private SortedMap<String, String> buildSettings(ConnInfo conninfo) throws IOException {
     SortedMap<String, String> settings =
-        OwnedSettings.detached(instance.config(), instance.directory().majorVersion());
-    settings.put(OwnedSettings.PRIMARY_CONNINFO, conninfo.text());
+        OwnedSettings.buildDetachedSettings(
+            instance.config(), instance.directory().readMajorVersion());
+    settings.put(OwnedSettings.PRIMARY_CONNINFO, conninfo.format());
     return settings;
   }
 
-  private ConnInfo conninfo(Attach effect, Address upstream) throws IOException {
-    ConnInfo conninfo = conninfo(instance.config(), upstream, effect.upstream().applicationName());
+  private ConnInfo buildConninfo(Attach effect, Address upstream) throws IOException {
+    ConnInfo conninfo =
+        buildConninfo(instance.config(), upstream, effect.upstream().applicationName());
     return effect.upstream().primary().map(conninfo::asCascadeOf).orElse(conninfo);
   }
 
   /** Returns the {@code primary_conninfo} with which this node streams from {@code upstream}. */
-  public static ConnInfo conninfo(
+  public static ConnInfo buildConninfo(
       LocalServerSettings config, Address upstream, String applicationName) throws IOException {
     Map<String, String> options = new LinkedHashMap<>();
     options.put("host", upstream.host());
@@ -140,7 +146,7 @@ public final class StandbyAttacher {
     options.put("dbname", OwnDatabase.NAME); // only the slot sync worker uses it
     options.put("passfile", config.passFile().toString());
     options.put("application_name", applicationName);
-    options.putAll(config.tlsDirectory().options(upstream));
+    options.putAll(config.tlsDirectory().buildLibpqOptions(upstream));
 
     return new ConnInfo(options);
   }

@@ -52,14 +52,18 @@ public final class StandbyPromoter {
     this.stallTimeout = instance.config().times().patience().multipliedBy(2);
   }
 
-  public EffectOutcome run(Promote effect, Deadline deadline) throws SQLException, IOException {
-    ServerState state = state();
+  public EffectOutcome ensurePromoted(Promote effect, Deadline deadline)
+      throws SQLException, IOException {
+    ServerState state = readState();
     if (!state.inRecovery()) {
       instance.directory().putStandbySignal();
       return EffectOutcome.doneIf(
-          isOn(effect.timeline(), state), "the server is already a primary, on another timeline");
+          isOnTimeline(effect.timeline(), state),
+          "the server is already a primary, on another timeline");
     }
-    if (state.receiver() || state.restores() || !state.settings().primaryConninfo().isBlank()) {
+    if (state.receiver()
+        || state.mayRestoreFromArchive()
+        || !state.settings().primaryConninfo().isBlank()) {
       return EffectOutcome.failed(
           "the server may still receive WAL from another node or an archive");
     }
@@ -75,8 +79,8 @@ public final class StandbyPromoter {
     // hand after that, it begins the ordered timeline. The commits that the rule acknowledges there
     // then count.
     EffectOutcome promoted =
-        prepare(effect, written(state))
-            .then(() -> withRetries(() -> loadRule(effect)))
+        prepareHistoryFiles(effect, findLastWrittenTimeline(state))
+            .then(() -> runWithRetries(() -> loadRule(effect)))
             .then(() -> promote(deadline));
     return promoted.then(() -> verifyTimeline(effect.timeline()));
   }
@@ -88,39 +92,40 @@ public final class StandbyPromoter {
   private EffectOutcome checkUnreplayedWal(ServerState state, Deadline deadline)
       throws SQLException, IOException {
     Optional<Position> end =
-        WalEndFinder.at(instance.directory(), WalEndFinder.received(state), state);
+        WalEndFinder.findEndUpTo(instance.directory(), WalEndFinder.findReceivedEnd(state), state);
     if (end.isEmpty()) {
       return EffectOutcome.failed("no WAL file contains the end of its WAL");
     }
     int timeline = end.get().timeline().number();
     Lsn upTo = end.get().lsn();
     WholeRecords records =
-        new WholeRecords(instance.directory().wal(), state.settings().segmentBytes());
+        new WholeRecords(instance.directory().walDirectory(), state.settings().segmentBytes());
     Lsn checked = state.replayed();
     while (checked.isBefore(upTo)) {
       Lsn from = checked;
       Lsn until = new Lsn(Math.min(upTo.value(), from.value() + CHECKED_AT_ONCE));
-      Lsn intact = instance.lock().withoutLock(() -> records.intactUpTo(timeline, from, until));
+      Lsn intact =
+          instance.lock().runWithoutLock(() -> records.findIntactEnd(timeline, from, until));
       // PostgreSQL may have replayed more meanwhile, and removed those files.
-      Lsn replayed = intact.isBefore(upTo) ? state().replayed() : intact;
+      Lsn replayed = intact.isBefore(upTo) ? readState().replayed() : intact;
       checked = replayed.isAfter(intact) ? replayed : intact;
-      if (deadline.isGivenUp()) {
+      if (deadline.isCancelled()) {
         return EffectOutcome.failed("a newer order cancelled the promotion");
       }
       if (checked.equals(from)) {
         return EffectOutcome.failed(
             ("it has received WAL up to %s, but the WAL after %s is damaged or missing in %s; writes wait"
                     + " for a node that has every commit; check that disk, and see: primacy explain")
-                .formatted(upTo, intact, instance.directory().wal()));
+                .formatted(upTo, intact, instance.directory().walDirectory()));
       }
     }
     return EffectOutcome.DONE;
   }
 
-  private int written(ServerState state) throws IOException {
-    return WalEndFinder.at(instance.directory(), state.replayed(), state)
+  private int findLastWrittenTimeline(ServerState state) throws IOException {
+    return WalEndFinder.findEndUpTo(instance.directory(), state.replayed(), state)
         .map(end -> end.timeline().number())
-        .orElse(instance.directory().history().newestNumber());
+        .orElse(instance.directory().historyFiles().findNewestNumber());
   }
 
   /**
@@ -128,50 +133,50 @@ public final class StandbyPromoter {
    *
    * @param written number of the timeline on which the server's WAL ends
    */
-  EffectOutcome prepare(Promote effect, int written) throws IOException {
+  EffectOutcome prepareHistoryFiles(Promote effect, int written) throws IOException {
     Timeline wanted = effect.timeline();
-    HistoryFiles history = instance.directory().history();
+    HistoryFiles history = instance.directory().historyFiles();
     if (history.exists(wanted.number())) {
       return EffectOutcome.failed("timeline " + wanted + " already has a history file");
     }
-    int own = history.newestNumber();
+    int own = history.findNewestNumber();
     // Timeline numbers only rise: PostgreSQL would take a higher number than the ordered one.
     if (own >= wanted.number()) {
       return EffectOutcome.failed("the server is already on timeline " + own);
     }
     new StandbyNote(instance.directory()).delete();
-    history.prepare(written, wanted, effect.skipped());
+    history.prepareForPromotion(written, wanted, effect.skipped());
     return EffectOutcome.DONE;
   }
 
   private EffectOutcome loadRule(Promote effect) throws SQLException, IOException {
     return new SettingsWriter(instance)
-        .put(
-            SynchronizedStandbySlots.withRule(instance, effect.rule()),
-            instance.lock().deadline(instance.config().times().patience()));
+        .writeAndReload(
+            SynchronizedStandbySlots.buildSettingsForRule(instance, effect.rule()),
+            instance.lock().createDeadline(instance.config().times().patience()));
   }
 
   /** Does what {@code pg_ctl promote} does. That needs no answer, which could come too late. */
   private EffectOutcome promote(Deadline deadline) throws SQLException, IOException {
-    Optional<Postmaster> postmaster = instance.postmaster();
+    Optional<Postmaster> postmaster = instance.findPostmaster();
     if (postmaster.isEmpty()) {
       return EffectOutcome.failed("PostgreSQL has exited; see " + instance.config().serverLog());
     }
     instance.directory().requestPromotion();
     postmaster.get().signal(Libc.SIGUSR1);
     try {
-      EffectOutcome ended = withRetries(() -> awaitEndOfRecovery(postmaster.get(), deadline));
-      if (ended instanceof EffectOutcome.Done || !deadline.isGivenUp()) {
+      EffectOutcome ended = runWithRetries(() -> awaitEndOfRecovery(postmaster.get(), deadline));
+      if (ended instanceof EffectOutcome.Done || !deadline.isCancelled()) {
         return ended;
       }
     } catch (SQLException e) {
-      if (!deadline.isGivenUp()) {
+      if (!deadline.isCancelled()) {
         throw e;
       }
     }
     // Otherwise the server would complete the promotion, although its order is no longer valid.
     EffectOutcome _ =
-        new ServerStopper(instance).run(Deadline.in(instance.config().times().effect()));
+        new ServerStopper(instance).stop(Deadline.after(instance.config().times().effect()));
     instance.directory().putStandbySignal();
     return EffectOutcome.failed("a newer order cancelled the promotion");
   }
@@ -184,60 +189,62 @@ public final class StandbyPromoter {
       throws SQLException, IOException {
     SuperuserSession session = instance.session();
     ServerStateLock lock = instance.lock();
-    Deadline end = lock.deadline(stallTimeout);
-    Deadline nextSample = Deadline.in(BETWEEN_SAMPLES);
+    Deadline end = lock.createDeadline(stallTimeout);
+    Deadline nextSample = Deadline.after(BETWEEN_SAMPLES);
     Lsn replayed = Lsn.ZERO;
     long ticks = 0;
-    while (!lock.await(end.orIn(WAKE_INTERVAL), INTERVAL, () -> !isInRecovery(session))) {
+    while (!lock.await(end.limitTo(WAKE_INTERVAL), INTERVAL, () -> !isInRecovery(session))) {
       if (end.hasPassed()) {
-        stallTimeout = deadline.isGivenUp() ? stallTimeout : stallTimeout.multipliedBy(2);
+        stallTimeout = deadline.isCancelled() ? stallTimeout : stallTimeout.multipliedBy(2);
         return EffectOutcome.failed(
             "the promotion did not end, and replay made no progress; see "
                 + instance.config().serverLog());
       }
-      ServerState state = instance.state();
+      ServerState state = instance.readState();
       if (state.replayed().isAfter(replayed)) {
         replayed = state.replayed();
-        end = lock.deadline(stallTimeout);
+        end = lock.createDeadline(stallTimeout);
       } else if (state.heldUp().filter(ReplayBlockReason.IN_CONFLICT::equals).isPresent()) {
-        ReplayUnblocker.endReaders(session); // a promotion ends only pauses and delays by itself
+        ReplayUnblocker.terminateBlockingSessions(
+            session); // a promotion ends only pauses and delays by itself
       }
       // A reload makes every process of the server read its files, so it is sent only if needed.
       if (state.parkedAt().isPresent() || state.heldUp().isPresent()) {
         SettingsWriter.reload(postmaster);
       } else if (nextSample.hasPassed()) {
-        long used = postmaster.startupTicks();
-        end = used > ticks ? lock.deadline(stallTimeout) : end;
+        long used = postmaster.readStartupCpuTicks();
+        end = used > ticks ? lock.createDeadline(stallTimeout) : end;
         ticks = used;
-        nextSample = Deadline.in(BETWEEN_SAMPLES);
+        nextSample = Deadline.after(BETWEEN_SAMPLES);
       }
     }
     return EffectOutcome.DONE;
   }
 
   private static boolean isInRecovery(SuperuserSession session) throws SQLException {
-    return session.one("select pg_is_in_recovery()", row -> row.getBoolean(1));
+    return session.queryOne("select pg_is_in_recovery()", row -> row.getBoolean(1));
   }
 
   /** Reads the server's state, however long the server takes to answer. */
-  public ServerState state() throws SQLException, IOException {
-    return withRetries(instance::state);
+  public ServerState readState() throws SQLException, IOException {
+    return runWithRetries(instance::readState);
   }
 
   /**
    * Repeats a step whose session was lost or too slow, while the same postmaster runs and the order
    * is valid. The agent reports between the attempts.
    */
-  private <T> T withRetries(ServerStateLock.ServerAction<T> step) throws SQLException, IOException {
-    Optional<Postmaster> postmaster = instance.postmaster();
+  private <T> T runWithRetries(ServerStateLock.ServerAction<T> step)
+      throws SQLException, IOException {
+    Optional<Postmaster> postmaster = instance.findPostmaster();
     while (true) {
       try {
         return step.run();
       } catch (SQLException e) {
-        Deadline pause = instance.lock().deadline(WAKE_INTERVAL);
+        Deadline pause = instance.lock().createDeadline(WAKE_INTERVAL);
         boolean _ = instance.lock().await(pause, WAKE_INTERVAL, () -> false);
         if (!SuperuserSession.isLost(e)
-            || pause.isGivenUp()
+            || pause.isCancelled()
             || postmaster.filter(Postmaster::isAlive).isEmpty()) {
           throw e;
         }
@@ -251,22 +258,26 @@ public final class StandbyPromoter {
    */
   EffectOutcome verifyTimeline(Timeline ordered) throws SQLException, IOException {
     instance.directory().putStandbySignal();
-    ServerState state = state();
-    if (isOn(ordered, state)) {
-      HistoryFiles history = instance.directory().history();
-      if (history.restoreOriginal(history.forks(ordered.number()).getLast().timeline())) {
+    ServerState state = readState();
+    if (isOnTimeline(ordered, state)) {
+      HistoryFiles history = instance.directory().historyFiles();
+      if (history.restoreOriginal(history.readForks(ordered.number()).getLast().timeline())) {
         Archiver.wake(instance);
       }
       return EffectOutcome.DONE;
     }
-    instance.postmaster().ifPresent(p -> p.signal(Libc.SIGQUIT));
+    instance.findPostmaster().ifPresent(p -> p.signal(Libc.SIGQUIT));
     return EffectOutcome.failed(
         "another program promoted the server to timeline %d instead of %s, so it was stopped"
             .formatted(state.timeline().orElse(0), ordered));
   }
 
-  private boolean isOn(Timeline wanted, ServerState state) throws IOException {
+  private boolean isOnTimeline(Timeline wanted, ServerState state) throws IOException {
     return state.timeline().isPresent()
-        && instance.directory().history().timeline(state.timeline().getAsInt()).equals(wanted);
+        && instance
+            .directory()
+            .historyFiles()
+            .readTimeline(state.timeline().getAsInt())
+            .equals(wanted);
   }
 }

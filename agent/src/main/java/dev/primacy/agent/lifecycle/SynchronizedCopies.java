@@ -24,12 +24,12 @@ public record SynchronizedCopies(LocalInstance instance) {
   /** Is done if there are none. Otherwise the server ends, and is attached after its next start. */
   public EffectOutcome remove(Deadline deadline) throws IOException, SQLException {
     List<String> names = instance.session().query(COPIES, row -> row.getString(1));
-    if (names.isEmpty() || !instance.state().inRecovery()) {
+    if (names.isEmpty() || !instance.readState().inRecovery()) {
       return EffectOutcome.DONE;
     }
     Path slots = instance.config().dataDir().resolve("pg_replslot");
     return new ServerStopper(instance)
-        .run(deadline)
+        .stop(deadline)
         .then(() -> {
           for (String name : names) {
             // PostgreSQL drops a slot in this way, and deletes such a directory when it starts.

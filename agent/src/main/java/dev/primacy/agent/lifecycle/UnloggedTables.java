@@ -44,7 +44,7 @@ public final class UnloggedTables {
 
   private final LocalInstance instance;
   private final UnloggedFiles files;
-  private final BackgroundTask task = BackgroundTask.named("unlogged-tables");
+  private final BackgroundTask task = BackgroundTask.create("unlogged-tables");
 
   public UnloggedTables(LocalInstance instance) {
     this.instance = instance;
@@ -56,25 +56,27 @@ public final class UnloggedTables {
     instance.findings().publish(SUBJECT, List.of());
     task.postpone(Duration.ZERO);
     files.allowRestore(false);
-    Optional<Position> cleanEnd = instance.directory().cleanEnd();
+    Optional<Position> cleanEnd = instance.directory().findCleanWalEnd();
     if (cleanEnd.isPresent()) {
-      keep(cleanEnd.get().lsn());
+      preserveFiles(cleanEnd.get().lsn());
     } else if (instance.directory().hasRunAsPrimary()) {
       files.discard(); // it may have changed the files before its crash, without writing any WAL
     }
     removeCommand();
-    if (files.walEnd().isPresent()) {
-      String command = written().map(BEFORE_SAVED::concat).orElse(UnloggedFiles.COMMAND);
+    if (files.readWalEnd().isPresent()) {
+      String command =
+          readConfiguredCommand().map(BEFORE_SAVED::concat).orElse(UnloggedFiles.COMMAND);
       new SettingsWriter(instance).write(Map.of(SETTING, command));
     }
   }
 
-  private void keep(Lsn end) throws IOException {
+  private void preserveFiles(Lsn end) throws IOException {
     try {
-      files.keep(end);
+      files.preserveWithHardLinks(end);
     } catch (IOException e) {
       LOGGER.warn(
-          "cannot keep the files of unlogged tables, so they will be empty: {}", FailureText.of(e));
+          "cannot keep the files of unlogged tables, so they will be empty: {}",
+          FailureText.describe(e));
       files.discard();
     }
   }
@@ -84,21 +86,21 @@ public final class UnloggedTables {
    * later WAL is from another primary, which began with empty tables.
    */
   public void beginPromotion(Optional<Position> end) throws IOException {
-    files.allowRestore(end.isPresent() && end.map(Position::lsn).equals(files.walEnd()));
+    files.allowRestore(end.isPresent() && end.map(Position::lsn).equals(files.readWalEnd()));
   }
 
   /** A later promotion by hand restores nothing, because no agent has checked its WAL end. */
-  public void endPromotion() throws IOException {
+  public void finishPromotion() throws IOException {
     files.allowRestore(false);
   }
 
   /** Frees the space of files that are restored or outdated. Is called with each observation. */
-  public void tidyIfDue(ObservedServer server) throws IOException, SQLException {
-    if (!files.exist()) {
+  public void cleanUpIfDue(ObservedServer server) throws IOException, SQLException {
+    if (!files.hasLinks()) {
       instance.findings().publish(SUBJECT, List.of());
       return;
     }
-    Optional<Lsn> kept = files.walEnd();
+    Optional<Lsn> kept = files.readWalEnd();
     boolean isPrimary = server instanceof ObservedServer.Primary;
     if (isPrimary
         || (server instanceof ObservedServer.Standby standby
@@ -112,17 +114,17 @@ public final class UnloggedTables {
       }
       task.start(
           AFTER_FAILURE,
-          () -> instance.gate().run(ChangeKind.UNLOGGED_TABLES, () -> tidy(kept, isPrimary)));
+          () -> instance.gate().run(ChangeKind.UNLOGGED_TABLES, () -> cleanUp(kept, isPrimary)));
     }
   }
 
-  private void tidy(Optional<Lsn> kept, boolean isPrimary) {
+  private void cleanUp(Optional<Lsn> kept, boolean isPrimary) {
     try {
       if (isPrimary) {
         rebuildIndexes();
       }
       synchronized (this) {
-        if (files.walEnd().equals(kept)) { // otherwise the server was stopped again meanwhile
+        if (files.readWalEnd().equals(kept)) { // otherwise the server was stopped again meanwhile
           files.discard();
         }
       }
@@ -130,7 +132,7 @@ public final class UnloggedTables {
     } catch (IOException | SQLException e) {
       String sentence =
           "the agent cannot finish its work on unlogged tables, and tries again (%s)"
-              .formatted(FailureText.of(e));
+              .formatted(FailureText.describe(e));
       instance
           .findings()
           .publish(
@@ -166,17 +168,17 @@ public final class UnloggedTables {
 
   /** Gives the files up, before the data are replaced or released. */
   public synchronized void discard() throws IOException, SQLException {
-    if (files.exist()) {
+    if (files.hasLinks()) {
       files.discard();
       removeCommand();
     }
   }
 
   private void removeCommand() throws IOException, SQLException {
-    String command = written().orElse("");
+    String command = readConfiguredCommand().orElse("");
     if (command.startsWith(UnloggedFiles.COMMAND)) {
       new SettingsWriter(instance)
-          .giveBack(
+          .restore(
               SETTING,
               Optional.of(command)
                   .filter(text -> text.startsWith(BEFORE_SAVED))
@@ -184,7 +186,7 @@ public final class UnloggedTables {
     }
   }
 
-  private Optional<String> written() throws IOException {
-    return instance.directory().autoConf().value(SETTING);
+  private Optional<String> readConfiguredCommand() throws IOException {
+    return instance.directory().readAutoConf().getValue(SETTING);
   }
 }

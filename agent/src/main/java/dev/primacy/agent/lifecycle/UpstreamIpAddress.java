@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class UpstreamIpAddress {
   private static final String KEY = "hostaddr";
-  private static final Duration PAUSE = Duration.ofSeconds(1);
+  private static final Duration INTERVAL = Duration.ofSeconds(1);
 
   private final LocalInstance instance;
   private final HostNames names;
@@ -36,14 +36,18 @@ public final class UpstreamIpAddress {
 
   /** Adds the address. If the name has none in time, the receiver has to look it up after all. */
   ConnInfo addTo(ConnInfo conninfo, Address upstream) {
-    return with(conninfo, upstream, names.current(upstream).or(() -> names.known(upstream)));
+    return addHostAddress(
+        conninfo,
+        upstream,
+        names.resolveNow(upstream).or(() -> names.getCachedAndRefresh(upstream)));
   }
 
-  private static boolean verifies(ConnInfo conninfo) {
+  private static boolean verifiesCertificate(ConnInfo conninfo) {
     return TlsDirectory.VERIFY.equals(conninfo.parameters().get("sslmode"));
   }
 
-  private static ConnInfo with(ConnInfo conninfo, Address upstream, Optional<Address> ip) {
+  private static ConnInfo addHostAddress(
+      ConnInfo conninfo, Address upstream, Optional<Address> ip) {
     return ip.filter(found -> !found.equals(upstream))
         .map(found -> conninfo.with(KEY, found.host()))
         .orElse(conninfo);
@@ -58,23 +62,26 @@ public final class UpstreamIpAddress {
     if (due != null && !due.hasPassed()) {
       return;
     }
-    due = Deadline.in(PAUSE);
-    String text = instance.directory().autoConf().value(OwnedSettings.PRIMARY_CONNINFO).orElse("");
-    Optional<Address> upstream = ConnInfo.upstream(text).flatMap(u -> Address.parse(u.address()));
+    due = Deadline.after(INTERVAL);
+    String text =
+        instance.directory().readAutoConf().getValue(OwnedSettings.PRIMARY_CONNINFO).orElse("");
+    Optional<Address> upstream =
+        ConnInfo.parseUpstream(text).flatMap(u -> Address.parse(u.address()));
     if (upstream.isEmpty()) {
       return;
     }
     ConnInfo written = ConnInfo.parse(text);
     ConnInfo wanted =
-        with(written, upstream.get(), names.known(upstream.get()))
-            .withAll(instance.config().tlsDirectory().options(upstream.get()));
+        addHostAddress(written, upstream.get(), names.getCachedAndRefresh(upstream.get()))
+            .withAll(instance.config().tlsDirectory().buildLibpqOptions(upstream.get()));
     if (!wanted.equals(written)
-        && ((verifies(wanted) && !verifies(written)) || !instance.state().streaming())) {
+        && ((verifiesCertificate(wanted) && !verifiesCertificate(written))
+            || !instance.readState().isStreaming())) {
       EffectOutcome _ =
           new SettingsWriter(instance)
-              .put(
-                  Map.of(OwnedSettings.PRIMARY_CONNINFO, wanted.text()),
-                  Deadline.in(instance.config().times().observation()));
+              .writeAndReload(
+                  Map.of(OwnedSettings.PRIMARY_CONNINFO, wanted.format()),
+                  Deadline.after(instance.config().times().observation()));
     }
   }
 }

@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class UpstreamLogin {
 
-  private static final Duration FILE_PAUSE = Duration.ofSeconds(1);
-  private static final Duration PAUSE = Duration.ofSeconds(30);
-  private static final Duration PAUSE_AFTER_REFUSAL = Duration.ofSeconds(5);
+  private static final Duration FILE_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration INTERVAL = Duration.ofSeconds(30);
+  private static final Duration INTERVAL_AFTER_REFUSAL = Duration.ofSeconds(5);
 
   // Writes wait for the login of the WAL receiver. A second one would compete with it.
   private static final Duration AFTER_ATTACH = Duration.ofSeconds(1);
@@ -34,7 +34,7 @@ public final class UpstreamLogin {
   private static final String WRONG_PASSWORD = "28P01";
 
   private final LocalServerSettings config;
-  private final BackgroundTask tests = BackgroundTask.named("upstream-login");
+  private final BackgroundTask tests = BackgroundTask.create("upstream-login");
   private volatile Optional<String> refusal = Optional.empty();
   private Optional<Upstream> tested = Optional.empty();
   private @Nullable Deadline fileDue;
@@ -55,14 +55,14 @@ public final class UpstreamLogin {
       refusal = Optional.empty();
     }
     if (fileDue == null || fileDue.hasPassed()) {
-      fileDue = Deadline.in(FILE_PAUSE);
+      fileDue = Deadline.after(FILE_INTERVAL);
       if (new HostOwnedFiles(config).refreshPassFile()) {
         tests.postpone(Duration.ZERO);
       }
     }
     Optional<Address> address = upstream.flatMap(u -> Address.parse(u.address()));
     address.ifPresent(
-        to -> tests.start(refusal.isPresent() ? PAUSE_AFTER_REFUSAL : PAUSE, () -> test(to)));
+        to -> tests.start(refusal.isPresent() ? INTERVAL_AFTER_REFUSAL : INTERVAL, () -> test(to)));
     return refusal;
   }
 
@@ -77,7 +77,7 @@ public final class UpstreamLogin {
               ? Optional.of(describeRefusal(upstream, e))
               : Optional.empty();
     } catch (IOException e) {
-      refusal = Optional.of("the replication password cannot be read: " + FailureText.of(e));
+      refusal = Optional.of("the replication password cannot be read: " + FailureText.describe(e));
     }
   }
 

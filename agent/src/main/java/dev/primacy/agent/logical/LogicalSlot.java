@@ -24,7 +24,7 @@ record LogicalSlot(
       """;
 
   static List<LogicalSlot> read(Connection connection) throws SQLException {
-    return Queries.all(
+    return Queries.queryAll(
         connection,
         SQL,
         row ->

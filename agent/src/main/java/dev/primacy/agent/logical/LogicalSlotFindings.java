@@ -52,7 +52,7 @@ final class LogicalSlotFindings {
                         + " or for another consumer: psql 'dbname=NAME replication=database' -c"
                         + " 'ALTER_REPLICATION_SLOT %s (failover)'")
                     .formatted(name)));
-      } else if (session.one(LIST, row -> row.getString(1).isEmpty())) {
+      } else if (session.queryOne(LIST, row -> row.getString(1).isEmpty())) {
         found.add(
             Findings.warning(
                 SERVER_FINDING_KIND_LOGICAL_SLOT_AT_RISK,

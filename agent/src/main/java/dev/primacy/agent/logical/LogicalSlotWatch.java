@@ -60,7 +60,7 @@ public final class LogicalSlotWatch implements AutoCloseable {
 
   private final LocalInstance instance;
 
-  private final BackgroundTask rounds = BackgroundTask.named("logical-slots");
+  private final BackgroundTask rounds = BackgroundTask.create("logical-slots");
   private volatile Seen seen = Seen.NOTHING;
   private volatile long incarnationWithoutSlots;
 
@@ -106,25 +106,25 @@ public final class LogicalSlotWatch implements AutoCloseable {
     } else if (incarnation == 0) {
       instance.findings().publish(SUBJECT, List.of());
     }
-    return facts.withFailoverSlots(LogicalSlot.listReady(slotsOf(incarnation)));
+    return facts.withFailoverSlots(LogicalSlot.listReady(getLastSeenSlots(incarnation)));
   }
 
   /** Returns the walsenders whose consumers can continue on the next primary. */
-  public List<Integer> resumableSenders(long incarnation) {
-    return slotsOf(incarnation).stream()
+  public List<Integer> listResumableSenders(long incarnation) {
+    return getLastSeenSlots(incarnation).stream()
         .filter(LogicalSlot::failover)
         .map(LogicalSlot::reader)
         .toList();
   }
 
-  private List<LogicalSlot> slotsOf(long incarnation) {
+  private List<LogicalSlot> getLastSeenSlots(long incarnation) {
     Seen last = seen;
     return last.incarnation() == incarnation ? last.slots() : List.of();
   }
 
   private void runRound(long incarnation) throws SQLException, IOException {
     try {
-      SuperuserSession session = local.of(incarnation, instance.config().times().patience());
+      SuperuserSession session = local.getOrOpen(incarnation, instance.config().times().patience());
       SlotSupport support = SlotSupport.of(session);
       if (support != SlotSupport.NONE) {
         update(incarnation, session, support);
@@ -141,7 +141,7 @@ public final class LogicalSlotWatch implements AutoCloseable {
         throw e;
       }
     } finally {
-      local.endRound();
+      local.finishRound();
     }
   }
 
@@ -152,7 +152,7 @@ public final class LogicalSlotWatch implements AutoCloseable {
     boolean moves = support == SlotSupport.FAILOVER;
     seen = moves ? new Seen(incarnation, slots) : Seen.NOTHING;
     Optional<Upstream> upstream =
-        ConnInfo.upstream(state.settings().primaryConninfo())
+        ConnInfo.parseUpstream(state.settings().primaryConninfo())
             .filter(u ->
                 state.inRecovery() && Address.parse(u.address()).isPresent() && !u.isForCatchUp());
     Source source =
@@ -161,20 +161,20 @@ public final class LogicalSlotWatch implements AutoCloseable {
     apply(session, LogicalSlotPlan.plan(support, source, slots, Optional.empty()));
     if (!moves || upstream.isEmpty()) {
       disconnect();
-    } else if (state.streaming()) {
+    } else if (state.isStreaming()) {
       SlotSynchronization current = connect(upstream.get());
       ofPrimary = current.readSlotsOfPrimary();
-      current.noteProgress(slots, ofPrimary);
+      current.recordProgress(slots, ofPrimary);
       apply(session, LogicalSlotPlan.plan(support, source, slots, Optional.of(ofPrimary)));
       seen = new Seen(incarnation, LogicalSlot.read(session.connection()));
     }
     if (state.inRecovery()) {
       List<String> ready = LogicalSlot.listReady(seen.slots());
       lacking = ofPrimary.stream().filter(name -> !ready.contains(name)).toList();
-      Optional<List<String>> wanted = Optional.of(ofPrimary).filter(_ -> state.streaming());
+      Optional<List<String>> wanted = Optional.of(ofPrimary).filter(_ -> state.isStreaming());
       publish(LogicalSlotFindings.checkStandby(session, slots, wanted, source == Source.STANDBY));
     } else {
-      noteLosses(slots);
+      recordLosses(slots);
       publish(LogicalSlotFindings.checkPrimary(session, support, slots));
     }
   }
@@ -205,7 +205,9 @@ public final class LogicalSlotWatch implements AutoCloseable {
       case Configure(boolean feedback, boolean sync) ->
           gate.run(ChangeKind.SETTINGS, () -> configure(feedback, sync));
       case HurryCopies() ->
-          gate.run(ChangeKind.SLOTS, () -> Objects.requireNonNull(synchronization).hurry(session));
+          gate.run(
+              ChangeKind.SLOTS,
+              () -> Objects.requireNonNull(synchronization).speedUpCopies(session));
       case DropOriginal(String name) ->
           gate.call(
                   ChangeKind.SLOTS,
@@ -220,12 +222,12 @@ public final class LogicalSlotWatch implements AutoCloseable {
   }
 
   /** Many consumers make a missing slot again without a word, so the loss must be told here. */
-  private void noteLosses(List<LogicalSlot> slots) {
+  private void recordLosses(List<LogicalSlot> slots) {
     List<String> copied =
         LogicalSlot.listReady(slots.stream().filter(LogicalSlot::synced).toList());
     lacking.stream()
         .filter(name -> !copied.contains(name))
-        .forEach(name -> lost.put(name, Deadline.in(LOSS_IS_SHOWN)));
+        .forEach(name -> lost.put(name, Deadline.after(LOSS_IS_SHOWN)));
     lacking = List.of();
     ofPrimary = List.of();
   }
@@ -245,7 +247,7 @@ public final class LogicalSlotWatch implements AutoCloseable {
 
   private boolean isShown(ServerFinding finding) {
     return !OFTEN_BRIEF.contains(finding.getKind())
-        || hidden.computeIfAbsent(finding.getName(), _ -> Deadline.in(BRIEF)).hasPassed();
+        || hidden.computeIfAbsent(finding.getName(), _ -> Deadline.after(BRIEF)).hasPassed();
   }
 
   private void disconnect() {

@@ -16,7 +16,7 @@ public enum SlotSupport {
       "select current_setting('wal_level'), current_setting('server_version_num')::int";
 
   public static SlotSupport of(SuperuserSession session) throws SQLException {
-    return session.one(
+    return session.queryOne(
         SQL, row -> row.getString(1).equals("logical") ? ofVersion(row.getInt(2)) : NONE);
   }
 

@@ -34,7 +34,7 @@ final class SlotSynchronization implements AutoCloseable {
   private final Upstream upstream;
   private final Connection primary;
   private @Nullable SuperuserSession holder;
-  private Deadline holdUntil = Deadline.in(Duration.ZERO);
+  private Deadline holdUntil = Deadline.after(Duration.ZERO);
   private int attempts;
 
   SlotSynchronization(LocalInstance instance, Upstream upstream) throws SQLException, IOException {
@@ -58,11 +58,11 @@ final class SlotSynchronization implements AutoCloseable {
   }
 
   /** Stops holding positions when all copies have begun. */
-  void noteProgress(List<LogicalSlot> local, List<String> wanted) {
+  void recordProgress(List<LogicalSlot> local, List<String> wanted) {
     List<LogicalSlot> copies = local.stream().filter(LogicalSlot::synced).toList();
     if (holdUntil.hasPassed()
         || copies.stream().map(LogicalSlot::name).toList().containsAll(wanted)) {
-      release();
+      releaseHeldPosition();
     }
     attempts = LogicalSlot.listReady(copies).equals(wanted) ? 0 : attempts;
   }
@@ -79,7 +79,8 @@ final class SlotSynchronization implements AutoCloseable {
         select pg_drop_replication_slot(%s) from pg_stat_wal_receiver
         where status = 'streaming' and sender_host = %s and sender_port = %d
         """
-            .formatted(SqlText.literal(slot), SqlText.literal(sender.host()), sender.port());
+            .formatted(
+                SqlText.quoteLiteral(slot), SqlText.quoteLiteral(sender.host()), sender.port());
     boolean dropped = !session.query(drop, _ -> true).isEmpty();
     if (dropped) {
       LOGGER.info("the logical slot {} has moved to the new primary, so it is dropped here", slot);
@@ -96,10 +97,10 @@ final class SlotSynchronization implements AutoCloseable {
       if (holder == null) {
         holder = SuperuserSession.open(instance.config(), instance.config().times().patience());
       }
-      holdUntil = Deadline.in(HOLD);
+      holdUntil = Deadline.after(HOLD);
       holder.execute(
           "select pg_copy_logical_replication_slot(%1$s, 'held_by_primacy_' || md5(%1$s), true)"
-              .formatted(SqlText.literal(slot)));
+              .formatted(SqlText.quoteLiteral(slot)));
     } catch (SQLException e) {
       LOGGER.debug("the copy of {} begins at a later position", slot, e);
     }
@@ -109,7 +110,7 @@ final class SlotSynchronization implements AutoCloseable {
    * A copy becomes usable when its consumer has passed two records of the running transactions. A
    * primary writes one every 15 s, and none while it is idle. The worker sleeps for up to 30 s.
    */
-  void hurry(SuperuserSession session) throws SQLException {
+  void speedUpCopies(SuperuserSession session) throws SQLException {
     if (++attempts > QUICK_ATTEMPTS && attempts % THEN_EVERY != 0) {
       return;
     }
@@ -121,7 +122,7 @@ final class SlotSynchronization implements AutoCloseable {
     }
   }
 
-  private void release() {
+  private void releaseHeldPosition() {
     if (holder != null) {
       holder.close();
       holder = null;
@@ -130,7 +131,7 @@ final class SlotSynchronization implements AutoCloseable {
 
   @Override
   public void close() {
-    release();
+    releaseHeldPosition();
     try {
       primary.close();
     } catch (SQLException e) {

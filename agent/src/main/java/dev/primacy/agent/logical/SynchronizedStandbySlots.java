@@ -25,45 +25,52 @@ public final class SynchronizedStandbySlots {
   private SynchronizedStandbySlots() {}
 
   /** Returns all settings that put the rule into effect on the running server. */
-  public static Map<String, String> withRule(LocalInstance instance, DurabilityRule rule)
-      throws SQLException, IOException {
-    Map<String, String> settings = new TreeMap<>(ifSupported(instance, slotsOf(rule)));
-    settings.put(OwnedSettings.STANDBY_NAMES, rule.standbyNames());
+  public static Map<String, String> buildSettingsForRule(
+      LocalInstance instance, DurabilityRule rule) throws SQLException, IOException {
+    Map<String, String> settings =
+        new TreeMap<>(buildSettingIfSupported(instance, formatSlotNames(rule)));
+    settings.put(OwnedSettings.STANDBY_NAMES, rule.formatStandbyNames());
     return settings;
   }
 
   /** Returns the setting with which a standby feeds no consumer if it is promoted by accident. */
-  public static Map<String, String> ofStandby(LocalInstance instance)
+  public static Map<String, String> buildStandbySettings(LocalInstance instance)
       throws SQLException, IOException {
-    return ifSupported(instance, SENTINEL);
+    return buildSettingIfSupported(instance, SENTINEL);
   }
 
-  /** Like {@link #ofStandby}, for a server that cannot be asked whether it knows the setting. */
-  public static Map<String, String> ofStoppedServer(LocalInstance instance) throws IOException {
-    return ifPresent(instance, SENTINEL);
+  /**
+   * Like {@link #buildStandbySettings}, for a server that cannot be asked whether it knows the
+   * setting.
+   */
+  public static Map<String, String> buildStoppedServerSettings(LocalInstance instance)
+      throws IOException {
+    return buildSettingIfPresent(instance, SENTINEL);
   }
 
-  private static String slotsOf(DurabilityRule rule) {
+  private static String formatSlotNames(DurabilityRule rule) {
     if (rule.isAsync()) {
       return "";
     }
     List<String> slots =
         rule.syncStandbys().stream()
-            .map(grant -> SlotNames.of(grant.node().name()))
+            .map(grant -> SlotNames.forNode(grant.node().name()))
             .distinct()
             .toList();
     return slots.size() < rule.required() ? SENTINEL : String.join(",", slots);
   }
 
-  private static Map<String, String> ifSupported(LocalInstance instance, String slots)
+  private static Map<String, String> buildSettingIfSupported(LocalInstance instance, String slots)
       throws SQLException, IOException {
     return SlotSupport.of(instance.session()) == SlotSupport.FAILOVER
         ? Map.of(NAME, slots)
-        : ifPresent(instance, "");
+        : buildSettingIfPresent(instance, "");
   }
 
-  private static Map<String, String> ifPresent(LocalInstance instance, String slots)
+  private static Map<String, String> buildSettingIfPresent(LocalInstance instance, String slots)
       throws IOException {
-    return instance.directory().autoConf().value(NAME).isPresent() ? Map.of(NAME, slots) : Map.of();
+    return instance.directory().readAutoConf().getValue(NAME).isPresent()
+        ? Map.of(NAME, slots)
+        : Map.of();
   }
 }

@@ -48,7 +48,7 @@ enum FailoverTool {
   /** Returns the tool that this starts as a daemon. */
   static Optional<FailoverTool> of(Invocation started) {
     return Stream.of(values())
-        .filter(tool -> tool.program.matcher(started.program()).matches())
+        .filter(tool -> tool.program.matcher(started.programName()).matches())
         .filter(_ ->
             started.words().stream()
                 .noneMatch(word -> word.matches("--(help|version|validate-config|generate.*)")))
@@ -60,25 +60,27 @@ enum FailoverTool {
   }
 
   /** Empty if the agent cannot find out. */
-  Optional<Path> dataDirectory(Invocation started) {
+  Optional<Path> findDataDirectory(Invocation started) {
     Optional<String> path =
         switch (this) {
           case PATRONI ->
               started
-                  .variable("PATRONI_POSTGRESQL_DATA_DIR")
-                  .or(() -> PatroniSettings.value(started, "postgresql", "data_dir"));
+                  .findEnvironmentVariable("PATRONI_POSTGRESQL_DATA_DIR")
+                  .or(() -> PatroniSettings.readValue(started, "postgresql", "data_dir"));
           case REPMGR ->
-              ForeignFiles.last(
+              ForeignFiles.findLastMatch(
                   "(?m)^\\s*data_directory\\s*=?\\s*'?([^'#\\n]+)",
-                  ForeignFiles.text(
-                      started.file(started.option("-f|--config-file").orElse("/etc/repmgr.conf"))));
-          case AUTO_FAILOVER -> started.option("-D|--pgdata").or(() -> started.variable("PGDATA"));
+                  ForeignFiles.readText(
+                      started.resolvePath(
+                          started.findOption("-f|--config-file").orElse("/etc/repmgr.conf"))));
+          case AUTO_FAILOVER ->
+              started.findOption("-D|--pgdata").or(() -> started.findEnvironmentVariable("PGDATA"));
           case STOLON ->
               started
-                  .option("--data-dir")
-                  .or(() -> started.variable("STKEEPER_DATA_DIR"))
+                  .findOption("--data-dir")
+                  .or(() -> started.findEnvironmentVariable("STKEEPER_DATA_DIR"))
                   .map(directory -> directory + "/postgres");
         };
-    return path.map(started::file);
+    return path.map(started::resolvePath);
   }
 }

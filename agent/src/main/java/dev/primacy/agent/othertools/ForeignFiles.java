@@ -18,7 +18,7 @@ final class ForeignFiles {
   private ForeignFiles() {}
 
   /** Returns an empty text if the file cannot be read. */
-  static String text(Path file) {
+  static String readText(Path file) {
     if (!Files.isRegularFile(file)) {
       return ""; // a pipe would block
     }
@@ -40,7 +40,7 @@ final class ForeignFiles {
   }
 
   /** Returns the first group of the last match, outside of comment lines. */
-  static Optional<String> last(String pattern, String text) {
+  static Optional<String> findLastMatch(String pattern, String text) {
     return Pattern.compile(pattern)
         .matcher(text.replaceAll("(?m)^[ \\t]*#.*", ""))
         .results()
@@ -49,7 +49,7 @@ final class ForeignFiles {
   }
 
   /** Returns where a link leads; an empty text if it is gone. */
-  static String target(Path link) {
+  static String readLinkTarget(Path link) {
     try {
       return Files.readSymbolicLink(link).toString();
     } catch (IOException e) {

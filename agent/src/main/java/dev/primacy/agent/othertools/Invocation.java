@@ -30,14 +30,14 @@ record Invocation(
   /** Takes the directory of a process below {@code /proc}. */
   static Invocation ofProcess(Path process) {
     return new Invocation(
-        entries(process.resolve("cmdline")),
-        () -> entries(process.resolve("environ")),
+        readEntries(process.resolve("cmdline")),
+        () -> readEntries(process.resolve("environ")),
         process.resolve("root"),
         process.resolve("cwd"));
   }
 
-  private static List<String> entries(Path file) {
-    return List.of(ForeignFiles.text(file).split("\0"));
+  private static List<String> readEntries(Path file) {
+    return List.of(ForeignFiles.readText(file).split("\0"));
   }
 
   /** Takes the link that enables a unit, in a directory such as {@code multi-user.target.wants}. */
@@ -45,13 +45,13 @@ record Invocation(
     String name = link.getFileName().toString();
     Path own = link.resolve("../..").normalize().resolve(name);
     // A masked unit is a link to /dev/null.
-    String main = ForeignFiles.text(Files.exists(own) ? own : link);
+    String main = ForeignFiles.readText(Files.exists(own) ? own : link);
     String text =
         Stream.of(name.replaceFirst("@.*\\.", "@."), name)
             .filter(_ -> !main.isEmpty())
             .flatMap(
                 unit -> ForeignFiles.list(own.resolveSibling(unit + ".d"), ".*\\.conf").stream())
-            .map(ForeignFiles::text)
+            .map(ForeignFiles::readText)
             .collect(Collectors.joining("\n", main + "\n", ""))
             .replace("\\\n", " ")
             .replace("%i", name.replaceAll(".*@|\\.service$", ""))
@@ -62,20 +62,23 @@ record Invocation(
             .flatMap(line -> Stream.of(line.split("=", 2)[1].split("\\s+")))
             .toList();
     List<String> words =
-        List.of(ForeignFiles.last("(?m)^ExecStart *= *[-+!]*(.*)", text).orElse("").split("\\s+"));
+        List.of(
+            ForeignFiles.findLastMatch("(?m)^ExecStart *= *[-+!]*(.*)", text)
+                .orElse("")
+                .split("\\s+"));
     return new Invocation(words, () -> environment, Path.of("/"), Path.of("/"));
   }
 
-  String program() {
+  String programName() {
     return words.isEmpty() ? "" : words.getFirst().substring(words.getFirst().lastIndexOf('/') + 1);
   }
 
   /** Returns the value of an option whose name matches a regular expression. */
-  Optional<String> option(String names) {
-    return ForeignFiles.last("\n(?:" + names + ")[=\n]?(.+)", String.join("\n", words));
+  Optional<String> findOption(String names) {
+    return ForeignFiles.findLastMatch("\n(?:" + names + ")[=\n]?(.+)", String.join("\n", words));
   }
 
-  Optional<String> variable(String name) {
+  Optional<String> findEnvironmentVariable(String name) {
     return environment.get().stream()
         .filter(entry -> entry.startsWith(name + "="))
         .map(entry -> entry.substring(name.length() + 1))
@@ -83,7 +86,7 @@ record Invocation(
   }
 
   /** Returns the file that the process means by a path. */
-  Path file(String path) {
+  Path resolvePath(String path) {
     try {
       return path.startsWith("/")
           ? Path.of(Files.isDirectory(root) ? root.toString() : "/", path)

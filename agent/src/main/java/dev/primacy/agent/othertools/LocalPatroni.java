@@ -39,20 +39,22 @@ public final class LocalPatroni {
 
   /** Patroni keeps a copy of the cluster's settings in the data directory. */
   public boolean isPaused() {
-    return PAUSED.matcher(ForeignFiles.text(dataDir.resolve(FailoverTool.PATRONI.trace))).find();
+    return PAUSED
+        .matcher(ForeignFiles.readText(dataDir.resolve(FailoverTool.PATRONI.trace)))
+        .find();
   }
 
   public boolean startsAtBoot() {
     Optional<Invocation> unit =
-        tools.units().stream()
+        tools.listEnabledUnits().stream()
             .map(Invocation::ofUnit)
-            .filter(one -> isPatroni(tools.ofUnit(one)))
+            .filter(one -> isPatroni(tools.identifyUnit(one)))
             .findFirst();
-    port = port.or(() -> unit.flatMap(LocalPatroni::portOf));
+    port = port.or(() -> unit.flatMap(LocalPatroni::findRestApiPort));
     return unit.isPresent();
   }
 
-  public boolean runs() {
+  public boolean isRunning() {
     if (process
         .filter(known -> isPatroni(FailoverTool.of(Invocation.ofProcess(known))))
         .isPresent()) {
@@ -62,19 +64,19 @@ public final class LocalPatroni {
     if (process.isPresent()) {
       firstSeen.clear(); // it may have been one of several
     }
-    List<Path> all = OtherTools.processes();
+    List<Path> all = OtherTools.listProcesses();
     firstSeen.keySet().retainAll(Set.copyOf(all));
     long now = System.nanoTime();
     process =
         all.stream()
             .filter(one -> now - firstSeen.computeIfAbsent(one, _ -> now) < YOUNG.toNanos())
-            .filter(one -> isPatroni(tools.ofProcess(one, Invocation.ofProcess(one))))
+            .filter(one -> isPatroni(tools.identifyProcess(one, Invocation.ofProcess(one))))
             .findFirst();
-    port = process.map(Invocation::ofProcess).flatMap(LocalPatroni::portOf).or(() -> port);
+    port = process.map(Invocation::ofProcess).flatMap(LocalPatroni::findRestApiPort).or(() -> port);
     return process.isPresent();
   }
 
-  /** Whether the process that {@link #runs} is past its start: it was seen to listen. */
+  /** Whether the process that {@link #isRunning} is past its start: it was seen to listen. */
   public boolean hasListened() {
     return hasListened;
   }
@@ -83,19 +85,21 @@ public final class LocalPatroni {
    * Looks among the sockets of that process, because another program may have the same port on
    * another address.
    */
-  public void lookForListener(int number) {
+  public void findListener(int number) {
     Pattern listener = Pattern.compile(":%04X 0+:0000 0A(?: +\\S+){5} +(\\d+)".formatted(number));
     // A trial connection would make Patroni log an error, and a trial bind could make it fail.
     List<String> files =
         process.stream()
             .flatMap(one -> ForeignFiles.list(one.resolve("fd"), ".*").stream())
-            .map(ForeignFiles::target)
+            .map(ForeignFiles::readLinkTarget)
             .toList();
     hasListened =
         !files.isEmpty()
             && Stream.of("tcp", "tcp6")
                 .flatMap(protocol ->
-                    listener.matcher(ForeignFiles.text(Path.of("/proc/net", protocol))).results())
+                    listener
+                        .matcher(ForeignFiles.readText(Path.of("/proc/net", protocol)))
+                        .results())
                 .anyMatch(socket -> files.contains("socket:[" + socket.group(1) + "]"));
   }
 
@@ -104,11 +108,11 @@ public final class LocalPatroni {
     return port;
   }
 
-  private static Optional<Integer> portOf(Invocation patroni) {
+  private static Optional<Integer> findRestApiPort(Invocation patroni) {
     return patroni
-        .variable("PATRONI_RESTAPI_LISTEN")
-        .or(() -> PatroniSettings.value(patroni, "restapi", "listen"))
-        .flatMap(address -> ForeignFiles.last(":(\\d{1,5})$", address))
+        .findEnvironmentVariable("PATRONI_RESTAPI_LISTEN")
+        .or(() -> PatroniSettings.readValue(patroni, "restapi", "listen"))
+        .flatMap(address -> ForeignFiles.findLastMatch(":(\\d{1,5})$", address))
         .map(Integer::valueOf);
   }
 

@@ -40,12 +40,12 @@ public final class OtherTools {
 
   public List<Found> find() {
     Map<String, Found> found = new LinkedHashMap<>();
-    for (Path process : processes()) {
-      running(process).ifPresent(one -> found.putIfAbsent(one.name(), one));
+    for (Path process : listProcesses()) {
+      findToolInProcess(process).ifPresent(one -> found.putIfAbsent(one.name(), one));
     }
-    for (Path unit : units()) {
+    for (Path unit : listEnabledUnits()) {
       String name = unit.getFileName().toString();
-      ofUnit(Invocation.ofUnit(unit))
+      identifyUnit(Invocation.ofUnit(unit))
           .ifPresent(tool ->
               found.put(
                   name,
@@ -59,15 +59,15 @@ public final class OtherTools {
   }
 
   /** Says what the operator must check, because the agent cannot. */
-  public Optional<String> doubt() {
-    return pacemakerResources().isEmpty()
-            && processes().stream().map(Invocation::ofProcess).anyMatch(OtherTools::isPacemaker)
+  public Optional<String> describeManualCheck() {
+    return readPacemakerResources().isEmpty()
+            && listProcesses().stream().map(Invocation::ofProcess).anyMatch(OtherTools::isPacemaker)
         ? Optional.of(
             "Pacemaker runs on this host, and the agent may not read its resources; make sure that none is for this server: crm_resource --list")
         : Optional.empty();
   }
 
-  private Optional<Found> running(Path process) {
+  private Optional<Found> findToolInProcess(Path process) {
     Invocation started = Invocation.ofProcess(process);
     if (isPacemaker(started) && isResourceOfPacemaker()) {
       return Optional.of(
@@ -76,52 +76,55 @@ public final class OtherTools {
               "Pacemaker runs, and this server is one of its resources",
               "set its property maintenance-mode=true, and then stop and disable Pacemaker on all hosts"));
     }
-    return ofProcess(process, started)
+    return identifyProcess(process, started)
         .map(tool ->
             new Found(
                 tool.title,
                 tool.title
-                    + (tool.dataDirectory(started).isPresent()
+                    + (tool.findDataDirectory(started).isPresent()
                         ? " runs for this data directory"
                         : " runs as process %s, and the agent cannot read in its configuration that it is for other data"
                             .formatted(process.getFileName())),
                 tool.remedy));
   }
 
-  static List<Path> processes() {
+  static List<Path> listProcesses() {
     return ForeignFiles.list(PROCESSES, "\\d+");
   }
 
   /** Returns the links of all enabled services. */
-  List<Path> units() {
+  List<Path> listEnabledUnits() {
     return ForeignFiles.list(root.resolve("etc/systemd/system"), ".*\\.(wants|requires)").stream()
         .flatMap(target -> ForeignFiles.list(target, "\\p{Graph}+\\.service").stream())
         .toList();
   }
 
-  Optional<FailoverTool> ofProcess(Path process, Invocation started) {
+  Optional<FailoverTool> identifyProcess(Path process, Invocation started) {
     return FailoverTool.of(started)
         .filter(tool ->
-            isForThese(tool, started)
+            managesThisDataDirectory(tool, started)
                 .orElseGet(() -> hasTrace(tool) && ForeignFiles.haveSameOwner(process, dataDir)));
   }
 
   /** Debian enables {@code patroni.service} on every host, also without the file that it needs. */
-  Optional<FailoverTool> ofUnit(Invocation unit) {
+  Optional<FailoverTool> identifyUnit(Invocation unit) {
     return FailoverTool.of(unit)
         .filter(tool ->
-            isForThese(tool, unit)
+            managesThisDataDirectory(tool, unit)
                 .orElseGet(() ->
                     tool == FailoverTool.PATRONI
                         && hasTrace(tool)
-                        && PatroniSettings.file(unit).filter(Files::notExists).isEmpty()));
+                        && PatroniSettings.findConfigFile(unit)
+                            .filter(Files::notExists)
+                            .isEmpty()));
   }
 
-  private Optional<Boolean> isForThese(FailoverTool tool, Invocation started) {
-    return tool.dataDirectory(started)
+  private Optional<Boolean> managesThisDataDirectory(FailoverTool tool, Invocation started) {
+    return tool.findDataDirectory(started)
         .map(theirs ->
             ForeignFiles.isSame(theirs, dataDir)
-                || (Files.notExists(dataDir) && theirs.equals(started.file(dataDir.toString()))));
+                || (Files.notExists(dataDir)
+                    && theirs.equals(started.resolvePath(dataDir.toString()))));
   }
 
   boolean hasTrace(FailoverTool tool) {
@@ -129,24 +132,27 @@ public final class OtherTools {
   }
 
   private static boolean isPacemaker(Invocation started) {
-    return List.of("pacemakerd", "pacemaker-remoted").contains(started.program());
+    return List.of("pacemakerd", "pacemaker-remoted").contains(started.programName());
   }
 
-  private String pacemakerResources() {
-    return ForeignFiles.text(root.resolve("var/lib/pacemaker/cib/cib.xml"));
+  private String readPacemakerResources() {
+    return ForeignFiles.readText(root.resolve("var/lib/pacemaker/cib/cib.xml"));
   }
 
   /** The resources are usually closed to the agent. But a postmaster shows who has started it. */
   private boolean isResourceOfPacemaker() {
     return Pattern.compile(
                 "name=\"(?:pgdata|datadir)\" value=\"" + Pattern.quote(dataDir.toString()) + "/?\"")
-            .matcher(pacemakerResources())
+            .matcher(readPacemakerResources())
             .find()
-        || ForeignFiles.last("^(\\d+)", ForeignFiles.text(dataDir.resolve("postmaster.pid")))
+        || ForeignFiles.findLastMatch(
+                "^(\\d+)", ForeignFiles.readText(dataDir.resolve("postmaster.pid")))
             .map(PROCESSES::resolve)
             .filter(postmaster ->
-                Invocation.ofProcess(postmaster).variable("OCF_RESOURCE_INSTANCE").isPresent()
-                    || ForeignFiles.text(postmaster.resolve("cgroup")).contains("/pacemaker"))
+                Invocation.ofProcess(postmaster)
+                        .findEnvironmentVariable("OCF_RESOURCE_INSTANCE")
+                        .isPresent()
+                    || ForeignFiles.readText(postmaster.resolve("cgroup")).contains("/pacemaker"))
             .isPresent();
   }
 }

@@ -17,7 +17,7 @@ public final class OtherToolsWatch implements AutoCloseable {
 
   private static final int INTERVAL_SECONDS = 5;
 
-  private final BackgroundTask task = BackgroundTask.named("other-tools");
+  private final BackgroundTask task = BackgroundTask.create("other-tools");
   private final Findings findings = new Findings();
   private final OtherTools tools;
   private final BooleanSupplier isManaged;
@@ -29,18 +29,18 @@ public final class OtherToolsWatch implements AutoCloseable {
 
   public void start() {
     task.repeat(
-        Duration.ofSeconds(INTERVAL_SECONDS), Duration.ofSeconds(INTERVAL_SECONDS), this::look);
+        Duration.ofSeconds(INTERVAL_SECONDS), Duration.ofSeconds(INTERVAL_SECONDS), this::scan);
   }
 
-  void look() {
+  void scan() {
     findings.publish(
         "other failover tools",
         isManaged.getAsBoolean()
-            ? tools.find().stream().map(OtherToolsWatch::finding).toList()
+            ? tools.find().stream().map(OtherToolsWatch::toFinding).toList()
             : List.of());
   }
 
-  private static ServerFinding finding(OtherTools.Found tool) {
+  private static ServerFinding toFinding(OtherTools.Found tool) {
     return Findings.problem(
         ServerFindingKind.SERVER_FINDING_KIND_OTHER_FAILOVER_TOOL,
         tool.name(),

@@ -11,31 +11,32 @@ final class PatroniSettings {
   private PatroniSettings() {}
 
   /** Returns the file or directory that the arguments name, unless a variable stands for it. */
-  static Optional<Path> file(Invocation patroni) {
+  static Optional<Path> findConfigFile(Invocation patroni) {
     return patroni.words().stream()
         .skip(1)
         .findFirst()
         .filter(word -> !word.contains("$"))
-        .map(patroni::file);
+        .map(patroni::resolvePath);
   }
 
-  static Optional<String> value(Invocation patroni, String section, String key) {
+  static Optional<String> readValue(Invocation patroni, String section, String key) {
     String text =
-        file(patroni)
-            .map(PatroniSettings::text)
-            .or(() -> patroni.variable("PATRONI_CONFIGURATION"))
+        findConfigFile(patroni)
+            .map(PatroniSettings::readText)
+            .or(() -> patroni.findEnvironmentVariable("PATRONI_CONFIGURATION"))
             .orElse("");
     return Stream.of(text.split("(?m)^(?=\\w)"))
         .filter(part -> part.startsWith(section + ":"))
         .flatMap(part ->
-            ForeignFiles.last("[\\s{,]" + key + ":\\s+[\"']?([^\"'#,}\\n]+)", part).stream())
+            ForeignFiles.findLastMatch("[\\s{,]" + key + ":\\s+[\"']?([^\"'#,}\\n]+)", part)
+                .stream())
         .reduce((_, later) -> later)
         .filter(value -> !value.matches("[*&|>]([^:].*)?"));
   }
 
-  private static String text(Path file) {
+  private static String readText(Path file) {
     return Stream.concat(Stream.of(file), ForeignFiles.list(file, ".*\\.ya?ml").stream())
-        .map(ForeignFiles::text)
+        .map(ForeignFiles::readText)
         .collect(Collectors.joining("\n"));
   }
 }

@@ -83,8 +83,8 @@ final class ArchiveReplay {
     this.deadline = deadline;
     this.segmentBytes = ControlData.of(instance.config(), data, deadline).segmentBytes();
     this.archive = new ArchivedSegments(instance, data, segmentBytes);
-    this.patience = archive.patience(deadline);
-    this.goal = primary.identify();
+    this.patience = archive.computeWaitLimit(deadline);
+    this.goal = primary.identifySystem();
   }
 
   /** Throws if the primary does not answer, which says nothing about the data or the archive. */
@@ -93,20 +93,20 @@ final class ArchiveReplay {
     try {
       return prepare().then(this::replay);
     } catch (IOException e) {
-      return EffectOutcome.failed(FailureText.of(e));
+      return EffectOutcome.failed(FailureText.describe(e));
     }
   }
 
   private EffectOutcome prepare() throws IOException, SQLException {
-    OptionalInt twin = primary.twin(data.history(), 1);
+    OptionalInt twin = primary.findTwinTimeline(data.historyFiles(), 1);
     if (twin.isPresent()) {
       return EffectOutcome.failed(
           "the data have another timeline %d than the primary".formatted(twin.getAsInt()));
     }
-    primary.fetchHistory(data.history(), goal.timeline());
+    primary.fetchHistory(data.historyFiles(), goal.timeline());
     HistoryFiles.Fork checkpoint = ControlData.of(instance.config(), data, deadline).checkpoint();
     if (Stream.concat(
-            data.history().forks(goal.timeline()).stream(),
+            data.historyFiles().readForks(goal.timeline()).stream(),
             Stream.of(new HistoryFiles.Fork(goal.timeline(), goal.end())))
         .noneMatch(end ->
             end.timeline() == checkpoint.timeline() && checkpoint.lsn().isBefore(end.lsn()))) {
@@ -117,7 +117,7 @@ final class ArchiveReplay {
     data.putStandbySignal();
     // Nobody advances these slots meanwhile, so they would keep all WAL that is replayed.
     Path ownSlots = Files.createDirectories(data.path().resolve("pg_replslot"));
-    for (String slot : DurableFiles.names(ownSlots)) {
+    for (String slot : DurableFiles.listNames(ownSlots)) {
       Path dropped = ownSlots.resolve(slot + ".tmp"); // PostgreSQL deletes these when it starts
       DurableFiles.move(ownSlots.resolve(slot), dropped);
     }
@@ -128,8 +128,9 @@ final class ArchiveReplay {
     int timeline = goal.timeline();
     try (ReplayServer server = new ReplayServer(instance.config(), data, timeline)) {
       while (true) {
-        String name = server.nextRequest(deadline);
-        if (name.equals(archive.nameAt(archive.startOf(name), timeline)) && !serve(name)) {
+        String name = server.awaitSegmentRequest(deadline);
+        if (name.equals(archive.computeFileName(archive.computeStartPosition(name), timeline))
+            && !supplySegmentIfNeeded(name)) {
           return EffectOutcome.doneIf(
                   reserved && furthest + segmentBytes > goal.end().value(),
                   "replay does not get past "
@@ -140,7 +141,7 @@ final class ArchiveReplay {
                       server.isConsistent(), "the primary's WAL does not make the data consistent"))
               .then(() -> server.stop(deadline));
         }
-        server.answer();
+        server.answerSegmentRequest();
       }
     }
   }
@@ -148,8 +149,8 @@ final class ArchiveReplay {
   /**
    * Supplies a segment unless the server's own will do. Returns false if replay gets no further.
    */
-  private boolean serve(String name) throws IOException, SQLException {
-    long start = archive.startOf(name);
+  private boolean supplySegmentIfNeeded(String name) throws IOException, SQLException {
+    long start = archive.computeStartPosition(name);
     first = Math.min(first, start);
     if (start > furthest) {
       furthest = start;
@@ -163,13 +164,13 @@ final class ArchiveReplay {
     if (stuck && supplied) {
       return false;
     }
-    Path own = data.wal().resolve(name);
+    Path own = data.walDirectory().resolve(name);
     if (stuck && !keptOriginal && Files.exists(own)) {
       keptOriginal = true;
-      new WalOriginals(instance).keep(own);
+      new WalOriginals(instance).saveCopy(own);
     }
     if (stuck || (Files.notExists(own) && !(supplied && start == furthest))) {
-      supply(name);
+      fetchWithRetries(name);
       supplied |= start == furthest;
       requests = 0;
     }
@@ -182,24 +183,24 @@ final class ArchiveReplay {
     return true;
   }
 
-  private void supply(String name) throws IOException, SQLException {
+  private void fetchWithRetries(String name) throws IOException, SQLException {
     // A failure would lose the rewound data.
-    if (lacksSpace() && instance.replacementPaths().rewinds().contains(data.path())) {
+    if (lacksSpace() && instance.replacementPaths().listRewindDirectories().contains(data.path())) {
       progress.accept(Copying.newBuilder().setMethod("waiting for disk space").build());
       var _ = deadline.await(RETRY, () -> !lacksSpace());
     }
-    Deadline limit = deadline.orIn(patience);
+    Deadline limit = deadline.limitTo(patience);
     while (fetch(name) instanceof EffectOutcome.Failed(String reason)) {
       progress.accept(
           Copying.newBuilder()
               .setMethod(
                   "waiting up to %s before it is cloned: %s"
-                      .formatted(Amounts.millis(patience.toMillis()), reason))
+                      .formatted(Amounts.formatMillis(patience.toMillis()), reason))
               .build());
       if (!WalArchive.of(instance).isConfigured()
-          || limit.orIn(RETRY).await(Duration.ofMillis(5), limit::hasPassed)) {
+          || limit.limitTo(RETRY).await(Duration.ofMillis(5), limit::hasPassed)) {
         if (!deadline.hasPassed()) {
-          var _ = primary.identify(); // throws if the primary is the one that fails
+          var _ = primary.identifySystem(); // throws if the primary is the one that fails
         }
         throw new IOException(reason);
       }
@@ -207,25 +208,27 @@ final class ArchiveReplay {
   }
 
   private boolean lacksSpace() throws IOException {
-    return CopySpace.lacks(data.wal(), segmentBytes) || CopySpace.lacks(data.path(), 0);
+    return CopySpace.lacksSpace(data.walDirectory(), segmentBytes)
+        || CopySpace.lacksSpace(data.path(), 0);
   }
 
   private EffectOutcome fetch(String name) throws IOException {
     if (lacksSpace()) {
       return EffectOutcome.failed("the disk is nearly full");
     }
-    return fromPrimary(name)
+    return fetchFromPrimary(name)
         ? EffectOutcome.DONE
-        : archive.fetch(name, ReplayServer.inbox(data).resolve(name), deadline.orIn(patience));
+        : archive.fetch(
+            name, ReplayServer.inboxDirectory(data).resolve(name), deadline.limitTo(patience));
   }
 
   /**
    * The segment may be incomplete, so it does not go through the inbox, where it would pass for
    * archived.
    */
-  private boolean fromPrimary(String name) throws IOException {
-    long start = archive.startOf(name);
-    Path draft = ReplayServer.inbox(data).resolve("draft");
+  private boolean fetchFromPrimary(String name) throws IOException {
+    long start = archive.computeStartPosition(name);
+    Path draft = ReplayServer.inboxDirectory(data).resolve("draft");
     AtomicBoolean available = new AtomicBoolean();
     try {
       // A primary that stalls must not keep the agent from its next order.
@@ -237,33 +240,33 @@ final class ArchiveReplay {
       return false; // the archive may have it, too
     }
     if (start < goal.end().value()) {
-      DurableFiles.move(draft, data.wal().resolve(name));
+      DurableFiles.move(draft, data.walDirectory().resolve(name));
     }
     return true;
   }
 
   private boolean isBehindPrimary(long position) throws SQLException, IOException {
     if (position >= goal.end().value()) {
-      goal = primary.identify();
+      goal = primary.identifySystem();
     }
     return position < goal.end().value();
   }
 
   private boolean copyFromPrimary(String name, Path draft) throws SQLException {
-    long start = archive.startOf(name);
+    long start = archive.computeStartPosition(name);
     try {
       if (!reserved) {
         if (!primary.hasWalFrom(new Lsn(start)) && isBehindPrimary(start)) {
           return false;
         }
         slots.reserve(address);
-        goal = primary.identify();
+        goal = primary.identifySystem();
         reserved = true;
       }
       return primary.copySegment(
           name, Math.clamp(goal.end().value() - start, 0, segmentBytes), segmentBytes, draft);
     } catch (IOException e) {
-      throw new SQLException(FailureText.of(e), e);
+      throw new SQLException(FailureText.describe(e), e);
     }
   }
 }

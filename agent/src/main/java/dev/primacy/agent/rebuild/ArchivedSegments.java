@@ -50,35 +50,35 @@ final class ArchivedSegments {
   }
 
   /** Returns how long to wait for a segment: about a tenth of the time that a clone would take. */
-  Duration patience(Deadline deadline) {
+  Duration computeWaitLimit(Deadline deadline) {
     long seconds =
         Math.min(
-            CopySpace.sizeOf(data.path(), deadline) / BYTES_PER_SECOND_OF_PATIENCE,
+            CopySpace.measureSize(data.path(), deadline) / BYTES_PER_SECOND_OF_PATIENCE,
             MOST_PATIENCE.toSeconds());
     return instance.config().times().patience().plusSeconds(seconds);
   }
 
-  long startOf(String name) {
-    return WalFileNames.numberOf(name, segmentBytes) * segmentBytes;
+  long computeStartPosition(String name) {
+    return WalFileNames.parseSegmentNumber(name, segmentBytes) * segmentBytes;
   }
 
   /**
    * Names the segment with this position in the history of a timeline. The segment of a fork is
    * that of the newer timeline: the older one may go on with WAL of a fenced primary.
    */
-  String nameAt(long position, int timeline) throws IOException {
+  String computeFileName(long position, int timeline) throws IOException {
     int owner =
-        data.history().forks(timeline).stream()
+        data.historyFiles().readForks(timeline).stream()
             .filter(fork -> position / segmentBytes < fork.lsn().value() / segmentBytes)
             .map(HistoryFiles.Fork::timeline)
             .findFirst()
             .orElse(timeline);
-    return WalFileNames.segment(owner, position / segmentBytes, segmentBytes);
+    return WalFileNames.formatSegmentName(owner, position / segmentBytes, segmentBytes);
   }
 
   /** Fails if another attempt may succeed, and throws if the archive has foreign WAL. */
   EffectOutcome fetch(String name, Path target, Deadline deadline) throws IOException {
-    int timeline = WalFileNames.timelineOf(name);
+    int timeline = WalFileNames.parseTimeline(name);
     WalArchive.Answer answer = archive.fetch(name, target, deadline);
     if (answer instanceof WalArchive.Answer.Found
         && !checkedTimelines.contains(timeline)
@@ -89,15 +89,15 @@ final class ArchivedSegments {
       answer = none;
     }
     return switch (answer) {
-      case WalArchive.Answer.Found _ -> check(name, target);
+      case WalArchive.Answer.Found _ -> validateSegment(name, target);
       case WalArchive.Answer.NotFound(String output) ->
-          failed("backup.restore_command does not find " + name, output);
+          logAndFail("backup.restore_command does not find " + name, output);
       case WalArchive.Answer.NoAnswer(String reason, String output) ->
-          failed(name + " is needed, and " + reason, output);
+          logAndFail(name + " is needed, and " + reason, output);
     };
   }
 
-  private EffectOutcome failed(String reason, String output) {
+  private EffectOutcome logAndFail(String reason, String output) {
     if (!reason.equals(logged)) {
       logged = reason;
       LOGGER.warn("{}{}", reason, output.isEmpty() ? "" : ": " + output);
@@ -112,8 +112,8 @@ final class ArchivedSegments {
     try {
       WalArchive.Answer answer = archive.fetch(String.valueOf(file.getFileName()), file, deadline);
       if (answer instanceof WalArchive.Answer.Found
-          && (!archived.forks(timeline).equals(data.history().forks(timeline))
-              || new TwinTimelines(data.history())
+          && (!archived.readForks(timeline).equals(data.historyFiles().readForks(timeline))
+              || new TwinTimelines(data.historyFiles())
                   .isTwin(timeline, DurableFiles.read(file).orElse("")))) {
         throw new IOException(
             "the archive has another timeline %d than the cluster".formatted(timeline));
@@ -127,17 +127,18 @@ final class ArchivedSegments {
     }
   }
 
-  private EffectOutcome check(String name, Path file) throws IOException {
+  private EffectOutcome validateSegment(String name, Path file) throws IOException {
     if (Files.size(file) != segmentBytes) {
       Files.delete(file);
-      return failed(name + " in the archive has the wrong size", "");
+      return logAndFail(name + " in the archive has the wrong size", "");
     }
     try (InputStream content = Files.newInputStream(file)) {
       ByteBuffer header =
           ByteBuffer.wrap(content.readNBytes(SYSTEM_ID + Long.BYTES))
               .order(ByteOrder.nativeOrder());
-      if (header.getLong(PAGE_ADDRESS) != startOf(name)
-          || !data.contents().equals(new DataDirectory.Contents.Data(header.getLong(SYSTEM_ID)))) {
+      if (header.getLong(PAGE_ADDRESS) != computeStartPosition(name)
+          || !data.inspectContents()
+              .equals(new DataDirectory.Contents.Data(header.getLong(SYSTEM_ID)))) {
         throw new IOException(name + " in the archive is damaged, or belongs to another database");
       }
     }

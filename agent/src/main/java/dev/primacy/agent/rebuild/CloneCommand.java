@@ -36,7 +36,7 @@ final class CloneCommand {
   private volatile Optional<ProcessHandle> shell = Optional.empty();
   private Work work = new Work(0, 0);
   private Deadline stalled;
-  private Deadline nextLook = Deadline.in(Duration.ZERO);
+  private Deadline nextLook = Deadline.after(Duration.ZERO);
   private Optional<String> whyEnded = Optional.empty();
 
   CloneCommand(Path target, Duration stall, Consumer<Copying> progress, Deadline deadline) {
@@ -44,7 +44,7 @@ final class CloneCommand {
     this.stall = stall;
     this.progress = progress;
     this.deadline = deadline;
-    this.stalled = Deadline.in(stall);
+    this.stalled = Deadline.after(stall);
   }
 
   EffectOutcome run(String command) {
@@ -53,12 +53,12 @@ final class CloneCommand {
                 "echo "
                     + SHELL
                     + "$$\n"
-                    + ShellCommand.fill(command, Map.of('d', target.toString())))
+                    + ShellCommand.fillPlaceholders(command, Map.of('d', target.toString())))
             // With link-all in its file, pgBackRest would empty what the old data link to: their
             // WAL.
-            .with(Map.of("PGBACKREST_LINK_ALL", "n"))
-            .onLine(this::read)
-            .run(Deadline.in(deadline.remaining(), this::mustEnd));
+            .withEnvironment(Map.of("PGBACKREST_LINK_ALL", "n"))
+            .onLine(this::onOutputLine)
+            .run(Deadline.after(deadline.remaining(), this::shouldAbort));
     return ended
         .failure()
         .map(failure ->
@@ -67,7 +67,7 @@ final class CloneCommand {
         .orElse(EffectOutcome.DONE);
   }
 
-  private void read(String line) {
+  private void onOutputLine(String line) {
     if (line.matches(SHELL + "\\d{1,9}")) {
       shell = ProcessHandle.of(Long.parseLong(line.substring(SHELL.length())));
     } else {
@@ -75,21 +75,22 @@ final class CloneCommand {
     }
   }
 
-  private boolean mustEnd() {
+  private boolean shouldAbort() {
     if (nextLook.hasPassed() && whyEnded.isEmpty()) {
       long begun = System.nanoTime();
-      whyEnded = look();
+      whyEnded = checkProgress();
       // There may be a million files to count.
       nextLook =
-          Deadline.in(Duration.ofNanos(System.nanoTime() - begun).multipliedBy(10).plusMillis(500));
+          Deadline.after(
+              Duration.ofNanos(System.nanoTime() - begun).multipliedBy(10).plusMillis(500));
     }
     return whyEnded.isPresent() || deadline.hasPassed();
   }
 
-  private Optional<String> look() {
+  private Optional<String> checkProgress() {
     Work now =
         new Work(
-            CopySpace.sizeOf(target, deadline),
+            CopySpace.measureSize(target, deadline),
             shell.stream()
                 .flatMap(process -> Stream.concat(Stream.of(process), process.descendants()))
                 .flatMap(process -> process.info().totalCpuDuration().stream())
@@ -102,14 +103,14 @@ final class CloneCommand {
             .build());
     if (!now.equals(work)) {
       work = now;
-      stalled = Deadline.in(stall);
+      stalled = Deadline.after(stall);
     }
     if (stalled.hasPassed()) {
       return Optional.of(
-          "did nothing for %s, and was killed".formatted(Amounts.millis(stall.toMillis())));
+          "did nothing for %s, and was killed".formatted(Amounts.formatMillis(stall.toMillis())));
     }
     try {
-      return CopySpace.lacks(DurableFiles.parentOf(target), 0)
+      return CopySpace.lacksSpace(DurableFiles.parentOf(target), 0)
           ? Optional.of("nearly filled the disk, and was killed")
           : Optional.empty();
     } catch (IOException e) {

@@ -50,7 +50,7 @@ final class CloneMethods {
     this.progress = progress;
   }
 
-  void noteGoal(Goal goal) {
+  void recordGoal(Goal goal) {
     options = goal instanceof Goal.Rebuild rebuild ? rebuild.options() : CloneOptions.NONE;
     if (!(goal instanceof Goal.Rebuild)) {
       unproven.clear();
@@ -64,15 +64,17 @@ final class CloneMethods {
   }
 
   /** Returns whether archived WAL has made a copy unnecessary. */
-  boolean catchUp(DataDirectoryCloner cloner, Deadline deadline) throws IOException, SQLException {
+  boolean catchUpFromArchive(DataDirectoryCloner cloner, Deadline deadline)
+      throws IOException, SQLException {
     DataDirectory data = instance.directory();
     catchingUp =
         options.lacksOnlyWal()
             && WalArchive.of(instance).isConfigured()
-            && data.contents() instanceof DataDirectory.Contents.Data
+            && data.inspectContents() instanceof DataDirectory.Contents.Data
             && !new StandbyNote(data).hasDiverged();
     try {
-      return catchingUp && succeeds("the WAL archive", () -> cloner.catchUp(deadline), deadline);
+      return catchingUp
+          && tryMethod("the WAL archive", () -> cloner.catchUpFromArchive(deadline), deadline);
     } finally {
       catchingUp = false;
     }
@@ -82,16 +84,16 @@ final class CloneMethods {
       throws IOException, SQLException {
     Optional<String> command = instance.config().cluster().postgres().cloning().command();
     if (command.isPresent()
-        && succeeds(
+        && tryMethod(
             "clone.command",
-            () -> cloner.restore(command.get(), options.mayOverwrite(), deadline),
+            () -> cloner.restoreBackup(command.get(), options.mayOverwrite(), deadline),
             deadline)) {
       return EffectOutcome.DONE;
     }
     for (Address standby :
         options.standbys().stream().flatMap(text -> Address.parse(text).stream()).toList()) {
-      if (succeeds(
-          "the standby " + standby, () -> cloner.copyStandby(standby, deadline), deadline)) {
+      if (tryMethod(
+          "the standby " + standby, () -> cloner.copyFromStandby(standby, deadline), deadline)) {
         return EffectOutcome.DONE;
       }
     }
@@ -100,10 +102,10 @@ final class CloneMethods {
     }
     return deadline.hasPassed()
         ? EffectOutcome.failed("the clone was cancelled")
-        : cloner.copy(deadline);
+        : cloner.copyFromPrimary(deadline);
   }
 
-  private boolean succeeds(String way, EffectOutcome.Attempt attempt, Deadline deadline)
+  private boolean tryMethod(String way, EffectOutcome.Attempt attempt, Deadline deadline)
       throws SQLException {
     if (deadline.hasPassed()) {
       return false;
@@ -116,7 +118,7 @@ final class CloneMethods {
                   !unproven.contains(way), "it could not follow the primary after the last attempt")
               .then(attempt);
     } catch (IOException | NumberFormatException e) {
-      outcome = EffectOutcome.failed(FailureText.of(e));
+      outcome = EffectOutcome.failed(FailureText.describe(e));
     }
     if (!(outcome instanceof EffectOutcome.Failed(String reason))) {
       LOGGER.info("this node has received its data from {}", way);

@@ -79,18 +79,18 @@ final class DataDirectoryCloner {
     this.source = source;
     this.token = token;
     this.progress = progress;
-    this.tablespaceNote = AgentFile.CLONE_TABLESPACES.in(instance.config());
+    this.tablespaceNote = AgentFile.CLONE_TABLESPACES.pathIn(instance.config());
   }
 
   /**
    * Checks whether the data directory may be replaced. Otherwise the failure contains the reason.
    */
-  EffectOutcome check() throws IOException {
-    DataDirectory.Contents contents = instance.directory().contents();
+  EffectOutcome checkReplaceable() throws IOException {
+    DataDirectory.Contents contents = instance.directory().inspectContents();
     if (contents instanceof DataDirectory.Contents.Foreign foreign) {
       return EffectOutcome.failed(foreign.reason());
     }
-    Optional<String> obstacle = DataMountCheck.obstacle(instance.config());
+    Optional<String> obstacle = DataMountCheck.findObstacle(instance.config());
     if (obstacle.isPresent()) {
       return EffectOutcome.failed(obstacle.get());
     }
@@ -98,16 +98,17 @@ final class DataDirectoryCloner {
     return instance.hasEnded()
         ? EffectOutcome.DONE
         : EffectOutcome.failed(
-            "the server still runs and must be stopped first" + instance.survivors());
+            "the server still runs and must be stopped first"
+                + instance.describeSurvivingProcesses());
   }
 
   /** Brings the present data up to date with archived WAL, so that no copy is needed. */
-  EffectOutcome catchUp(Deadline deadline) throws SQLException, IOException {
+  EffectOutcome catchUpFromArchive(Deadline deadline) throws SQLException, IOException {
     DataDirectory data = instance.directory();
-    new WalEndAtFollow(data).restore(new WalOriginals(instance)::keep);
+    new WalEndAtFollow(data).restore(new WalOriginals(instance)::saveCopy);
     return replay(data, deadline)
         .then(() -> {
-          DurableFiles.delete(instance.config().deleteOldDataSignal()); // they count again
+          DurableFiles.delete(instance.config().deleteOldDataSignalFile()); // they count again
           data.writeToken(token);
           return EffectOutcome.DONE;
         });
@@ -115,7 +116,7 @@ final class DataDirectoryCloner {
 
   private EffectOutcome replay(DataDirectory data, Deadline deadline)
       throws SQLException, IOException {
-    return patiently(
+    return retryWhileSourceStalls(
         () -> new ArchiveReplay(instance, slots, source, data, progress, deadline).run(), deadline);
   }
 
@@ -125,27 +126,27 @@ final class DataDirectoryCloner {
    *
    * @param mayOverwrite whether these may be the files of the present data
    */
-  EffectOutcome restore(String command, boolean mayOverwrite, Deadline deadline)
+  EffectOutcome restoreBackup(String command, boolean mayOverwrite, Deadline deadline)
       throws SQLException, IOException {
     LocalServerSettings config = instance.config();
     CopySource primary = new CopySource(config, source);
-    CopySource.Identity identity = primary.identify();
-    SortedMap<Long, Path> tablespaces = primary.tablespaces();
-    DataDirectory draft = new DataDirectory(instance.replacementPaths().copy());
+    CopySource.Identity identity = primary.identifySystem();
+    SortedMap<Long, Path> tablespaces = primary.readTablespaces();
+    DataDirectory draft = new DataDirectory(instance.replacementPaths().cloneDirectory());
     RestoreDirectory directory = new RestoreDirectory(config, draft);
     boolean delta = DELTA.matcher(command).find();
 
     boolean reuses =
         delta
             && mayOverwrite
-            && instance.directory().contents() instanceof DataDirectory.Contents.Data
-            && instance.directory().majorVersion() == InstalledVersion.major(config);
+            && instance.directory().inspectContents() instanceof DataDirectory.Contents.Data
+            && instance.directory().readMajorVersion() == InstalledVersion.readMajor(config);
     new HostFileBackup(config).save();
     return directory
         .checkTablespaces(tablespaces.values(), reuses)
         .then(() ->
             reuses
-                ? giveUpOldData(draft.path(), DataMover.Purpose.RESTORE, deadline)
+                ? moveOldDataAway(draft.path(), DataMover.Purpose.RESTORE, deadline)
                 : EffectOutcome.DONE)
         .then(() -> {
           if (!delta || !directory.isReusable(tablespaces)) {
@@ -154,80 +155,84 @@ final class DataDirectoryCloner {
           DurableFiles.delete(tablespaceNote);
           directory.prepare();
           EffectOutcome restored =
-              new CloneCommand(draft.path(), stall(), progress, deadline).run(command);
+              new CloneCommand(draft.path(), stallTimeout(), progress, deadline).run(command);
           directory.unlinkWal();
           return restored;
         })
-        .then(() -> directory.accept(identity))
+        .then(() -> directory.validateAndCleanUp(identity))
         .then(() -> adoptCopy(draft, deadline))
         .then(() -> replay(draft, deadline));
   }
 
-  private DataMover mover() throws IOException {
+  private DataMover createMover() throws IOException {
     return DataMover.of(instance.config());
   }
 
   /** Deletes the old data before the copy is made, if an operator has asked for that. */
-  EffectOutcome makeRoom(Deadline deadline) throws SQLException, IOException {
-    Path signal = instance.config().deleteOldDataSignal();
+  EffectOutcome deleteOldDataIfRequested(Deadline deadline) throws SQLException, IOException {
+    Path signal = instance.config().deleteOldDataSignalFile();
     if (Files.notExists(signal)) {
       return EffectOutcome.DONE;
     }
-    var _ = new CopySource(instance.config(), source).identify(); // throws if nothing can be copied
+    var _ =
+        new CopySource(instance.config(), source)
+            .identifySystem(); // throws if nothing can be copied
     new HostFileBackup(instance.config()).save();
     EffectOutcome moved =
-        instance.directory().contents() instanceof DataDirectory.Contents.Data
-            ? giveUpOldData(instance.replacementPaths().old(), DataMover.Purpose.DELETE, deadline)
+        instance.directory().inspectContents() instanceof DataDirectory.Contents.Data
+            ? moveOldDataAway(
+                instance.replacementPaths().oldDataDirectory(), DataMover.Purpose.DELETE, deadline)
             : EffectOutcome.DONE;
     return moved.then(() -> {
       LOGGER.warn("the old data are deleted before the clone, because {} exists", signal);
-      mover().deleteReplaced();
+      createMover().deleteReplaced();
       DurableFiles.delete(signal);
       return EffectOutcome.DONE;
     });
   }
 
   /** Moves the present data away before there is a copy, after saving WAL that only they have. */
-  private EffectOutcome giveUpOldData(Path to, DataMover.Purpose purpose, Deadline deadline)
+  private EffectOutcome moveOldDataAway(Path to, DataMover.Purpose purpose, Deadline deadline)
       throws SQLException, IOException {
     deleteRemains();
     ReplacementPaths paths = instance.replacementPaths();
-    DataDirectory draft = new DataDirectory(paths.copy());
-    DurableFiles.createPrivateDirectories(draft.wal());
+    DataDirectory draft = new DataDirectory(paths.cloneDirectory());
+    DurableFiles.createPrivateDirectories(draft.walDirectory());
     CopySource primary = new CopySource(instance.config(), source);
-    CopySource.Identity identity = primary.identify();
-    primary.fetchHistory(draft.history(), identity.timeline());
+    CopySource.Identity identity = primary.identifySystem();
+    primary.fetchHistory(draft.historyFiles(), identity.timeline());
     return prepareSwap(new DataDirectory.Contents.Data(identity.systemId()), deadline)
         .then(() ->
             instance
                 .lock()
-                .effect(() ->
+                .runEffect(() ->
                     EffectOutcome.doneIf(!deadline.hasPassed(), "the clone was cancelled")
-                        .then(this::check)
+                        .then(this::checkReplaceable)
                         .then(() -> {
-                          mover().moveOut(to, purpose);
+                          createMover().moveOut(to, purpose);
                           return EffectOutcome.DONE;
                         })));
   }
 
   /** Returns how long a way to copy may make no progress, if another one is left. */
-  private Duration stall() {
+  private Duration stallTimeout() {
     return instance.config().times().patience().multipliedBy(10);
   }
 
   /** Makes the copy from another standby. The primary keeps the WAL that is written meanwhile. */
-  EffectOutcome copyStandby(Address standby, Deadline deadline) throws SQLException, IOException {
+  EffectOutcome copyFromStandby(Address standby, Deadline deadline)
+      throws SQLException, IOException {
     CopySource primary = new CopySource(instance.config(), source);
-    CopySource.Identity wanted = primary.identify();
+    CopySource.Identity wanted = primary.identifySystem();
     slots.reserve(source);
-    AtomicReference<Deadline> stalled = new AtomicReference<>(Deadline.in(stall()));
+    AtomicReference<Deadline> stalled = new AtomicReference<>(Deadline.after(stallTimeout()));
     Consumer<Copying> named =
         done -> {
-          stalled.set(Deadline.in(stall()));
+          stalled.set(Deadline.after(stallTimeout()));
           progress.accept(done.toBuilder().setMethod("copying the standby " + standby).build());
         };
     try {
-      CopySource.Identity found = new CopySource(instance.config(), standby).identify();
+      CopySource.Identity found = new CopySource(instance.config(), standby).identifySystem();
       return EffectOutcome.doneIf(
               found.systemId() == wanted.systemId()
                   && found.timeline() == wanted.timeline()
@@ -237,19 +242,19 @@ final class DataDirectoryCloner {
               copy(
                   standby,
                   named,
-                  Deadline.in(
+                  Deadline.after(
                       deadline.remaining(),
                       () ->
                           deadline.hasPassed()
                               || Objects.requireNonNull(stalled.get()).hasPassed()),
                   deadline));
     } catch (SQLException e) {
-      return EffectOutcome.failed(FailureText.of(e));
+      return EffectOutcome.failed(FailureText.describe(e));
     }
   }
 
   /** Makes the copy from the primary. Does not touch the present data. */
-  EffectOutcome copy(Deadline deadline) throws SQLException, IOException {
+  EffectOutcome copyFromPrimary(Deadline deadline) throws SQLException, IOException {
     return copy(source, progress, deadline, deadline);
   }
 
@@ -257,12 +262,12 @@ final class DataDirectoryCloner {
       Address from, Consumer<Copying> onProgress, Deadline transfer, Deadline deadline)
       throws SQLException, IOException {
     LocalServerSettings config = instance.config();
-    Path draft = instance.replacementPaths().copy();
+    Path draft = instance.replacementPaths().cloneDirectory();
     deleteRemains();
-    Collection<Path> tablespaces = new CopySource(config, from).tablespaces().values();
+    Collection<Path> tablespaces = new CopySource(config, from).readTablespaces().values();
     SortedSet<Path> disks = new TreeSet<>(List.of(config.dataDir()));
     for (Path tablespace : tablespaces) {
-      Path chosen = Tablespaces.chosen(tablespace);
+      Path chosen = Tablespaces.findOriginalLocation(tablespace);
       if (!Files.isDirectory(chosen)) {
         return EffectOutcome.failed(
             "%s has a tablespace in %s, and this host has no such directory; create it for the user that runs PostgreSQL"
@@ -270,7 +275,7 @@ final class DataDirectoryCloner {
       }
       disks.add(chosen);
     }
-    Optional<String> unmounted = DataMountCheck.unmounted(tablespaces);
+    Optional<String> unmounted = DataMountCheck.findUnmounted(tablespaces);
     if (unmounted.isPresent()) {
       return EffectOutcome.failed(unmounted.get());
     }
@@ -279,24 +284,26 @@ final class DataDirectoryCloner {
     files.refresh();
     files.refreshPassFile();
     ProgramRunner backup =
-        new ProgramRunner(baseBackup(from, draft, tablespaces))
-            .with(SessionOptions.environment(config, from))
-            .inEnglish()
+        new ProgramRunner(buildBaseBackupCommand(from, draft, tablespaces))
+            .withEnvironment(SessionOptions.buildEnvironment(config, from))
+            .withEnglishOutput()
             .onLine(line -> CopyProgress.parse(line).ifPresent(onProgress));
     CopySpace space =
         new CopySpace(
-            List.copyOf(disks), SeparateWalDisk.place(config), config.deleteOldDataSignal());
+            List.copyOf(disks),
+            SeparateWalDisk.chooseWalLocation(config),
+            config.deleteOldDataSignalFile());
     EffectOutcome copied = EffectOutcome.of(backup.runUntil(space::isTooSmall, transfer));
     if (copied instanceof EffectOutcome.Failed failed && failed.reason().contains(NO_SPACE)) {
       return EffectOutcome.failed(
           space.describeFullDisk(DiskSpace.measure(config), failed.reason()));
     }
     return copied
-        .then(space::outcome)
+        .then(space::failIfOutOfSpace)
         .then(() ->
             EffectOutcome.of(
                 new ProgramRunner(
-                        List.of(config.program("pg_verifybackup").toString(), draft.toString()))
+                        List.of(config.programPath("pg_verifybackup").toString(), draft.toString()))
                     .run(deadline)))
         .then(() -> {
           new HostFileBackup(config).save();
@@ -308,7 +315,7 @@ final class DataDirectoryCloner {
 
   private EffectOutcome adoptCopy(DataDirectory copy, Deadline deadline)
       throws SQLException, IOException {
-    return patiently(
+    return retryWhileSourceStalls(
         () -> {
           AgentFile.deleteStale(Fates::atClone, AgentFile.Place.DATA, copy.path());
           new CopiedDataDirectory(copy).adopt(instance.config(), source, token);
@@ -318,7 +325,7 @@ final class DataDirectoryCloner {
   }
 
   /** Waits for a source that stalls now, because a failure would begin the whole copy again. */
-  static EffectOutcome patiently(EffectOutcome.Attempt step, Deadline deadline)
+  static EffectOutcome retryWhileSourceStalls(EffectOutcome.Attempt step, Deadline deadline)
       throws SQLException, IOException {
     while (true) {
       try {
@@ -326,7 +333,7 @@ final class DataDirectoryCloner {
       } catch (SQLException e) {
         if (!RewindAttempts.isTransient(e)
             || deadline
-                .orIn(Duration.ofSeconds(1))
+                .limitTo(Duration.ofSeconds(1))
                 .await(Duration.ofMillis(20), deadline::hasPassed)) {
           throw e;
         }
@@ -336,28 +343,28 @@ final class DataDirectoryCloner {
 
   /** Deletes what earlier clones left behind, so that it does not take the space for this one. */
   private void deleteRemains() throws IOException {
-    if (instance.directory().contents() instanceof DataDirectory.Contents.Data) {
-      EffectOutcome _ = clear();
+    if (instance.directory().inspectContents() instanceof DataDirectory.Contents.Data) {
+      EffectOutcome _ = deleteReplacedData();
     }
-    mover().delete(instance.replacementPaths().copy());
+    createMover().delete(instance.replacementPaths().cloneDirectory());
     for (String left : DurableFiles.read(tablespaceNote).orElse("").lines().toList()) {
       DurableFiles.deleteTree(Path.of(left));
     }
     DurableFiles.delete(tablespaceNote);
   }
 
-  private List<String> baseBackup(Address from, Path draft, Collection<Path> tablespaces)
-      throws IOException, SQLException {
+  private List<String> buildBaseBackupCommand(
+      Address from, Path draft, Collection<Path> tablespaces) throws IOException, SQLException {
     LocalServerSettings config = instance.config();
     List<String> command = new ArrayList<>();
-    command.add(config.program("pg_basebackup").toString());
+    command.add(config.programPath("pg_basebackup").toString());
     command.add("--pgdata=" + draft);
-    command.addAll(SeparateWalDisk.option(config, draft));
+    command.addAll(SeparateWalDisk.buildWaldirOption(config, draft));
     StringBuilder note = new StringBuilder();
     for (Path tablespace : tablespaces) {
-      Path here = Tablespaces.forCopy(tablespace);
+      Path here = Tablespaces.chooseCopyDirectory(tablespace);
       note.append(here).append('\n');
-      command.add("--tablespace-mapping=" + escaped(tablespace) + "=" + escaped(here));
+      command.add("--tablespace-mapping=" + escapePath(tablespace) + "=" + escapePath(here));
     }
     DurableFiles.write(tablespaceNote, note.toString());
     if (from.equals(source)) {
@@ -383,7 +390,7 @@ final class DataDirectoryCloner {
     return command;
   }
 
-  private static String escaped(Path directory) {
+  private static String escapePath(Path directory) {
     return directory.toString().replace("=", "\\=");
   }
 
@@ -392,23 +399,28 @@ final class DataDirectoryCloner {
    * earlier clone. Both may take long.
    */
   EffectOutcome prepareSwap(Deadline deadline) throws IOException {
-    return prepareSwap(new DataDirectory(instance.replacementPaths().copy()).contents(), deadline);
+    return prepareSwap(
+        new DataDirectory(instance.replacementPaths().cloneDirectory()).inspectContents(),
+        deadline);
   }
 
   private EffectOutcome prepareSwap(DataDirectory.Contents next, Deadline deadline)
       throws IOException {
-    mover().delete(instance.replacementPaths().old());
+    createMover().delete(instance.replacementPaths().oldDataDirectory());
     DataDirectory old = instance.directory();
     // Another database, such as that before a major upgrade, has no WAL in common with this one.
-    if (!old.contents().equals(next) || old.isBeingBootstrapped()) {
+    if (!old.inspectContents().equals(next) || old.isBeingBootstrapped()) {
       return EffectOutcome.DONE;
     }
-    DataDirectory copy = new DataDirectory(instance.replacementPaths().copy());
-    Optional<Position> divergence = old.history().newest().divergenceFrom(copy.history().newest());
+    DataDirectory copy = new DataDirectory(instance.replacementPaths().cloneDirectory());
+    Optional<Position> divergence =
+        old.historyFiles()
+            .readNewestLineage()
+            .findDivergenceFrom(copy.historyFiles().readNewestLineage());
     return divergence.isEmpty()
         ? EffectOutcome.DONE
         : new WalQuarantine(instance.config(), token)
-            .keep(
+            .saveDivergedWal(
                 old,
                 new Fork(divergence.get().timeline().number(), divergence.get().lsn()),
                 WalQuarantine.TransferMode.SHARE,
@@ -416,26 +428,26 @@ final class DataDirectoryCloner {
   }
 
   /** Moves the copy into place. */
-  EffectOutcome swap(Deadline deadline) throws IOException {
+  EffectOutcome swapCopyIntoPlace(Deadline deadline) throws IOException {
     if (deadline.hasPassed()) {
       return EffectOutcome.failed("the clone was cancelled before it replaced the old data");
     }
-    if (check() instanceof EffectOutcome.Failed failed) {
+    if (checkReplaceable() instanceof EffectOutcome.Failed failed) {
       return failed;
     }
     ReplacementPaths paths = instance.replacementPaths();
-    if (instance.directory().contents() instanceof DataDirectory.Contents.Data) {
-      mover().moveOut(paths.old(), DataMover.Purpose.DELETE);
+    if (instance.directory().inspectContents() instanceof DataDirectory.Contents.Data) {
+      createMover().moveOut(paths.oldDataDirectory(), DataMover.Purpose.DELETE);
     }
     AgentFile.deleteStale(Fates::atClone, AgentFile.Place.STATE, instance.config().stateDir());
-    mover().moveIn(paths.copy());
+    createMover().moveIn(paths.cloneDirectory());
     new HostFileBackup(instance.config()).delete();
     return EffectOutcome.DONE;
   }
 
   /** Deletes the replaced data and the remains of an interrupted rewind. */
-  EffectOutcome clear() throws IOException {
-    mover().deleteReplaced();
+  EffectOutcome deleteReplacedData() throws IOException {
+    createMover().deleteReplaced();
     return EffectOutcome.DONE;
   }
 }

@@ -108,11 +108,12 @@ final class DataDirectoryRewinder {
     this.progress = progress;
   }
 
-  private DataDirectory draft() throws IOException {
-    return interrupted.orElse(new DataDirectory(instance.replacementPaths().rewind(token)));
+  private DataDirectory draftDirectory() throws IOException {
+    return interrupted.orElse(
+        new DataDirectory(instance.replacementPaths().rewindDirectory(token)));
   }
 
-  private DataDirectory target() {
+  private DataDirectory targetDirectory() {
     return interrupted.orElse(config.directory());
   }
 
@@ -125,39 +126,39 @@ final class DataDirectoryRewinder {
     return impossible;
   }
 
-  private EffectOutcome impossible(String reason) {
+  private EffectOutcome failPermanently(String reason) {
     impossible = true;
     return EffectOutcome.failed(reason);
   }
 
   /** Checks whether this data directory can be rewound at all, before any time is spent on it. */
-  EffectOutcome check(Deadline deadline) throws IOException, SQLException {
-    if (config.directory().contents() instanceof DataDirectory.Contents.Nothing) {
-      interrupted = instance.replacementPaths().journal().interrupted();
+  EffectOutcome checkRewindable(Deadline deadline) throws IOException, SQLException {
+    if (config.directory().inspectContents() instanceof DataDirectory.Contents.Nothing) {
+      interrupted = instance.replacementPaths().journal().findInterruptedRewind();
     }
     if (isRepeated()) {
       return EffectOutcome.DONE;
     }
-    if (!(config.directory().contents() instanceof DataDirectory.Contents.Data)
+    if (!(config.directory().inspectContents() instanceof DataDirectory.Contents.Data)
         || config.directory().isBeingBootstrapped()) {
-      return impossible("the data directory contains no data");
+      return failPermanently("the data directory contains no data");
     }
-    Optional<String> obstacle = DataMountCheck.obstacle(config);
+    Optional<String> obstacle = DataMountCheck.findObstacle(config);
     if (obstacle.isPresent()) {
       return EffectOutcome.failed(obstacle.get());
     }
-    long systemId = new CopySource(config, source).identify().systemId();
-    if (!target().contents().equals(new DataDirectory.Contents.Data(systemId))) {
-      return impossible(
+    long systemId = new CopySource(config, source).identifySystem().systemId();
+    if (!targetDirectory().inspectContents().equals(new DataDirectory.Contents.Data(systemId))) {
+      return failPermanently(
           "the data are of another database or major version than "
               + source
               + ", so the node is cloned");
     }
-    LostAndFound.makeReadable(target());
-    return ControlData.of(config, target(), deadline).isRewindable()
-            && !new UnloggedHints(config).lastUntilNow()
+    LostAndFound.makeReadable(targetDirectory());
+    return ControlData.of(config, targetDirectory(), deadline).isRewindable()
+            && !new UnloggedHints(config).areStillUnlogged()
         ? EffectOutcome.DONE
-        : impossible(NO_HINTS);
+        : failPermanently(NO_HINTS);
   }
 
   /**
@@ -178,32 +179,34 @@ final class DataDirectoryRewinder {
     files.refreshPassFile();
     List<String> lines = new ArrayList<>();
     CopySource from = new CopySource(config, source);
-    Tablespaces own = new Tablespaces(target());
-    if (!from.tablespaces().keySet().equals(own.links().keySet())) {
+    Tablespaces own = new Tablespaces(targetDirectory());
+    if (!from.readTablespaces().keySet().equals(own.readLinks().keySet())) {
       // pg_rewind would link a new one to the directory that it has on the source.
-      return impossible("the tablespaces of " + source + " are not the same as here");
+      return failPermanently("the tablespaces of " + source + " are not the same as here");
     }
-    for (Path place : own.links().values()) {
+    for (Path place : own.readLinks().values()) {
       if (own.isUsedByAnotherServer(place)) {
-        return impossible("another server on this host also uses the tablespace in " + place);
+        return failPermanently("another server on this host also uses the tablespace in " + place);
       }
     }
-    Optional<Path> foreign = from.largeForeignFile();
+    Optional<Path> foreign = from.findLargeForeignFile();
     if (foreign.isPresent()) {
-      return impossible(
+      return failPermanently(
           "%s has more than 1 GB beside its tablespaces, such as %s, which pg_rewind would copy too"
               .formatted(source, foreign.get()));
     }
-    return from.checkpoint(deadline)
-        .then(() -> isRepeated() ? restore(deadline) : EffectOutcome.DONE)
+    return from.runCheckpoint(deadline)
+        .then(() -> isRepeated() ? undoInterruptedAttempt(deadline) : EffectOutcome.DONE)
         .then(() -> dryRunWithArchive(lines, deadline))
         .then(() -> saveDivergedWal(lines, deadline));
   }
 
   /** First ends the programs of the interrupted attempt, which may have outlived their agent. */
-  private EffectOutcome restore(Deadline deadline) throws IOException, SQLException {
+  private EffectOutcome undoInterruptedAttempt(Deadline deadline) throws IOException, SQLException {
     List<String> marks =
-        List.of("--target-pgdata=" + draft().path(), "--directory=" + WalFetch.draftIn(draft()));
+        List.of(
+            "--target-pgdata=" + draftDirectory().path(),
+            "--directory=" + WalFetch.draftDirectory(draftDirectory()));
     boolean alone =
         deadline.await(
             Duration.ofMillis(20),
@@ -219,7 +222,7 @@ final class DataDirectoryRewinder {
               return left.isEmpty();
             });
     return EffectOutcome.doneIf(alone, "the last pg_rewind still runs")
-        .then(() -> instance.replacementPaths().journal().restore(draft(), deadline));
+        .then(() -> instance.replacementPaths().journal().restore(draftDirectory(), deadline));
   }
 
   private boolean hasArchive() {
@@ -248,25 +251,26 @@ final class DataDirectoryRewinder {
   /** Fetches a segment, and some before it if that is easy. Returns whether it has got any. */
   private boolean fetchOwnWal(String last, long count, Deadline deadline)
       throws IOException, SQLException {
-    ControlData control = ControlData.of(config, target(), deadline);
+    ControlData control = ControlData.of(config, targetDirectory(), deadline);
     long bytes = control.segmentBytes();
-    ArchivedSegments archive = new ArchivedSegments(instance, target(), bytes);
-    Duration patience = archive.patience(deadline);
-    Path wal = target().wal();
+    ArchivedSegments archive = new ArchivedSegments(instance, targetDirectory(), bytes);
+    Duration patience = archive.computeWaitLimit(deadline);
+    Path wal = targetDirectory().walDirectory();
     Path fetched = wal.resolve(AgentFile.REWIND_WAL.fileName());
     CopySpace.require(wal, bytes);
     for (long i = 0; i < count; i++) {
       String name =
           i == 0
               ? last
-              : archive.nameAt(Math.max(0, archive.startOf(last) - i * bytes), control.timeline());
-      Deadline limit = deadline.orIn(i == 0 ? patience : Duration.ZERO);
+              : archive.computeFileName(
+                  Math.max(0, archive.computeStartPosition(last) - i * bytes), control.timeline());
+      Deadline limit = deadline.limitTo(i == 0 ? patience : Duration.ZERO);
       if (Files.exists(wal.resolve(name))
-          || CopySpace.lacks(wal, bytes)
+          || CopySpace.lacksSpace(wal, bytes)
           || !limit.await(
               Duration.ofMillis(200),
               () ->
-                  archive.fetch(name, fetched, deadline.orIn(patience))
+                  archive.fetch(name, fetched, deadline.limitTo(patience))
                       instanceof EffectOutcome.Done)) {
         return i > 0;
       }
@@ -279,16 +283,18 @@ final class DataDirectoryRewinder {
 
   /** Runs on a copy of the control file and a link to the WAL, so the data stay as they are. */
   private EffectOutcome dryRun(Consumer<String> onLine, Deadline deadline) throws IOException {
-    DataDirectory trial = new DataDirectory(AgentFile.REWIND_TRIAL.in(config));
+    DataDirectory trial = new DataDirectory(AgentFile.REWIND_TRIAL.pathIn(config));
     DurableFiles.deleteTree(trial.path());
     try {
       Files.createDirectories(DurableFiles.parentOf(trial.controlFile()));
-      Files.copy(target().controlFile(), trial.controlFile());
-      Files.copy(target().path().resolve("PG_VERSION"), trial.path().resolve("PG_VERSION"));
-      Files.createSymbolicLink(trial.wal(), target().wal().toAbsolutePath());
-      nameTimeline(trial, deadline);
+      Files.copy(targetDirectory().controlFile(), trial.controlFile());
+      Files.copy(
+          targetDirectory().path().resolve("PG_VERSION"), trial.path().resolve("PG_VERSION"));
+      Files.createSymbolicLink(
+          trial.walDirectory(), targetDirectory().walDirectory().toAbsolutePath());
+      updateControlFileTimeline(trial, deadline);
       return EffectOutcome.of(
-          program(trial, List.of("--dry-run", "--progress"), onLine)
+          buildRewindRunner(trial, List.of("--dry-run", "--progress"), onLine)
               .runUntil(line -> line.startsWith(NEED), deadline));
     } finally {
       DurableFiles.deleteTree(trial.path());
@@ -300,15 +306,16 @@ final class DataDirectoryRewinder {
    * data. It then reads the wrong WAL if no checkpoint has ended since a promotion. This gives it
    * the timeline that later versions use. The rewind replaces the control file at its end.
    */
-  private void nameTimeline(DataDirectory data, Deadline deadline) throws IOException {
-    if (data.majorVersion() < FIRST_THAT_FINDS_ITS_TIMELINE) {
+  private void updateControlFileTimeline(DataDirectory data, Deadline deadline) throws IOException {
+    if (data.readMajorVersion() < FIRST_THAT_FINDS_ITS_TIMELINE) {
       data.setCheckpointTimeline(ControlData.of(config, data, deadline).timeline());
     }
   }
 
   private EffectOutcome saveDivergedWal(List<String> output, Deadline deadline)
       throws IOException, SQLException {
-    Optional<Fork> divergence = output.stream().flatMap(l -> divergence(l).stream()).findFirst();
+    Optional<Fork> divergence =
+        output.stream().flatMap(l -> parseDivergence(l).stream()).findFirst();
     Optional<Lsn> common =
         output.stream()
             .map(COMMON::matcher)
@@ -316,59 +323,65 @@ final class DataDirectoryRewinder {
             .map(match -> Lsn.parse(match.group(1)))
             .findFirst();
     if (divergence.isEmpty() || common.isEmpty()) {
-      return impossible("pg_rewind found nothing to rewind: " + output);
+      return failPermanently("pg_rewind found nothing to rewind: " + output);
     }
     OptionalInt twin =
-        new CopySource(config, source).twin(target().history(), divergence.get().timeline());
+        new CopySource(config, source)
+            .findTwinTimeline(targetDirectory().historyFiles(), divergence.get().timeline());
     if (twin.isPresent()) {
-      return impossible(
+      return failPermanently(
           "%s has another timeline %d than this node, and pg_rewind cannot tell them apart"
               .formatted(source, twin.getAsInt()));
     }
     fork = divergence.get().lsn();
     if (new UnloggedHints(config).mayFollow(fork)) {
-      return impossible(NO_HINTS);
+      return failPermanently(NO_HINTS);
     }
-    segment = new CopySource(config, source).segment();
+    segment = new CopySource(config, source).readCurrentSegmentName();
     if (!hasArchive() && !new CopySource(config, source).hasWalFrom(fork)) {
       return lacksWal();
     }
-    ControlData control = ControlData.of(config, target(), deadline);
+    ControlData control = ControlData.of(config, targetDirectory(), deadline);
     redo =
-        new WholeRecords(target().wal(), control.segmentBytes())
-            .redoOf(control.timeline(), common.get());
+        new WholeRecords(targetDirectory().walDirectory(), control.segmentBytes())
+            .readRedoLsn(control.timeline(), common.get());
     if (isRepeated()) {
       return instance.replacementPaths().journal().beginsAt(common.get())
           ? EffectOutcome.DONE
-          : impossible("the interrupted rewind began at another checkpoint than this one would");
+          : failPermanently(
+              "the interrupted rewind began at another checkpoint than this one would");
     }
     instance.replacementPaths().journal().delete();
     return new WalQuarantine(config, token)
-        .keep(target(), divergence.get(), WalQuarantine.TransferMode.COPY, deadline)
+        .saveDivergedWal(
+            targetDirectory(), divergence.get(), WalQuarantine.TransferMode.COPY, deadline)
         .then(() -> writeJournal(common.get(), control.segmentBytes(), deadline));
   }
 
   private EffectOutcome lacksWal() {
-    return impossible(
+    return failPermanently(
         "WAL that a rewind needs was removed, so the node is cloned; a larger wal_keep_size prevents that");
   }
 
   /** No rewind begins without a journal: if it filled the disk, only a clone could follow. */
   private EffectOutcome writeJournal(Lsn checkpoint, long segmentBytes, Deadline deadline)
       throws IOException {
-    List<Path> files = new ArrayList<>(target().segments().from(new Fork(1, redo), segmentBytes));
+    List<Path> files =
+        new ArrayList<>(
+            targetDirectory().segments().listFilesFrom(new Fork(1, redo), segmentBytes));
     // The rewind needs room for the source's WAL as well.
     boolean isOneDisk =
-        Files.getFileStore(target().path()).equals(Files.getFileStore(target().wal()));
-    CopySpace.require(target().path(), (isOneDisk ? 2 : 1) * segmentBytes * files.size());
-    files.addAll(target().history().files());
+        Files.getFileStore(targetDirectory().path())
+            .equals(Files.getFileStore(targetDirectory().walDirectory()));
+    CopySpace.require(targetDirectory().path(), (isOneDisk ? 2 : 1) * segmentBytes * files.size());
+    files.addAll(targetDirectory().historyFiles().listFiles());
     return instance
         .replacementPaths()
         .journal()
-        .write(target(), files, draft(), checkpoint, deadline);
+        .write(targetDirectory(), files, draftDirectory(), checkpoint, deadline);
   }
 
-  static Optional<Fork> divergence(String line) {
+  static Optional<Fork> parseDivergence(String line) {
     Matcher match = DIVERGENCE.matcher(line);
     return match.matches()
         ? Optional.of(new Fork(Integer.parseInt(match.group(2)), Lsn.parse(match.group(1))))
@@ -381,41 +394,45 @@ final class DataDirectoryRewinder {
       return EffectOutcome.failed("the rewind was cancelled before it began");
     }
     if (isRepeated()) {
-      new HostFileBackup(config).removeFrom(draft().path());
+      new HostFileBackup(config).removeFrom(draftDirectory().path());
       return EffectOutcome.DONE;
     }
     if (!instance.hasEnded()) {
-      return EffectOutcome.failed("another program has started the server" + instance.survivors());
+      return EffectOutcome.failed(
+          "another program has started the server" + instance.describeSurvivingProcesses());
     }
     new HostFileBackup(config).save();
-    DataMover.of(config).moveOut(draft().path(), DataMover.Purpose.REWIND);
-    new HostFileBackup(config).removeFrom(draft().path());
+    DataMover.of(config).moveOut(draftDirectory().path(), DataMover.Purpose.REWIND);
+    new HostFileBackup(config).removeFrom(draftDirectory().path());
     return EffectOutcome.DONE;
   }
 
   /** Rewinds the directory that was moved aside, and makes it this host's own again. */
-  EffectOutcome run(Deadline deadline) throws SQLException, IOException {
+  EffectOutcome rewind(Deadline deadline) throws SQLException, IOException {
     CopySource from = new CopySource(config, source);
-    int timeline = draft().checkpointTimeline();
-    nameTimeline(draft(), deadline);
+    int timeline = draftDirectory().readCheckpointTimeline();
+    updateControlFileTimeline(draftDirectory(), deadline);
     EffectOutcome rewound =
         EffectOutcome.of(
-            program(draft(), List.of("--progress", "--no-sync"), this::onOutputLine).run(deadline));
+            buildRewindRunner(
+                    draftDirectory(), List.of("--progress", "--no-sync"), this::onOutputLine)
+                .run(deadline));
     if (rewound instanceof EffectOutcome.Failed && ended && !changing && !isRepeated()) {
-      draft().setCheckpointTimeline(timeline);
-      EditedFiles _ = new HostFileBackup(config).restoreInto(draft().path());
-      DataFiles.keepGroupAccess(config.dataDir(), draft());
+      draftDirectory().setCheckpointTimeline(timeline);
+      EditedFiles _ = new HostFileBackup(config).restoreInto(draftDirectory().path());
+      DataFiles.keepGroupAccess(config.dataDir(), draftDirectory());
       return putBack().then(() -> rewound);
     }
     return rewound
         .then(() ->
             EffectOutcome.doneIf(
-                Files.exists(draft().path().resolve("backup_label")), "pg_rewind changed nothing"))
+                Files.exists(draftDirectory().path().resolve("backup_label")),
+                "pg_rewind changed nothing"))
         .then(() -> {
           from.advanceWal();
-          ControlData control = ControlData.of(config, draft(), deadline);
+          ControlData control = ControlData.of(config, draftDirectory(), deadline);
           return new WalFetch(config, source)
-              .into(draft(), segment, control.consistentFrom(), deadline)
+              .fetchInto(draftDirectory(), segment, control.consistentFrom(), deadline)
               .then(() -> complete(control, deadline));
         });
   }
@@ -432,21 +449,25 @@ final class DataDirectoryRewinder {
   /** With a gap in its WAL, the server would wait forever before it accepts a session. */
   private EffectOutcome complete(ControlData control, Deadline deadline)
       throws IOException, SQLException {
-    instance.replacementPaths().journal().restoreWalBefore(fork, draft());
-    Lsn oldest = draft().segments().oldestBefore(control.consistentFrom(), control.segmentBytes());
+    instance.replacementPaths().journal().restoreWalBefore(fork, draftDirectory());
+    Lsn oldest =
+        draftDirectory()
+            .segments()
+            .findOldestBefore(control.consistentFrom(), control.segmentBytes());
     boolean hasGap = oldest.isAfter(redo) || lacksWalAfterFork(control);
     if (hasGap && !hasArchive()) {
       return lacksWal();
     }
     AgentFile.deleteStale(Fates::atRewind, AgentFile.Place.STATE, config.stateDir());
-    AgentFile.deleteStale(Fates::atRewind, AgentFile.Place.DATA, draft().path());
-    new CopiedDataDirectory(draft()).adopt(config, source, token);
+    AgentFile.deleteStale(Fates::atRewind, AgentFile.Place.DATA, draftDirectory().path());
+    new CopiedDataDirectory(draftDirectory()).adopt(config, source, token);
     if (!hasGap) {
       return EffectOutcome.DONE;
     }
     instance.replacementPaths().journal().delete(); // it cannot undo a replay
-    return DataDirectoryCloner.patiently(
-        () -> new ArchiveReplay(instance, slots, source, draft(), progress, deadline).run(),
+    return DataDirectoryCloner.retryWhileSourceStalls(
+        () ->
+            new ArchiveReplay(instance, slots, source, draftDirectory(), progress, deadline).run(),
         deadline);
   }
 
@@ -456,11 +477,12 @@ final class DataDirectoryRewinder {
    */
   private boolean lacksWalAfterFork(ControlData control) throws IOException {
     long bytes = control.segmentBytes();
-    ArchivedSegments names = new ArchivedSegments(instance, draft(), bytes);
+    ArchivedSegments names = new ArchivedSegments(instance, draftDirectory(), bytes);
     for (long at = fork.value() / bytes * bytes;
         at < control.consistentFrom().value();
         at += bytes) {
-      if (Files.notExists(draft().wal().resolve(names.nameAt(at, control.timeline())))) {
+      if (Files.notExists(
+          draftDirectory().walDirectory().resolve(names.computeFileName(at, control.timeline())))) {
         return true;
       }
     }
@@ -468,24 +490,24 @@ final class DataDirectoryRewinder {
   }
 
   EffectOutcome putBack() throws IOException {
-    DataMover.of(config).moveIn(draft().path());
+    DataMover.of(config).moveIn(draftDirectory().path());
     new HostFileBackup(config).delete();
     DataMover.of(config).deleteRewinds();
     return EffectOutcome.DONE;
   }
 
-  private ProgramRunner program(DataDirectory target, List<String> options, Consumer<String> onLine)
-      throws IOException {
+  private ProgramRunner buildRewindRunner(
+      DataDirectory target, List<String> options, Consumer<String> onLine) throws IOException {
     List<String> command = new ArrayList<>();
-    command.add(config.program("pg_rewind").toString());
+    command.add(config.programPath("pg_rewind").toString());
     command.add("--target-pgdata=" + target.path());
     command.add("--source-server=" + new CopySource(config, source).conninfo());
     // Otherwise pg_rewind would start a server itself, perhaps with the wrong configuration file.
     command.add("--no-ensure-shutdown");
     command.addAll(options);
     return new ProgramRunner(command)
-        .with(SessionOptions.environment(config, source))
-        .inEnglish()
+        .withEnvironment(SessionOptions.buildEnvironment(config, source))
+        .withEnglishOutput()
         .onLine(onLine);
   }
 }

@@ -53,23 +53,26 @@ final class ReplayServer implements AutoCloseable {
   ReplayServer(LocalServerSettings config, DataDirectory data, int timeline) throws IOException {
     this.config = config;
     this.data = data;
-    DurableFiles.deleteTree(inbox(data));
-    Files.createDirectory(inbox(data));
+    DurableFiles.deleteTree(inboxDirectory(data));
+    Files.createDirectory(inboxDirectory(data));
     new StaleLockFiles(config).remove();
     ShellCommand server =
-        new ShellCommand("exec \"$@\"").withArguments(command(timeline)).onLine(this::read);
+        new ShellCommand("exec \"$@\"")
+            .withArguments(buildCommand(timeline))
+            .onLine(this::onOutputLine);
     run =
         TaskSupervisor.supplyAsync(
-            "replay-server", () -> server.run(Deadline.in(config.times().copy(), () -> closed)));
+            "replay-server", () -> server.run(Deadline.after(config.times().copy(), () -> closed)));
   }
 
   /** Returns the directory from which the server takes the segment that it has asked for. */
-  static Path inbox(DataDirectory data) {
-    return data.wal().resolve(AgentFile.REPLAY_INBOX.fileName());
+  static Path inboxDirectory(DataDirectory data) {
+    return data.walDirectory().resolve(AgentFile.REPLAY_INBOX.fileName());
   }
 
-  private List<String> command(int timeline) throws IOException {
-    SortedMap<String, String> settings = OwnedSettings.commandLine(config, data.majorVersion());
+  private List<String> buildCommand(int timeline) throws IOException {
+    SortedMap<String, String> settings =
+        OwnedSettings.buildCommandLineSettings(config, data.readMajorVersion());
     List.of("hot_standby", "archive_mode", "ssl", "logging_collector", "wal_recycle")
         .forEach(name -> settings.put(name, "off"));
     List.of("listen_addresses", "primary_conninfo", "archive_cleanup_command")
@@ -86,20 +89,20 @@ final class ReplayServer implements AutoCloseable {
     settings.put("lc_messages", "C");
     settings.put(
         "hba_file",
-        (config.hbaFileIsInside() ? data.path().resolve("pg_hba.conf") : config.hbaFile())
+        (config.isHbaFileInDataDir() ? data.path().resolve("pg_hba.conf") : config.hbaFile())
             .toString());
     // The files' includes lead to the right files only when the data are in place.
-    Path file = inbox(data).resolve("postgresql.conf");
-    DurableFiles.write(file, ConfigurationFiles.asOneFile(config, data.path()));
+    Path file = inboxDirectory(data).resolve("postgresql.conf");
+    DurableFiles.write(file, ConfigurationFiles.mergeIntoOneFile(config, data.path()));
     settings.put("config_file", file.toString());
     List<String> command =
         new ArrayList<>(
-            List.of(config.program("postgres").toString(), "-D", data.path().toString()));
+            List.of(config.programPath("postgres").toString(), "-D", data.path().toString()));
     settings.forEach((name, value) -> command.addAll(List.of("-c", name + "=" + value)));
     return command;
   }
 
-  private void read(String line) {
+  private void onOutputLine(String line) {
     if (line.startsWith(ASKS)) {
       asked.set(Optional.of(line.substring(ASKS.length())));
     } else if (line.contains("consistent recovery state reached")) {
@@ -108,7 +111,7 @@ final class ReplayServer implements AutoCloseable {
   }
 
   /** Waits until the server asks for a segment. Throws if it ends, or the deadline passes. */
-  String nextRequest(Deadline deadline) throws IOException, SQLException {
+  String awaitSegmentRequest(Deadline deadline) throws IOException, SQLException {
     deadline.await(INTERVAL, () -> asked.get().isPresent() || run.isDone());
     if (run.isDone()) {
       throw new IOException("PostgreSQL exited while it replayed WAL: " + run.join().output());
@@ -120,8 +123,8 @@ final class ReplayServer implements AutoCloseable {
   }
 
   /** Lets the server go on: with the file in its inbox, or else with that in {@code pg_wal}. */
-  void answer() throws IOException {
-    Files.createFile(inbox(data).resolve("answered"));
+  void answerSegmentRequest() throws IOException {
+    Files.createFile(inboxDirectory(data).resolve("answered"));
   }
 
   boolean isConsistent() {
@@ -130,23 +133,23 @@ final class ReplayServer implements AutoCloseable {
 
   /** Stops the server cleanly, so that the next start has little to replay. */
   EffectOutcome stop(Deadline deadline) throws IOException, SQLException {
-    return EffectOutcome.doneIf(end(Libc.SIGINT, deadline), "the replay was cancelled");
+    return EffectOutcome.doneIf(terminate(Libc.SIGINT, deadline), "the replay was cancelled");
   }
 
-  private boolean end(int signal, Deadline deadline) throws IOException, SQLException {
+  private boolean terminate(int signal, Deadline deadline) throws IOException, SQLException {
     if (!run.isDone()) {
       Postmaster.of(data.path())
           .filter(Postmaster::isAlive)
           .ifPresent(server -> server.signal(signal));
     }
-    DurableFiles.deleteTree(inbox(data));
+    DurableFiles.deleteTree(inboxDirectory(data));
     return deadline.await(INTERVAL, run::isDone);
   }
 
   @Override
   public void close() throws IOException, SQLException {
     try {
-      end(Libc.SIGQUIT, Deadline.in(config.times().immediate()));
+      terminate(Libc.SIGQUIT, Deadline.after(config.times().immediate()));
     } finally {
       closed = true;
       var _ = run.join();

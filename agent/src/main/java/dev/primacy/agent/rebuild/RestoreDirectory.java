@@ -35,20 +35,20 @@ record RestoreDirectory(LocalServerSettings config, DataDirectory draft) {
    * @param reuses whether this node's old data may be overwritten
    */
   EffectOutcome checkTablespaces(Collection<Path> ofPrimary, boolean reuses) throws IOException {
-    Optional<String> unmounted = DataMountCheck.unmounted(ofPrimary);
+    Optional<String> unmounted = DataMountCheck.findUnmounted(ofPrimary);
     if (unmounted.isPresent()) {
       return EffectOutcome.failed(unmounted.get());
     }
-    List<Path> own = new ArrayList<>(new Tablespaces(config.directory()).links().values());
+    List<Path> own = new ArrayList<>(new Tablespaces(config.directory()).readLinks().values());
     if (!reuses && !own.isEmpty()) {
       return EffectOutcome.failed(
           "it could overwrite the tablespaces of the old data, which must stay until the copy is complete");
     }
-    own.addAll(new Tablespaces(draft).links().values());
+    own.addAll(new Tablespaces(draft).readLinks().values());
     for (Path place : ofPrimary) {
       if (!own.contains(place)
           && Files.isDirectory(place)
-          && DurableFiles.names(place).stream().anyMatch(name -> name.startsWith("PG_"))) {
+          && DurableFiles.listNames(place).stream().anyMatch(name -> name.startsWith("PG_"))) {
         return EffectOutcome.failed("it could overwrite another server's tablespace in " + place);
       }
     }
@@ -60,7 +60,7 @@ record RestoreDirectory(LocalServerSettings config, DataDirectory draft) {
     return Stream.of("PG_VERSION", "backup.manifest")
             .map(draft.path()::resolve)
             .anyMatch(Files::exists)
-        && new Tablespaces(draft).links().equals(tablespaces);
+        && new Tablespaces(draft).readLinks().equals(tablespaces);
   }
 
   /** Creates the directory, or removes from it what must not pass for a part of the backup. */
@@ -71,7 +71,7 @@ record RestoreDirectory(LocalServerSettings config, DataDirectory draft) {
     DurableFiles.delete(draft.controlFile());
     DurableFiles.delete(draft.path().resolve("postmaster.pid"));
     SeparateWalDisk.delete(draft, config.directory());
-    DurableFiles.deleteTree(draft.wal());
+    DurableFiles.deleteTree(draft.walDirectory());
   }
 
   private void makePrivate() throws IOException {
@@ -82,29 +82,31 @@ record RestoreDirectory(LocalServerSettings config, DataDirectory draft) {
    * Removes a restored link to the WAL of other data, which would be deleted with this directory.
    */
   void unlinkWal() throws IOException {
-    if (Files.isSymbolicLink(draft.wal())) {
-      Files.delete(draft.wal());
+    if (Files.isSymbolicLink(draft.walDirectory())) {
+      Files.delete(draft.walDirectory());
     }
   }
 
   /** Checks what the command has left, and removes the traces of the node that was backed up. */
-  EffectOutcome accept(CopySource.Identity primary) throws IOException {
-    if (!(draft.contents() instanceof DataDirectory.Contents.Data(long systemId))) {
+  EffectOutcome validateAndCleanUp(CopySource.Identity primary) throws IOException {
+    if (!(draft.inspectContents() instanceof DataDirectory.Contents.Data(long systemId))) {
       return EffectOutcome.failed("it succeeded, but left no data directory in %d");
     }
     Path home = draft.path().toRealPath();
     Optional<Postmaster> started =
         Postmaster.of(home)
             .filter(server ->
-                RunningProcesses.workingDirectory(server.pid()).filter(home::equals).isPresent());
+                RunningProcesses.readWorkingDirectory(server.pid())
+                    .filter(home::equals)
+                    .isPresent());
     if (started.isPresent()) {
       started.get().signal(Libc.SIGQUIT);
       return EffectOutcome.failed("it must not start PostgreSQL");
     }
-    if (draft.majorVersion() != InstalledVersion.major(config)) {
+    if (draft.readMajorVersion() != InstalledVersion.readMajor(config)) {
       return EffectOutcome.failed(
           "it restored a backup of PostgreSQL %d; take a new backup"
-              .formatted(draft.majorVersion()));
+              .formatted(draft.readMajorVersion()));
     }
     if (systemId != primary.systemId()) {
       return EffectOutcome.failed("it restored a backup of another database");
@@ -112,7 +114,7 @@ record RestoreDirectory(LocalServerSettings config, DataDirectory draft) {
     if (Files.notExists(home.resolve("backup_label")) && !draft.isShutDown()) {
       return EffectOutcome.failed("it restored files of a running server without a backup_label");
     }
-    Optional<Path> missing = new Tablespaces(draft).missing();
+    Optional<Path> missing = new Tablespaces(draft).findMissingDirectory();
     if (missing.isPresent()) {
       return EffectOutcome.failed("it did not restore the tablespace in " + missing.get());
     }
@@ -120,9 +122,9 @@ record RestoreDirectory(LocalServerSettings config, DataDirectory draft) {
     DurableFiles.delete(home.resolve("postmaster.pid"));
     DurableFiles.delete(home.resolve("promote"));
     new StandbyNote(draft).delete();
-    SeparateWalDisk.arrange(config, draft);
+    SeparateWalDisk.relocateRestoredWal(config, draft);
     return EffectOutcome.doneIf(
-        draft.history().newestNumber() <= primary.timeline(),
+        draft.historyFiles().findNewestNumber() <= primary.timeline(),
         "it restored a backup of a timeline that the primary does not have");
   }
 }

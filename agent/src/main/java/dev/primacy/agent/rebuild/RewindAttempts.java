@@ -76,7 +76,7 @@ final class RewindAttempts {
       String message =
           shortage.get()
               + "; the rewind waits for space, and continues when you have freed some or enlarged the disk; to clone the node instead: primacy reinit NODE";
-      spaceWait = Optional.of(new SpaceWait(message, disks, Deadline.in(LONGEST_SPACE_WAIT)));
+      spaceWait = Optional.of(new SpaceWait(message, disks, Deadline.after(LONGEST_SPACE_WAIT)));
       return EffectOutcome.failed(message);
     }
     errors += isTransient ? 0 : 1;

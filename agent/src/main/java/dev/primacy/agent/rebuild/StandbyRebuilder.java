@@ -63,14 +63,14 @@ public final class StandbyRebuilder {
   }
 
   /** Takes the options of the next clone from the goal. May be called from any thread. */
-  public void noteGoal(Goal goal) {
-    methods.noteGoal(goal);
+  public void recordGoal(Goal goal) {
+    methods.recordGoal(goal);
   }
 
   public EffectOutcome clone(Clone effect, Deadline deadline) throws IOException, SQLException {
     Optional<Address> source = Address.parse(effect.source());
     if (source.isEmpty()) {
-      return noAddress(effect.source());
+      return failForInvalidAddress(effect.source());
     }
     if (isDone(effect.token())) {
       return EffectOutcome.DONE;
@@ -79,32 +79,33 @@ public final class StandbyRebuilder {
         new DataDirectoryCloner(instance, slots, source.get(), effect.token(), progress);
     return prepareClone(cloner)
         .then(() ->
-            instance.lock().withoutLock(() -> methods.catchUp(cloner, deadline))
+            instance.lock().runWithoutLock(() -> methods.catchUpFromArchive(cloner, deadline))
                 ? EffectOutcome.DONE
-                : replace(cloner, deadline));
+                : replaceData(cloner, deadline));
   }
 
-  private EffectOutcome replace(DataDirectoryCloner cloner, Deadline deadline)
+  private EffectOutcome replaceData(DataDirectoryCloner cloner, Deadline deadline)
       throws IOException, SQLException {
-    return withoutLock(() -> cloner.makeRoom(deadline))
-        .then(() -> withoutLock(() -> methods.copy(cloner, deadline)))
-        .then(() -> withoutLock(() -> cloner.prepareSwap(deadline)))
-        .then(() -> cloner.swap(deadline))
-        .then(() -> withoutLock(cloner::clear));
+    return runWithoutLock(() -> cloner.deleteOldDataIfRequested(deadline))
+        .then(() -> runWithoutLock(() -> methods.copy(cloner, deadline)))
+        .then(() -> runWithoutLock(() -> cloner.prepareSwap(deadline)))
+        .then(() -> cloner.swapCopyIntoPlace(deadline))
+        .then(() -> runWithoutLock(cloner::deleteReplacedData));
   }
 
-  private static EffectOutcome noAddress(String source) {
+  private static EffectOutcome failForInvalidAddress(String source) {
     return EffectOutcome.failed("'" + source + "' is not an address of the form host:port");
   }
 
-  private EffectOutcome withoutLock(EffectOutcome.Attempt part) throws IOException, SQLException {
-    return instance.lock().withoutLock(part::run);
+  private EffectOutcome runWithoutLock(EffectOutcome.Attempt part)
+      throws IOException, SQLException {
+    return instance.lock().runWithoutLock(part::run);
   }
 
   private boolean isDone(long token) throws IOException {
     DataMover.of(instance.config()).recover();
-    return instance.directory().contents() instanceof DataDirectory.Contents.Data
-        && instance.directory().token().equals(OptionalLong.of(token))
+    return instance.directory().inspectContents() instanceof DataDirectory.Contents.Data
+        && instance.directory().readToken().equals(OptionalLong.of(token))
         && !new StandbyNote(instance.directory()).hasDiverged();
   }
 
@@ -112,15 +113,15 @@ public final class StandbyRebuilder {
     if (instance.directory().isBeingBootstrapped()) {
       // An unfinished bootstrap contains no acknowledged commit, so it may be replaced.
       EffectOutcome _ =
-          new ServerStopper(instance).run(Deadline.in(instance.config().times().effect()));
+          new ServerStopper(instance).stop(Deadline.after(instance.config().times().effect()));
     }
-    return cloner.check();
+    return cloner.checkReplaceable();
   }
 
   public EffectOutcome rewind(Rewind effect, Deadline deadline) throws IOException, SQLException {
     Optional<Address> source = Address.parse(effect.source());
     if (source.isEmpty()) {
-      return noAddress(effect.source());
+      return failForInvalidAddress(effect.source());
     }
     if (isDone(effect.token())) {
       return EffectOutcome.DONE;
@@ -134,7 +135,7 @@ public final class StandbyRebuilder {
     }
     attempts.begin(effect.token());
     try {
-      EffectOutcome outcome = attempt(rewinder, source.get(), deadline);
+      EffectOutcome outcome = attemptRewind(rewinder, source.get(), deadline);
       if (rewinder.isImpossible()) {
         attempts.giveUp();
       } else if (outcome instanceof EffectOutcome.Failed failed) {
@@ -147,7 +148,7 @@ public final class StandbyRebuilder {
     } catch (IOException e) {
       return recordFailure(String.valueOf(e.getMessage()), deadline.hasPassed());
     } finally {
-      if (instance.directory().contents() instanceof DataDirectory.Contents.Data) {
+      if (instance.directory().inspectContents() instanceof DataDirectory.Contents.Data) {
         instance.replacementPaths().journal().delete();
         instance.replacementPaths().deleteWorkIfEmpty();
       }
@@ -158,7 +159,7 @@ public final class StandbyRebuilder {
       throws IOException, SQLException {
     EffectOutcome failure =
         attempts.recordFailure(reason, isTransient, DiskSpace.measure(instance.config()));
-    return withoutLock(() -> {
+    return runWithoutLock(() -> {
       // The slot would fill the primary's pg_wal, which the rewind copies.
       if (attempts.waitsForSpace() && WalArchive.of(instance).isConfigured()) {
         slots.releaseAll();
@@ -171,31 +172,33 @@ public final class StandbyRebuilder {
   public LocalFacts addRewindState(LocalFacts facts) {
     if (methods.isCatchingUp()) {
       // Its WAL still grows, so it must not look like a detached standby.
-      return facts.with(ObservedServer.Unresponsive.replayingArchive());
+      return facts.withServer(ObservedServer.Unresponsive.replayingArchive());
     }
     boolean hasData = facts.systemId().isPresent();
     try {
       return facts.withRewindPending(
           attempts.isPending(
               hasData,
-              !hasData && instance.replacementPaths().journal().interrupted().isPresent()));
+              !hasData
+                  && instance.replacementPaths().journal().findInterruptedRewind().isPresent()));
     } catch (IOException e) {
       return facts.withTrouble("cannot read the journal of the last rewind: " + e.getMessage());
     }
   }
 
-  private EffectOutcome attempt(DataDirectoryRewinder rewinder, Address source, Deadline deadline)
+  private EffectOutcome attemptRewind(
+      DataDirectoryRewinder rewinder, Address source, Deadline deadline)
       throws IOException, SQLException {
-    return withoutLock(() -> rewinder.check(deadline))
+    return runWithoutLock(() -> rewinder.checkRewindable(deadline))
         .then(() ->
-            withoutLock(() -> {
+            runWithoutLock(() -> {
               slots.reserve(source);
               return EffectOutcome.DONE;
             }))
-        .then(() -> rewinder.isRepeated() ? EffectOutcome.DONE : endCleanly(deadline))
-        .then(() -> withoutLock(() -> rewinder.prepare(deadline)))
+        .then(() -> rewinder.isRepeated() ? EffectOutcome.DONE : replayAndStopCleanly(deadline))
+        .then(() -> runWithoutLock(() -> rewinder.prepare(deadline)))
         .then(() -> rewinder.moveAside(deadline))
-        .then(() -> withoutLock(() -> rewinder.run(deadline)))
+        .then(() -> runWithoutLock(() -> rewinder.rewind(deadline)))
         .then(rewinder::putBack);
   }
 
@@ -203,44 +206,44 @@ public final class StandbyRebuilder {
    * Replays the server's own WAL to its end and stops the server cleanly. {@code pg_rewind} reads
    * the WAL end from the control file, which after a crash shows only the last checkpoint.
    */
-  private EffectOutcome endCleanly(Deadline deadline) throws IOException, SQLException {
-    EffectOutcome started = new ServerStarter(instance, observations).detached(deadline);
-    if (instance.postmaster().flatMap(observations::closedEnd).isPresent()) {
+  private EffectOutcome replayAndStopCleanly(Deadline deadline) throws IOException, SQLException {
+    EffectOutcome started = new ServerStarter(instance, observations).startDetached(deadline);
+    if (instance.findPostmaster().flatMap(observations::findClosedStandbyWalEnd).isPresent()) {
       return stopAndWait(deadline); // it lets nobody in, but has replayed all its WAL
     }
     return started
         .then(() -> awaitReplayed(deadline))
-        .then(() -> withoutLock(() -> restartpoint(deadline)))
+        .then(() -> runWithoutLock(() -> forceRestartpoint(deadline)))
         .then(() -> stopAndWait(deadline));
   }
 
   private EffectOutcome awaitReplayed(Deadline deadline) throws IOException, SQLException {
     Lsn before = Lsn.ZERO;
-    while (!instance.lock().await(deadline.orIn(STALL), INTERVAL, this::hasReplayEnded)) {
-      ServerState state = instance.state();
+    while (!instance.lock().await(deadline.limitTo(STALL), INTERVAL, this::hasReplayEnded)) {
+      ServerState state = instance.readState();
       if (deadline.hasPassed() || state.replayed().equals(before)) {
-        throw notYet(
+        throw buildNotYetFailure(
             "replayed its own WAL"
                 + state.heldUp().map(why -> " (" + why.words() + ")").orElse(""));
       }
       before = state.replayed();
     }
     return EffectOutcome.doneIf(
-        instance.postmaster().isPresent(),
+        instance.findPostmaster().isPresent(),
         "the server exited while it replayed its own WAL; see " + instance.config().serverLog());
   }
 
   private boolean hasReplayEnded() throws IOException {
     try {
-      ServerState state = instance.state();
+      ServerState state = instance.readState();
       if (state.heldUp().filter(ReplayBlockReason.PAUSED::equals).isPresent()) {
         ReplayUnblocker.resume(instance.session());
       } else if (state.heldUp().filter(ReplayBlockReason.IN_CONFLICT::equals).isPresent()) {
-        ReplayUnblocker.endReaders(instance.session());
+        ReplayUnblocker.terminateBlockingSessions(instance.session());
       }
       return state.parkedAt().isPresent();
     } catch (SQLException e) {
-      return instance.postmaster().isEmpty(); // otherwise it is only slow
+      return instance.findPostmaster().isEmpty(); // otherwise it is only slow
     }
   }
 
@@ -248,7 +251,7 @@ public final class StandbyRebuilder {
    * Makes the restartpoint that the stop would make, while a slot keeps the WAL that the rewind
    * reads. Only a stop without a restartpoint writes the true WAL end into the control file.
    */
-  private EffectOutcome restartpoint(Deadline deadline) throws IOException, SQLException {
+  private EffectOutcome forceRestartpoint(Deadline deadline) throws IOException, SQLException {
     try (SuperuserSession session = SuperuserSession.open(instance.config(), STALL)) {
       session.execute(
           """
@@ -264,15 +267,15 @@ public final class StandbyRebuilder {
 
   private EffectOutcome stopAndWait(Deadline deadline) throws IOException, SQLException {
     EffectOutcome _ =
-        new ServerStopper(instance).beginCleanly(); // it may just have ended by itself
+        new ServerStopper(instance).beginCleanStop(); // it may just have ended by itself
 
-    if (!instance.lock().await(deadline.orIn(CLEAN_STOP), INTERVAL, instance::hasEnded)) {
-      throw notYet("stopped");
+    if (!instance.lock().await(deadline.limitTo(CLEAN_STOP), INTERVAL, instance::hasEnded)) {
+      throw buildNotYetFailure("stopped");
     }
     return EffectOutcome.DONE;
   }
 
-  private SQLException notYet(String what) {
+  private SQLException buildNotYetFailure(String what) {
     return new SQLTransientException(
         "the server has not yet %s; the agent tries again; see %s"
             .formatted(what, instance.config().serverLog()));

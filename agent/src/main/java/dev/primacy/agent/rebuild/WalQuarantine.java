@@ -50,16 +50,18 @@ final class WalQuarantine {
   }
 
   /** Saves the WAL that {@code directory} has from {@code divergence} on. */
-  EffectOutcome keep(DataDirectory directory, Fork divergence, TransferMode mode, Deadline deadline)
+  EffectOutcome saveDivergedWal(
+      DataDirectory directory, Fork divergence, TransferMode mode, Deadline deadline)
       throws IOException {
-    Path all = ReplacementPaths.of(config).quarantine();
+    Path all = ReplacementPaths.of(config).quarantineDirectory();
     Path kept = all.resolve(token + "-timeline-" + divergence.timeline());
     if (Files.exists(kept)) {
       return EffectOutcome.DONE;
     }
     long segmentBytes = ControlData.of(config, directory, deadline).segmentBytes();
-    List<Path> files = new ArrayList<>(directory.segments().from(divergence, segmentBytes));
-    files.addAll(directory.history().files());
+    List<Path> files =
+        new ArrayList<>(directory.segments().listFilesFrom(divergence, segmentBytes));
+    files.addAll(directory.historyFiles().listFiles());
     Path draft = all.resolve("draft");
     DurableFiles.deleteTree(draft);
     Files.createDirectories(
@@ -68,13 +70,13 @@ final class WalQuarantine {
       for (Path file : files) {
         transfer(file, draft.resolve(file.getFileName()), mode);
       }
-      DurableFiles.write(draft.resolve("README"), readme(divergence));
+      DurableFiles.write(draft.resolve("README"), formatReadme(divergence));
     } catch (IOException e) {
       DurableFiles.deleteTree(draft);
       return EffectOutcome.failed("cannot save the diverged WAL: " + e.getMessage());
     }
     DurableFiles.move(draft, kept);
-    forgetOlder(all);
+    deleteOlder(all);
     return EffectOutcome.DONE;
   }
 
@@ -102,7 +104,7 @@ final class WalQuarantine {
     }
   }
 
-  private String readme(Fork divergence) {
+  private String formatReadme(Fork divergence) {
     return """
     Order %d replaced the data of this node. These files contain the WAL that only this node had,
     from %s on timeline %s. To read it:
@@ -117,20 +119,20 @@ final class WalQuarantine {
             divergence.lsn());
   }
 
-  private static void forgetOlder(Path all) throws IOException {
+  private static void deleteOlder(Path all) throws IOException {
     List<Path> kept = new ArrayList<>();
     try (DirectoryStream<Path> entries =
         Files.newDirectoryStream(
             all, p -> NAME.matcher(String.valueOf(p.getFileName())).matches())) {
       entries.forEach(kept::add);
     }
-    kept.sort(Comparator.comparingLong(WalQuarantine::token));
+    kept.sort(Comparator.comparingLong(WalQuarantine::parseToken));
     for (Path old : kept.subList(0, Math.max(0, kept.size() - KEPT))) {
       DurableFiles.deleteTree(old);
     }
   }
 
-  private static long token(Path kept) {
+  private static long parseToken(Path kept) {
     String name = String.valueOf(kept.getFileName());
     return Long.parseLong(name.substring(0, name.indexOf('-')));
   }

@@ -24,10 +24,10 @@ record PlainSettings(LocalServerSettings config) {
 
   void write(SettingsWriter writer, boolean keepsRule) throws IOException {
     DataDirectory directory = config.directory();
-    Map<String, String> present = directory.autoConf().settings();
+    Map<String, String> present = directory.readAutoConf().settings();
 
     Set<String> removed = new TreeSet<>();
-    OwnedSettings.detached(config, directory.majorVersion())
+    OwnedSettings.buildDetachedSettings(config, directory.readMajorVersion())
         .forEach((name, value) -> {
           if (value.equals(present.get(name)) && !KEPT.contains(name)) {
             removed.add(name);
@@ -36,7 +36,7 @@ record PlainSettings(LocalServerSettings config) {
     if (!wasManaged(present)) {
       // An unfinished adoption has not touched replication, so an empty value may be the
       // operator's.
-      Set<String> hidden = ConfigurationFiles.namesBeforeAutoConf(config);
+      Set<String> hidden = ConfigurationFiles.listNamesBeforeAutoConf(config);
       removed.removeIf(
           name -> name.equals(RESTART) || ("".equals(present.get(name)) && hidden.contains(name)));
       writer.edit(file -> file.without(removed));
@@ -58,7 +58,7 @@ record PlainSettings(LocalServerSettings config) {
     }
     // An empty value would override the next tool's, so it stays only to hide an older one.
     removed.addAll(emptied);
-    emptied.retainAll(ConfigurationFiles.namesBeforeAutoConf(config));
+    emptied.retainAll(ConfigurationFiles.listNamesBeforeAutoConf(config));
     emptied.forEach(name -> added.put(name, ""));
     writer.edit(file -> file.without(removed).with(added));
   }

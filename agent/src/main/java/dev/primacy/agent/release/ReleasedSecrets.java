@@ -38,17 +38,17 @@ record ReleasedSecrets(LocalServerSettings config) {
     AutoConf own = AutoConf.parse(DurableFiles.read(ownFile).orElse(""));
     Map<String, String> moved = copyTlsFiles(own.settings());
     if (!moved.isEmpty()) {
-      DurableFiles.ensure(ownFile, own.with(moved).text());
+      DurableFiles.writeIfChanged(ownFile, own.with(moved).format());
     }
-    Map<String, String> inForce = ConfigurationFiles.inForce(config);
+    Map<String, String> inForce = ConfigurationFiles.readEffectiveValues(config);
     Map<String, String> settings = copyTlsFiles(inForce);
     String conninfo = inForce.getOrDefault(OwnedSettings.PRIMARY_CONNINFO, "");
     if (needsPrimacy(conninfo)) {
-      settings.put(OwnedSettings.PRIMARY_CONNINFO, copyFilesOf(ConnInfo.parse(conninfo)).text());
+      settings.put(OwnedSettings.PRIMARY_CONNINFO, copyFilesOf(ConnInfo.parse(conninfo)).format());
     }
     // A primary needs them when it becomes a standby.
-    for (Path file : List.of(config.passFile(), config.tlsDirectory().roots())) {
-      String _ = copyOf(file);
+    for (Path file : List.of(config.passFile(), config.tlsDirectory().rootsFile())) {
+      String _ = copySecretFile(file);
     }
     inForce.forEach((name, value) -> {
       if (needsPrimacy(value) && !settings.containsKey(name)) {
@@ -63,7 +63,7 @@ record ReleasedSecrets(LocalServerSettings config) {
     Map<String, String> moved = new TreeMap<>();
     for (Map.Entry<String, String> setting : settings.entrySet()) {
       if (setting.getKey().matches("ssl_\\w+_file") && needsPrimacy(setting.getValue())) {
-        moved.put(setting.getKey(), copyOf(Path.of(setting.getValue())));
+        moved.put(setting.getKey(), copySecretFile(Path.of(setting.getValue())));
       }
     }
     return moved;
@@ -74,7 +74,7 @@ record ReleasedSecrets(LocalServerSettings config) {
     options.remove("hostaddr"); // nobody would update it
     for (Map.Entry<String, String> option : options.entrySet()) {
       if (needsPrimacy(option.getValue())) {
-        option.setValue(copyOf(Path.of(option.getValue())));
+        option.setValue(copySecretFile(Path.of(option.getValue())));
       }
     }
     return new ConnInfo(options);
@@ -86,9 +86,9 @@ record ReleasedSecrets(LocalServerSettings config) {
   }
 
   /** Returns the path of the copy. Some options name a missing file on purpose. */
-  private String copyOf(Path file) throws IOException {
+  private String copySecretFile(Path file) throws IOException {
     String name =
-        file.startsWith(config.stateDir()) ? String.valueOf(file.getFileName()) : asName(file);
+        file.startsWith(config.stateDir()) ? String.valueOf(file.getFileName()) : toFileName(file);
     Path copy = directory().resolve(name);
     if (Files.exists(file)) {
       Files.createDirectories(
@@ -101,25 +101,25 @@ record ReleasedSecrets(LocalServerSettings config) {
   }
 
   private Path directory() throws IOException {
-    return directory(ReplacementPaths.of(config), Path.of(System.getProperty("user.home")));
+    return chooseDirectory(ReplacementPaths.of(config), Path.of(System.getProperty("user.home")));
   }
 
   /**
    * The data directory is the last choice: there the replication role can read the key, and a
    * rewind by hand deletes it.
    */
-  static Path directory(ReplacementPaths paths, Path home) throws IOException {
+  static Path chooseDirectory(ReplacementPaths paths, Path home) throws IOException {
     Path data = paths.dataDir().toRealPath();
     String name = AgentFile.RELEASED_SECRETS.fileName(String.valueOf(data.getFileName()));
     if (Files.isWritable(DurableFiles.parentOf(data))) {
       return data.resolveSibling(name);
     }
     return Files.isWritable(home) && !home.toRealPath().startsWith(data)
-        ? home.resolve(AgentFile.RELEASED_SECRETS.fileName(asName(data)))
-        : paths.work().resolve(name);
+        ? home.resolve(AgentFile.RELEASED_SECRETS.fileName(toFileName(data)))
+        : paths.workDirectory().resolve(name);
   }
 
-  private static String asName(Path path) {
+  private static String toFileName(Path path) {
     return path.toString().substring(1).replace('/', '-');
   }
 }

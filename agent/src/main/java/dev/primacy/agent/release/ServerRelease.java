@@ -58,10 +58,10 @@ public final class ServerRelease {
             ? EffectOutcome.DONE
             : new ReleasedSlots(instance)
                 .leaveCascade(deadline)
-                .then(() -> redirect(step, deadline))
+                .then(() -> redirectStandby(step, deadline))
                 .then(() -> release(step, deadline)))
         .then(() -> {
-          new FormerUnits(instance.config()).giveBack();
+          new FormerUnits(instance.config()).reenable();
           AgentFile.deleteStale(Fates::atRelease, instance.config());
           LOGGER.info("PostgreSQL on this node needs Primacy no more; the agent only observes it");
           return EffectOutcome.DONE;
@@ -72,14 +72,15 @@ public final class ServerRelease {
    * Lets a standby follow the released primary, or else no server: it would acknowledge the commits
    * of an old primary that starts again. An upstream that the operator has set stays.
    */
-  private EffectOutcome redirect(LetGo step, Deadline deadline) throws IOException, SQLException {
+  private EffectOutcome redirectStandby(LetGo step, Deadline deadline)
+      throws IOException, SQLException {
     if (step.otherPrimary().isEmpty()
         || (hasUpstream() && !hasUpstreamOfAgent())
         || runsAsPrimary()) {
       return EffectOutcome.DONE;
     }
     Goal.OtherPrimary primary = step.otherPrimary().get();
-    if (ConnInfo.upstream(conninfo())
+    if (ConnInfo.parseUpstream(readConninfo())
         .filter(u -> u.primaryAddress().equals(primary.address()))
         .isPresent()) {
       return EffectOutcome.DONE;
@@ -87,12 +88,12 @@ public final class ServerRelease {
     Optional<Address> address = Address.parse(primary.address());
     String wanted =
         primary.applicationName().isPresent() && address.isPresent()
-            ? StandbyAttacher.conninfo(
+            ? StandbyAttacher.buildConninfo(
                     instance.config(), address.get(), primary.applicationName().get())
-                .text()
+                .format()
             : "";
     return new SettingsWriter(instance)
-        .put(
+        .writeAndReload(
             Map.of(OwnedSettings.PRIMARY_CONNINFO, wanted, OwnedSettings.PRIMARY_SLOT, ""),
             deadline);
   }
@@ -104,22 +105,22 @@ public final class ServerRelease {
   private boolean needsStandbySignal(LetGo step) throws IOException {
     boolean wasManaged =
         hasUpstreamOfAgent()
-            || new PlainSettings(instance.config()).wasManaged(directory.autoConf().settings());
+            || new PlainSettings(instance.config()).wasManaged(directory.readAutoConf().settings());
     return step.otherPrimary().isPresent()
-        || (!step.asPrimary() && wasManaged && instance.postmaster().isEmpty());
+        || (!step.asPrimary() && wasManaged && instance.findPostmaster().isEmpty());
   }
 
   private boolean runsAsPrimary() throws IOException, SQLException {
-    return instance.postmaster().isPresent() && !instance.state().inRecovery();
+    return instance.findPostmaster().isPresent() && !instance.readState().inRecovery();
   }
 
   private EffectOutcome release(LetGo step, Deadline deadline) throws IOException, SQLException {
     new ApplyDelay(instance).setSuspended(false);
     boolean asPrimary = step.asPrimary();
-    Optional<Postmaster> running = instance.postmaster();
+    Optional<Postmaster> running = instance.findPostmaster();
     boolean writes =
         running.isPresent()
-            ? !instance.state().inRecovery()
+            ? !instance.readState().inRecovery()
             : directory.hasRunAsPrimary() && !hasUpstream();
     if (asPrimary && writes) {
       directory.removeStandbySignal();
@@ -127,20 +128,22 @@ public final class ServerRelease {
     ReleasedSlots slots = new ReleasedSlots(instance);
     slots.dropUnattended(
         asPrimary || (writes && (running.isPresent() || step.otherPrimary().isEmpty())));
-    ReleasedBacklog.end(directory, !writes && hasUpstream() && !directory.hasRunAsPrimary());
-    tidyWal(running.isPresent());
+    ReleasedBacklog.cleanUp(directory, !writes && hasUpstream() && !directory.hasRunAsPrimary());
+    cleanUpWal(running.isPresent());
 
     PlainSettings plain = new PlainSettings(instance.config());
     Map<String, String> settings = new ReleasedSecrets(instance.config()).copy();
-    settings.putAll(new StartOptions(directory).raisedLimits());
-    boolean streams = running.isPresent() && instance.state().streaming();
+    settings.putAll(new StartOptions(directory).readRaisedLimits());
+    boolean streams = running.isPresent() && instance.readState().isStreaming();
     if (streams || step.otherPrimary().isPresent()) {
-      slots.unusedOnPrimary().ifPresent(slot -> settings.put(OwnedSettings.PRIMARY_SLOT, slot));
+      slots
+          .findUnusedSlotOnPrimary()
+          .ifPresent(slot -> settings.put(OwnedSettings.PRIMARY_SLOT, slot));
     }
     boolean reconnects = streams && settings.containsKey(OwnedSettings.PRIMARY_CONNINFO);
-    List<Integer> receivers = reconnects ? running.orElseThrow().receivers() : List.of();
+    List<Integer> receivers = reconnects ? running.orElseThrow().listWalReceiverPids() : List.of();
     return new SettingsWriter(instance)
-        .put(settings, deadline)
+        .writeAndReload(settings, deadline)
         .then(() -> {
           if (reconnects) {
             awaitNewStream(running.orElseThrow(), receivers, deadline);
@@ -159,31 +162,35 @@ public final class ServerRelease {
       throws IOException, SQLException {
     boolean _ =
         deadline
-            .orIn(instance.config().times().effect())
-            .await(INTERVAL, () -> !server.receivers().equals(old) && instance.state().streaming());
+            .limitTo(instance.config().times().effect())
+            .await(
+                INTERVAL,
+                () ->
+                    !server.listWalReceiverPids().equals(old)
+                        && instance.readState().isStreaming());
   }
 
   private boolean hasUpstream() throws IOException {
-    return !conninfo().isBlank();
+    return !readConninfo().isBlank();
   }
 
   private boolean hasUpstreamOfAgent() throws IOException {
-    return conninfo().contains(instance.config().passFile().toString());
+    return readConninfo().contains(instance.config().passFile().toString());
   }
 
-  private String conninfo() throws IOException {
-    return directory.autoConf().value(OwnedSettings.PRIMARY_CONNINFO).orElse("");
+  private String readConninfo() throws IOException {
+    return directory.readAutoConf().getValue(OwnedSettings.PRIMARY_CONNINFO).orElse("");
   }
 
   /** Does what the agent would do before the next start. */
-  private void tidyWal(boolean runs) throws IOException {
-    HistoryFiles history = directory.history();
+  private void cleanUpWal(boolean runs) throws IOException {
+    HistoryFiles history = directory.historyFiles();
     history.forgetPreparations();
-    for (HistoryFiles.Fork ancestor : history.forks(history.newestNumber())) {
+    for (HistoryFiles.Fork ancestor : history.readForks(history.findNewestNumber())) {
       boolean _ = history.restoreOriginal(ancestor.timeline());
     }
     if (!runs) {
-      new WalEndAtFollow(directory).restore(new WalOriginals(instance)::keep);
+      new WalEndAtFollow(directory).restore(new WalOriginals(instance)::saveCopy);
     }
   }
 }

@@ -25,29 +25,31 @@ record StartOptions(DataDirectory directory) {
   /**
    * Returns the settings that the agent has raised, because the standby would not start otherwise.
    */
-  Map<String, String> raisedLimits() throws IOException {
+  Map<String, String> readRaisedLimits() throws IOException {
     return SETTING
-        .matcher(ofAgent().orElse(""))
+        .matcher(readIfStartedByAgent().orElse(""))
         .results()
         .filter(setting -> StandbyLimits.NAMES.contains(setting.group(1)))
         .collect(Collectors.toMap(s -> s.group(1), s -> s.group(2), (_, later) -> later));
   }
 
   void removeOwned(LocalServerSettings config) throws IOException {
-    Optional<String> text = ofAgent();
+    Optional<String> text = readIfStartedByAgent();
     if (text.isPresent()) {
       Set<String> owned =
-          new TreeSet<>(OwnedSettings.commandLine(config, directory.majorVersion()).keySet());
+          new TreeSet<>(
+              OwnedSettings.buildCommandLineSettings(config, directory.readMajorVersion())
+                  .keySet());
       owned.addAll(StandbyLimits.NAMES);
       owned.add("hot_standby");
-      DurableFiles.ensure(
+      DurableFiles.writeIfChanged(
           file(),
           SETTING.matcher(text.get()).replaceAll(s -> owned.contains(s.group(1)) ? "" : "$0"));
     }
   }
 
   /** Empty if somebody else has started the server. */
-  private Optional<String> ofAgent() throws IOException {
+  private Optional<String> readIfStartedByAgent() throws IOException {
     return DurableFiles.read(file()).filter(text -> text.contains(" \"recovery_target_xid=\""));
   }
 

@@ -23,10 +23,10 @@ public record RoleChangeCommand(String command, Duration timeout) {
     ShellCommand.Ended ended =
         new ShellCommand(command.strip() + " \"$@\"")
             .withArguments(arguments)
-            .with(variables)
-            .onLine(limited(output))
+            .withEnvironment(variables)
+            .onLine(limitOutput(output))
             .mayLeaveProcesses()
-            .run(Deadline.in(timeout));
+            .run(Deadline.after(timeout));
     if (Thread.interrupted()) {
       throw new InterruptedException();
     }
@@ -34,7 +34,7 @@ public record RoleChangeCommand(String command, Duration timeout) {
   }
 
   /** Endless output must not fill the log. */
-  private static Consumer<String> limited(Consumer<String> output) {
+  private static Consumer<String> limitOutput(Consumer<String> output) {
     AtomicLong length = new AtomicLong();
     return line -> {
       if (length.getAndAdd(line.length() + 1L) <= LONGEST_OUTPUT) {

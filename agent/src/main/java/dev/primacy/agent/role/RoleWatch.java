@@ -37,7 +37,7 @@ public final class RoleWatch implements AutoCloseable {
     STANDBY,
     STOPPED;
 
-    String word() {
+    String label() {
       return name().toLowerCase(Locale.ROOT);
     }
   }
@@ -45,7 +45,7 @@ public final class RoleWatch implements AutoCloseable {
   private final ClusterId cluster;
   private final NodeId node;
   // If a run already waits, it will find the newest role.
-  private final BackgroundTask runner = BackgroundTask.named("role-change");
+  private final BackgroundTask runner = BackgroundTask.create("role-change");
   private volatile Optional<ServerFinding> failure = Optional.empty();
 
   // Guarded by this, which is never held while the command runs.
@@ -64,14 +64,14 @@ public final class RoleWatch implements AutoCloseable {
   }
 
   /** Takes the agent's newest report. */
-  public synchronized void reported(AgentReport newest) {
+  public synchronized void onReport(AgentReport newest) {
     report = Optional.of(newest);
     beganEmpty |= !newest.memory().enrolled() && newest.server() instanceof ObservedServer.Absent;
-    changeTo(roleIn(newest));
+    changeTo(determineRole(newest));
   }
 
   /** Takes what a manager says about the primary. */
-  public synchronized void heard(NodeStanding standing) {
+  public synchronized void onConfirmation(NodeStanding standing) {
     if (standing.getPrimary().isEmpty() || standing.getEpoch() <= confirmed.getEpoch()) {
       return;
     }
@@ -88,7 +88,7 @@ public final class RoleWatch implements AutoCloseable {
           standing.getFailoverCause());
     }
     confirmed = standing;
-    report.ifPresent(this::reported);
+    report.ifPresent(this::onReport);
   }
 
   /**
@@ -98,7 +98,7 @@ public final class RoleWatch implements AutoCloseable {
   public synchronized void reconfigure(Optional<RoleChangeCommand> changed) {
     if (!changed.equals(command) || failure.isPresent()) {
       command = changed;
-      schedule();
+      scheduleCommand();
     }
   }
 
@@ -110,7 +110,7 @@ public final class RoleWatch implements AutoCloseable {
   /**
    * Runs the command for a server that was stopped with its host, and waits a short time for it.
    */
-  public void hostShutsDown() {
+  public void onHostShutdown() {
     synchronized (this) {
       report = Optional.empty();
       changeTo(Role.STOPPED);
@@ -119,7 +119,7 @@ public final class RoleWatch implements AutoCloseable {
     var _ = runner.awaitIdle(AT_SHUTDOWN);
   }
 
-  private Role roleIn(AgentReport now) {
+  private Role determineRole(AgentReport now) {
     if (!now.memory().managesServer()) {
       return Role.UNKNOWN; // the command may belong to another tool now
     }
@@ -130,9 +130,9 @@ public final class RoleWatch implements AutoCloseable {
     return switch (now.server()) {
       case ObservedServer.Primary primary
           when confirmed.getConfirmedPrimary()
-              && confirmed.getEpoch() == now.promised().number()
+              && confirmed.getEpoch() == now.promisedEpoch().number()
               // A paused agent writes no new marker after a restart by hand.
-              && (primary.marker().equals(now.promised()) || now.memory().isPaused()) ->
+              && (primary.marker().equals(now.promisedEpoch()) || now.memory().isPaused()) ->
           Role.PRIMARY;
       case ObservedServer.Standby standby when !standby.isDetached() -> Role.STANDBY;
       // Each server starts without an upstream, also one whose data have diverged.
@@ -150,19 +150,19 @@ public final class RoleWatch implements AutoCloseable {
     if (next != role && !(next == Role.STOPPED && hasNeverServed)) {
       role = next;
       if (command.isPresent()) {
-        schedule();
+        scheduleCommand();
       }
     }
   }
 
-  private void schedule() {
+  private void scheduleCommand() {
     isDue = role != Role.UNKNOWN;
-    runner.request(() -> nextRun().ifPresent(this::run));
+    runner.request(() -> takeNextCall().ifPresent(this::runCommand));
   }
 
   private record Call(RoleChangeCommand command, Role role, Role previous, long epoch) {}
 
-  private synchronized Optional<Call> nextRun() {
+  private synchronized Optional<Call> takeNextCall() {
     if (command.isEmpty()) {
       failure = Optional.empty();
     }
@@ -174,16 +174,16 @@ public final class RoleWatch implements AutoCloseable {
             command.get(),
             role,
             lastRun,
-            report.map(r -> r.promised().number()).orElse(confirmed.getEpoch()));
+            report.map(r -> r.promisedEpoch().number()).orElse(confirmed.getEpoch()));
     isDue = false;
     lastRun = role;
     return Optional.of(call);
   }
 
-  private void run(Call call) {
+  private void runCommand(Call call) {
     MDC.put("cluster", cluster.name());
     MDC.put("node", node.name());
-    String word = call.role().word();
+    String word = call.role().label();
     LOGGER.info("on_role_change runs, because the role of {} is now {}", node, word);
     try {
       Optional<String> problem =
@@ -197,7 +197,7 @@ public final class RoleWatch implements AutoCloseable {
                       "PRIMACY_ROLE",
                       word,
                       "PRIMACY_PREVIOUS_ROLE",
-                      call.previous().word(),
+                      call.previous().label(),
                       "PRIMACY_CLUSTER",
                       cluster.name(),
                       "PRIMACY_NODE",

@@ -19,11 +19,11 @@ final class EffectFailureMessage {
 
   private EffectFailureMessage() {}
 
-  static String failure(LocalEffect effect, String reason) {
-    return "cannot " + what(effect) + ": " + reason + remedy(reason);
+  static String describeFailure(LocalEffect effect, String reason) {
+    return "cannot " + describeEffect(effect) + ": " + reason + suggestRemedy(reason);
   }
 
-  private static String remedy(String reason) {
+  private static String suggestRemedy(String reason) {
     if (reason.contains("does not support SSL")) {
       return "; this node requires TLS: give that server a certificate, or until then set"
           + " agent.postgres.tls.mode to optional here";
@@ -38,7 +38,7 @@ final class EffectFailureMessage {
         : "";
   }
 
-  static String what(LocalEffect effect) {
+  static String describeEffect(LocalEffect effect) {
     return switch (effect) {
       case CreateDatabaseCluster _ -> "create the database cluster";
       case StartDetached _ -> "start PostgreSQL as a standby";
@@ -48,7 +48,7 @@ final class EffectFailureMessage {
       case Detach _ -> "stop receiving WAL from another node";
       case Attach e -> "follow " + e.upstream().address();
       case Promote e -> "promote to timeline " + e.timeline();
-      case LoadRule e -> "load the durability rule '" + e.rule().standbyNames() + "'";
+      case LoadRule e -> "load the durability rule '" + e.rule().formatStandbyNames() + "'";
       case LocalEffect.TakeOver _ -> "prepare PostgreSQL for the adoption";
       case LocalEffect.LetGo _ -> "make PostgreSQL independent of Primacy";
       case WriteMarker e -> "write the epoch marker of epoch " + e.epoch();

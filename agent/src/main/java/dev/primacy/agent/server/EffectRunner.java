@@ -85,20 +85,22 @@ final class EffectRunner {
   }
 
   boolean perform(LocalEffect effect) {
-    instance.lock().begin();
+    instance.lock().beginEffect();
     EffectOutcome outcome =
-        missingConfiguration(effect).map(EffectOutcome::failed).orElseGet(() -> attempt(effect));
+        describeMissingConfiguration(effect)
+            .map(EffectOutcome::failed)
+            .orElseGet(() -> attempt(effect));
     Optional<String> before = trouble;
     trouble =
         switch (outcome) {
           case EffectOutcome.Done _ -> Optional.empty();
           case EffectOutcome.Failed failed ->
-              Optional.of(EffectFailureMessage.failure(effect, failed.reason()));
+              Optional.of(EffectFailureMessage.describeFailure(effect, failed.reason()));
         };
-    if (instance.lock().isGivenUp()) {
+    if (instance.lock().isEffectCancelled()) {
       // That is no fault, and a server that was launched goes on starting.
       if (trouble.isPresent() && !(effect instanceof StartDetached)) {
-        LOGGER.info("the agent no longer tries to {}", EffectFailureMessage.what(effect));
+        LOGGER.info("the agent no longer tries to {}", EffectFailureMessage.describeEffect(effect));
       }
     } else if (!trouble.equals(before)) {
       trouble.ifPresent(message -> LOGGER.warn("{}", message));
@@ -107,8 +109,8 @@ final class EffectRunner {
   }
 
   /** A database is created only with the newest configuration, and no server starts without any. */
-  private Optional<String> missingConfiguration(LocalEffect effect) {
-    boolean isFirst = !instance.config().knowsCluster();
+  private Optional<String> describeMissingConfiguration(LocalEffect effect) {
+    boolean isFirst = !instance.config().hasClusterConfiguration();
     if (isFirst && effect instanceof Clone) {
       var _ =
           configuration
@@ -120,26 +122,28 @@ final class EffectRunner {
   }
 
   private EffectOutcome attempt(LocalEffect effect) {
-    Duration time = timeFor(effect);
+    Duration time = timeoutFor(effect);
     Deadline deadline =
-        LongRunningEffects.is(effect) ? instance.lock().deadline(time) : Deadline.in(time);
+        LongRunningEffects.includes(effect)
+            ? instance.lock().createDeadline(time)
+            : Deadline.after(time);
     try {
       return instance
           .gate()
           .call(
               ChangeKind.of(effect),
-              () -> instance.lock().effect(() -> carryOutLocked(effect, deadline)))
+              () -> instance.lock().runEffect(() -> executeLocked(effect, deadline)))
           .orElseGet(() ->
               EffectOutcome.failed(
                   "the node is " + instance.gate().mode().name().toLowerCase(Locale.ROOT)));
     } catch (IOException | SQLException e) {
       return EffectOutcome.failed(String.valueOf(e.getMessage()));
     } finally {
-      parts.copying.end();
+      parts.copying.clear();
     }
   }
 
-  private Duration timeFor(LocalEffect effect) {
+  private Duration timeoutFor(LocalEffect effect) {
     return switch (effect) {
       case CreateDatabaseCluster _ -> config.times().bootstrap();
       case Promote _, StartDetached _, LocalEffect.TakeOver _, LocalEffect.LetGo _ ->
@@ -155,16 +159,16 @@ final class EffectRunner {
    * must not, because observations wait for them.
    */
   private Duration queryTimeoutFor(LocalEffect effect) {
-    return effect instanceof CreateDatabaseCluster ? timeFor(effect) : config.times().effect();
+    return effect instanceof CreateDatabaseCluster ? timeoutFor(effect) : config.times().effect();
   }
 
-  private EffectOutcome carryOutLocked(LocalEffect effect, Deadline deadline)
+  private EffectOutcome executeLocked(LocalEffect effect, Deadline deadline)
       throws IOException, SQLException {
     instance.setQueryTimeout(queryTimeoutFor(effect));
     try {
       if (effect instanceof Attach && isWarmStandby()) {
         return new ServerStopper(instance)
-            .run(deadline)
+            .stop(deadline)
             .then(() ->
                 EffectOutcome.failed(
                     "another node has become primary, so PostgreSQL starts again as a hot standby"));
@@ -178,7 +182,7 @@ final class EffectRunner {
         parts.tls.prepare();
       }
       if (effect instanceof Attach || effect instanceof Clone || effect instanceof Rewind) {
-        parts.backlog.beforeRejoin();
+        parts.backlog.prepareRejoin();
         parts.timelines.stop();
       }
       if (effect instanceof Clone
@@ -187,59 +191,62 @@ final class EffectRunner {
         parts.unlogged.discard();
       }
       if (effect instanceof LocalEffect.TakeOver) {
-        instance.directory().history().saveObservedIds(); // the managers record the observed ones
+        instance
+            .directory()
+            .historyFiles()
+            .saveObservedIds(); // the managers record the observed ones
       }
-      return carryOut(effect, deadline);
+      return execute(effect, deadline);
     } finally {
       instance.setQueryTimeout(config.times().observation());
       instance.closeSpareSession();
     }
   }
 
-  private EffectOutcome carryOut(LocalEffect effect, Deadline deadline)
+  private EffectOutcome execute(LocalEffect effect, Deadline deadline)
       throws IOException, SQLException {
     return switch (effect) {
       case CreateDatabaseCluster step ->
           new ClusterBootstrapper(instance, observations).run(step.token(), deadline);
       case LocalEffect.TakeOver step -> adoption.get().takeOver(step, deadline);
-      case StartDetached _ -> start(deadline);
-      case Stop _ -> new ServerStopper(instance).run(deadline);
+      case StartDetached _ -> startServer(deadline);
+      case Stop _ -> new ServerStopper(instance).stop(deadline);
       case StopCleanly _ -> {
         parts.askedToStop = observations.incarnation();
         parts.handover.beginStop();
-        yield new ServerStopper(instance).beginCleanly();
+        yield new ServerStopper(instance).beginCleanStop();
       }
       case Checkpoint step ->
           parts.checkpoints.begin(
               step.number(),
               observations.incarnation(),
               _ -> {
-                parts.timelines.lookBeforeSwitchover();
+                parts.timelines.searchArchiveBeforeSwitchover();
                 parts.handover.prepare();
               });
-      case Detach _ -> new StandbyDetacher(instance, observations).run(deadline);
+      case Detach _ -> new StandbyDetacher(instance, observations).detach(deadline);
       // It keeps its copies of the slots, which it needs as the next primary.
       case Attach step when step.upstream().isForCatchUp() ->
           new StandbyAttacher(instance, parts.ipAddress, Optional.empty())
-              .run(step, observations, deadline);
+              .attach(step, observations, deadline);
       case Attach step ->
-          (step.upstream().isStandby() && parts.closedEnd().isEmpty()
+          (step.upstream().isStandby() && parts.findClosedStandbyWalEnd().isEmpty()
                   ? new SynchronizedCopies(instance).remove(deadline)
                   : EffectOutcome.DONE)
               .then(() ->
                   new StandbyAttacher(instance, parts.ipAddress, parts.slots.expectedSlot())
-                      .run(step, observations, deadline));
+                      .attach(step, observations, deadline));
       case Promote step -> promote(step, deadline);
-      case LoadRule step -> load(step, deadline);
-      case WriteMarker step -> mark(step);
-      case LocalEffect.LetGo step -> letGo(step, deadline);
+      case LoadRule step -> loadDurabilityRule(step, deadline);
+      case WriteMarker step -> commitMarker(step);
+      case LocalEffect.LetGo step -> releaseServer(step, deadline);
       case Rewind step ->
-          (isWarmStandby() ? new ServerStopper(instance).run(deadline) : EffectOutcome.DONE)
+          (isWarmStandby() ? new ServerStopper(instance).stop(deadline) : EffectOutcome.DONE)
               .then(() -> parts.rebuilder.rewind(step, deadline));
       case Clone step ->
           adoption
               .get()
-              .beforeClone(step, deadline)
+              .takeOverBeforeClone(step, deadline)
               .then(() -> parts.rebuilder.clone(step, deadline));
     };
   }
@@ -248,119 +255,122 @@ final class EffectRunner {
    * A start whose postmaster runs has not failed: recovery may take hours, and observations show
    * its end.
    */
-  private EffectOutcome start(Deadline deadline) throws IOException, SQLException {
+  private EffectOutcome startServer(Deadline deadline) throws IOException, SQLException {
     if (instance.hasEnded()
-        && instance.directory().contents() instanceof DataDirectory.Contents.Data) {
+        && instance.directory().inspectContents() instanceof DataDirectory.Contents.Data) {
       parts.unlogged.prepareStart();
     }
-    EffectOutcome started = new ServerStarter(instance, observations).asCandidate(deadline);
-    return instance.postmaster().filter(p -> p.isStarting() || p.isWarmStandby()).isPresent()
+    EffectOutcome started = new ServerStarter(instance, observations).startAsCandidate(deadline);
+    return instance.findPostmaster().filter(p -> p.isStarting() || p.isWarmStandby()).isPresent()
         ? EffectOutcome.DONE
         : started;
   }
 
   /** A change that still runs could create a slot or a .ready file again. */
-  private EffectOutcome letGo(LocalEffect.LetGo step, Deadline deadline)
+  private EffectOutcome releaseServer(LocalEffect.LetGo step, Deadline deadline)
       throws IOException, SQLException {
     return EffectOutcome.doneIf(
             deadline
-                .orIn(FOR_UNFINISHED_CHANGES)
-                .await(Duration.ofMillis(10), () -> instance.gate().unfinishedChange().isEmpty()),
+                .limitTo(FOR_UNFINISHED_CHANGES)
+                .await(
+                    Duration.ofMillis(10), () -> instance.gate().findUnfinishedChange().isEmpty()),
             "an earlier change of the server has not ended yet")
         .then(() -> new ServerRelease(instance).run(step, deadline));
   }
 
   private boolean isWarmStandby() throws IOException {
-    return instance.postmaster().filter(Postmaster::isWarmStandby).isPresent();
+    return instance.findPostmaster().filter(Postmaster::isWarmStandby).isPresent();
   }
 
   private void refreshIncarnation() throws IOException {
-    observations.resetIfNew(instance.postmaster().map(Postmaster::incarnation).orElse(0L));
+    observations.resetIfNew(instance.findPostmaster().map(Postmaster::incarnation).orElse(0L));
   }
 
   private EffectOutcome promote(Promote step, Deadline deadline) throws IOException, SQLException {
-    if (observations.proven().filter(p -> p.number() == step.number()).isPresent()) {
+    if (observations.provenRule().filter(p -> p.number() == step.number()).isPresent()) {
       return EffectOutcome.DONE;
     }
     parts.catalog.postpone();
-    ServerLogExcerpt serverLog = ServerLogExcerpt.begin(config);
+    ServerLogExcerpt serverLog = ServerLogExcerpt.startAtCurrentEnd(config);
     try {
-      Optional<Position> end = finalEnd();
+      Optional<Position> end = findFinalWalEnd();
       parts.unlogged.beginPromotion(end);
       return new InterruptedPromotion(instance)
           .checkBeforePromotion(step.timeline(), end, deadline)
           .then(() -> promoteNow(step, deadline));
     } catch (SQLException e) {
       return EffectOutcome.failed(
-          "PostgreSQL exited: " + serverLog.failedRecovery().orElseThrow(() -> e));
+          "PostgreSQL exited: " + serverLog.findRecoveryFailure().orElseThrow(() -> e));
     } finally {
-      parts.unlogged.endPromotion();
+      parts.unlogged.finishPromotion();
     }
   }
 
   private EffectOutcome promoteNow(Promote step, Deadline deadline)
       throws IOException, SQLException {
-    Optional<Position> closedEnd = parts.closedEnd();
+    Optional<Position> closedEnd = parts.findClosedStandbyWalEnd();
     if (closedEnd.isPresent()) {
-      parts.backlog.beforePromotion(closedEnd.get(), step.timeline());
+      parts.backlog.preparePromotion(closedEnd.get(), step.timeline());
       return new ClosedStandbyPromotion(instance).run(step, closedEnd.get());
     }
-    ServerState state = promoter.state();
+    ServerState state = promoter.readState();
     boolean waiting = state.inRecovery();
     if (waiting && parts.backlog.mayArchive(observations.incarnation())) {
-      WalEndFinder.at(instance.directory(), WalEndFinder.received(state), state)
-          .ifPresent(end -> parts.backlog.beforePromotion(end, step.timeline()));
+      WalEndFinder.findEndUpTo(instance.directory(), WalEndFinder.findReceivedEnd(state), state)
+          .ifPresent(end -> parts.backlog.preparePromotion(end, step.timeline()));
     }
-    EffectOutcome promoted = promoter.run(step, deadline);
+    EffectOutcome promoted = promoter.ensurePromoted(step, deadline);
     // If the server was a primary already, the rule that its processes use is unknown. A later
     // LoadRule proves it.
     if (waiting && promoted instanceof EffectOutcome.Done) {
       // The rule was set in recovery and read back, so each process that started since then uses
       // it.
-      Lsn barrier = WalEndFinder.flushed(instance.directory(), promoter.state());
-      observations.loaded(new IncarnationObservations.Proven(step.number(), step.rule(), barrier));
-      new DurabilityRuleLoader(instance).noteProven(step.rule());
+      Lsn barrier = WalEndFinder.findFlushedEnd(instance.directory(), promoter.readState());
+      observations.recordProvenRule(
+          new IncarnationObservations.Proven(step.number(), step.rule(), barrier));
+      new DurabilityRuleLoader(instance).saveProvenRule(step.rule());
     }
     return promoted;
   }
 
   /** Returns the WAL end of a standby that receives no more WAL; empty if it is not known. */
-  private Optional<Position> finalEnd() throws IOException, SQLException {
-    if (parts.closedEnd().isPresent()) {
-      return parts.closedEnd();
+  private Optional<Position> findFinalWalEnd() throws IOException, SQLException {
+    if (parts.findClosedStandbyWalEnd().isPresent()) {
+      return parts.findClosedStandbyWalEnd();
     }
-    ServerState state = promoter.state();
-    Optional<Lsn> end = state.inRecovery() ? observations.settledEnd(state) : Optional.empty();
+    ServerState state = promoter.readState();
+    Optional<Lsn> end = state.inRecovery() ? observations.findFinalWalEnd(state) : Optional.empty();
     return end.isEmpty()
         ? Optional.empty()
-        : WalEndFinder.at(instance.directory(), end.get(), state);
+        : WalEndFinder.findEndUpTo(instance.directory(), end.get(), state);
   }
 
-  private EffectOutcome load(LoadRule step, Deadline deadline) throws IOException, SQLException {
+  private EffectOutcome loadDurabilityRule(LoadRule step, Deadline deadline)
+      throws IOException, SQLException {
     // If somebody else has changed the setting, it is unknown which rule each process uses.
-    String current = instance.state().settings().standbyNames();
+    String current = instance.readState().settings().standbyNames();
     Optional<IncarnationObservations.Proven> known =
-        observations.proven().filter(p -> p.rule().standbyNames().equals(current));
+        observations.provenRule().filter(p -> p.rule().formatStandbyNames().equals(current));
     if (known.filter(p -> p.number() == step.number()).isPresent()) {
       return EffectOutcome.DONE;
     }
-    observations.loading();
+    observations.forgetProvenRule();
     DurabilityRuleLoader.Result result =
         new DurabilityRuleLoader(instance)
-            .run(step.rule(), known.map(IncarnationObservations.Proven::rule), deadline);
+            .loadAndProve(step.rule(), known.map(IncarnationObservations.Proven::rule), deadline);
     if (result.outcome() instanceof EffectOutcome.Done) {
-      observations.loaded(
+      observations.recordProvenRule(
           new IncarnationObservations.Proven(step.number(), step.rule(), result.barrier()));
     }
     return result.outcome();
   }
 
-  private EffectOutcome mark(WriteMarker step) throws IOException, SQLException {
-    if (observations.proven().isEmpty()) {
+  private EffectOutcome commitMarker(WriteMarker step) throws IOException, SQLException {
+    if (observations.provenRule().isEmpty()) {
       return EffectOutcome.failed("the server has not loaded its durability rule yet");
     }
-    return instance.state().inRecovery()
+    return instance.readState().inRecovery()
         ? EffectOutcome.failed("the server runs as a standby")
-        : parts.marker.begin(step, observations.incarnation());
+        : parts.marker.beginWrite(step, observations.incarnation());
   }
 }

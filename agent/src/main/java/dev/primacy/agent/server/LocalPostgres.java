@@ -1,7 +1,7 @@
 package dev.primacy.agent.server;
 
+import dev.primacy.agent.adoption.AdoptionWriteGap;
 import dev.primacy.agent.adoption.ServerAdoption;
-import dev.primacy.agent.adoption.WritePause;
 import dev.primacy.agent.lifecycle.ReplayUnblocker;
 import dev.primacy.agent.lifecycle.ServerLogRotation;
 import dev.primacy.agent.lifecycle.ServerStopper;
@@ -21,7 +21,7 @@ import dev.primacy.core.node.LocalServer;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
 import dev.primacy.monitor.HostNames;
-import dev.primacy.monitor.ServerObserver;
+import dev.primacy.monitor.UnmanagedServerObserver;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.ServerStateLock;
 import dev.primacy.postgres.datadir.LocalServerSettings;
@@ -53,7 +53,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   private final LocalInstance instance;
   private final ChangeGate gate;
   private final ReceivedConfiguration configuration;
-  private final ServerObserver observer;
+  private final UnmanagedServerObserver observer;
   private final ServerLogRotation serverLog;
   private final ReplayUnblocker replayUnblocker;
   private final Supplier<ServerParts> newParts;
@@ -63,7 +63,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   private volatile Goal goal = new Goal.Enrol(0);
   private volatile Optional<NodeId> node = Optional.empty();
   private volatile Map<String, String> addresses = Map.of();
-  private Optional<WritePause> writePause = Optional.empty();
+  private Optional<AdoptionWriteGap> adoptionWriteGap = Optional.empty();
   private volatile boolean restarts;
   private volatile boolean hostShutsDown;
   private volatile ServerDetails details = ServerDetails.getDefaultInstance();
@@ -97,7 +97,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     instance = new LocalInstance(config);
     gate = instance.gate();
     configuration = new ReceivedConfiguration(instance);
-    observer = new ServerObserver(instance.config());
+    observer = new UnmanagedServerObserver(instance.config());
     serverLog = new ServerLogRotation(config.serverLog());
     replayUnblocker = new ReplayUnblocker(instance, acknowledges);
     newParts = () -> new ServerParts(instance, observeSoon, committed, names);
@@ -106,7 +106,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
 
   private void createParts() {
     parts = newParts.get();
-    effects = new EffectRunner(parts, configuration, this::adoption);
+    effects = new EffectRunner(parts, configuration, this::createAdoption);
     upkeep = new ServerUpkeep(parts, replayUnblocker);
     restarts = false;
     node.ifPresent(this::setOwnNode);
@@ -118,31 +118,31 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   }
 
   @Override
-  public void noteGoal(Goal next) {
+  public void setGoal(Goal next) {
     gate.setMode(AgentMode.of(next));
     if (next.managesServer()) {
       observer.close();
       if (goal instanceof Goal.Adopt) {
-        hurryThrough(new WritePause(next));
+        postponeUpkeepDuring(new AdoptionWriteGap(next));
       }
     } else if (!next.getClass().equals(goal.getClass())) {
-      parts.handover.noteGoal(next);
+      parts.handover.recordGoal(next);
       parts.close();
       instance.findings().clear();
       createParts();
     }
     goal = next;
-    writePause = writePause.filter(begun -> begun.goal().equals(next));
+    adoptionWriteGap = adoptionWriteGap.filter(begun -> begun.goal().equals(next));
     if (next instanceof Goal.Observe) {
-      gate.runUnchecked(ChangeKind.STATE_DIRECTORY, adoption()::noteObserved);
+      gate.runUnchecked(ChangeKind.STATE_DIRECTORY, createAdoption()::recordObserved);
     }
-    parts.handover.noteGoal(next);
-    parts.rebuilder.noteGoal(next);
+    parts.handover.recordGoal(next);
+    parts.rebuilder.recordGoal(next);
   }
 
   /** Postpones all upkeep that the waiting commits do not need. */
-  public void hurryThrough(WritePause begun) {
-    writePause = Optional.of(begun);
+  public void postponeUpkeepDuring(AdoptionWriteGap begun) {
+    adoptionWriteGap = Optional.of(begun);
   }
 
   @Override
@@ -175,7 +175,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
       instance.beginObservation(lock.isEffectWaiting());
       return step.apply(parts.collector.collect());
     } finally {
-      instance.endObservation();
+      instance.finishObservation();
       lock.unlock();
     }
   }
@@ -183,17 +183,17 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   private LocalFacts maintain(LocalFacts seen) {
     LocalFacts facts = addEffectResults(parts.collector.saveNotes(seen));
     parts.collector.startProbes(facts);
-    writePause = writePause.filter(begun -> begun.lasts(seen.server()));
-    if (writePause.isPresent()) {
+    adoptionWriteGap = adoptionWriteGap.filter(begun -> begun.isOngoing(seen.server()));
+    if (adoptionWriteGap.isPresent()) {
       details = collectBasicDetails(facts).build();
       return upkeep.runUrgentSteps(facts);
     }
-    facts = withPlannedStop(upkeep.run(facts, goal));
+    facts = addPlannedStop(upkeep.run(facts, goal));
     details = collectDetails(facts);
     return parts
         .hostSettings
-        .withLimits(facts)
-        .plusFailoverSlots(
+        .addLimits(facts)
+        .withAddedFailoverSlots(
             facts.server() instanceof ObservedServer.Standby
                 ? parts.slots.usableCopies()
                 : List.of())
@@ -203,7 +203,11 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   private LocalFacts addEffectResults(LocalFacts seen) {
     // While the next attempt copies, the cause of the last failure is gone.
     boolean copies =
-        parts.copying.at(System.nanoTime()).filter(copy -> copy.getDoneBytes() > 0).isPresent();
+        parts
+            .copying
+            .getProgressAt(System.nanoTime())
+            .filter(copy -> copy.getDoneBytes() > 0)
+            .isPresent();
     return parts.rebuilder.addRewindState(
         effects.lastFailure().filter(_ -> !copies).map(seen::withTrouble).orElse(seen));
   }
@@ -218,9 +222,9 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     found.addAllFindings(parts.tls.findings()).addAllFindings(instance.findings().all());
     parts.archiver.checkIfDue(facts.server()).ifPresent(found::setArchiver);
     found.addAllSlots(parts.slots.keptWal());
-    parts.copying.at(System.nanoTime()).ifPresent(found::setCopying);
-    configuration.finding().ifPresent(found::addFindings);
-    return found.addAllFindings(parts.hostSettings.findings(facts)).build();
+    parts.copying.getProgressAt(System.nanoTime()).ifPresent(found::setCopying);
+    configuration.describeRefusal().ifPresent(found::addFindings);
+    return found.addAllFindings(parts.hostSettings.listFindings(facts)).build();
   }
 
   private LocalFacts observeUnmanaged() {
@@ -231,14 +235,14 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     }
     ServerDetails.Builder found =
         observer.details().toBuilder().setConfigurationVersion(settings().cluster().version());
-    configuration.finding().ifPresent(found::addFindings);
+    configuration.describeRefusal().ifPresent(found::addFindings);
     details = found.build();
     return loginRefusal.or(effects::lastFailure).map(facts::withTrouble).orElse(facts);
   }
 
   /** Returns the display-only part of a report. May be called from any thread. */
   public ServerDetails details() {
-    return gate.unfinishedChange()
+    return gate.findUnfinishedChange()
         .map(kind -> details.toBuilder().setUnfinishedChange(kind.description()).build())
         .orElse(details);
   }
@@ -269,7 +273,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     hostShutsDown = true;
   }
 
-  private LocalFacts withPlannedStop(LocalFacts facts) {
+  private LocalFacts addPlannedStop(LocalFacts facts) {
     if (restarts
         && facts.server() instanceof ObservedServer.Standby
         && facts.incarnation() != parts.askedToStop) {
@@ -299,7 +303,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
 
   /** Whether this node could not verify that node's server. May be called from any thread. */
   public boolean refusesCertificateOf(String node) {
-    return parts.tls.refuses(node);
+    return parts.tls.refusesCertificateOf(node);
   }
 
   void checkCertificatesSoon() {
@@ -330,8 +334,8 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   }
 
   /** Finds out whether this node could use a configuration. May be called from any thread. */
-  public ConfigurationChecked check(ClusterConfiguration proposed) {
-    return new ConfigurationCheck(instance).of(proposed);
+  public ConfigurationChecked checkConfiguration(ClusterConfiguration proposed) {
+    return new ConfigurationCheck(instance).check(proposed);
   }
 
   /** Reloads the server, and waits for the result. Another thread must observe meanwhile. */
@@ -352,13 +356,13 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
         .ifPresentOrElse(
             result::addAllFindings,
             () -> result.setProblem("its PostgreSQL does not run or does not answer"));
-    configuration.finding().ifPresent(result::addFindings);
+    configuration.describeRefusal().ifPresent(result::addFindings);
     return result.build();
   }
 
   /** Takes over {@code synchronous.remote_apply}; empty unless the node is to be primary. */
-  public void remoteApply(Optional<Boolean> wanted) {
-    parts.catalog.remoteApply(wanted);
+  public void setRemoteApply(Optional<Boolean> wanted) {
+    parts.catalog.setRemoteApply(wanted);
   }
 
   /** Takes over a changed tag {@code acknowledge}. May be called from any thread. */
@@ -376,26 +380,26 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   }
 
   @Override
-  public void giveUp() {
-    instance.lock().giveUp();
+  public void cancelEffect() {
+    instance.lock().cancelEffect();
   }
 
   /**
    * Requests an immediate stop, whatever else is in progress, and returns without waiting. A later
    * {@link Stop} completes it. May be called from any thread.
    */
-  public void quit() {
-    gate.runUnchecked(ChangeKind.FENCE, new ServerStopper(instance)::quit);
+  public void requestImmediateShutdown() {
+    gate.runUnchecked(ChangeKind.FENCE, new ServerStopper(instance)::requestImmediateShutdown);
   }
 
   /**
    * Begins a clean end of the server, if it still is the given incarnation. Returns whether it has.
    * May be called from any thread.
    */
-  public boolean endCleanly(long incarnation) {
+  public boolean requestFastShutdown(long incarnation) {
     boolean begun =
         gate.callUnchecked(
-                ChangeKind.ROLE, () -> new ServerStopper(instance).endCleanly(incarnation))
+                ChangeKind.ROLE, () -> new ServerStopper(instance).requestFastShutdown(incarnation))
             .orElse(false);
     if (begun) {
       parts.askedToStop = incarnation;
@@ -415,10 +419,10 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   /** Returns what an adoption would do on this host. It changes nothing. */
   public NodeAdoptionPlan planAdoption(PlanAdoption question) {
     prepareTls(); // writes only to the state directory
-    return adoption().describe(question);
+    return createAdoption().describePlan(question);
   }
 
-  private ServerAdoption adoption() {
+  private ServerAdoption createAdoption() {
     return new ServerAdoption(
         instance, configuration, node.map(NodeId::name).orElse(""), addresses.keySet());
   }

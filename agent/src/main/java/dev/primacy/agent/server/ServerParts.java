@@ -75,7 +75,7 @@ final class ServerParts implements AutoCloseable {
     cloneSlots = new CloneSlots(instance.config());
     rebuilder =
         new StandbyRebuilder(
-            instance, observations, cloneSlots, done -> copying.note(done, System.nanoTime()));
+            instance, observations, cloneSlots, done -> copying.record(done, System.nanoTime()));
     unlogged = new UnloggedTables(instance);
     WalArchive archive = WalArchive.of(instance);
     backlog = new BacklogKeeper(instance, archive);
@@ -84,8 +84,8 @@ final class ServerParts implements AutoCloseable {
   }
 
   /** Returns the WAL end of a standby that lets nobody in; empty if the server is another one. */
-  Optional<Position> closedEnd() throws IOException {
-    return instance.recentPostmaster().flatMap(observations::closedEnd);
+  Optional<Position> findClosedStandbyWalEnd() throws IOException {
+    return instance.recentPostmaster().flatMap(observations::findClosedStandbyWalEnd);
   }
 
   /** Ends all tasks and sessions. */

@@ -56,7 +56,7 @@ final class ServerUpkeep {
     // Nothing is repaired in the middle of an effect, or in data that are not this node's.
     if (!instance.lock().isEffectWaiting() && facts.token().isPresent()) {
       facts = superviseShutdown(repair(facts, goal));
-      parts.backlog.keepIfDue(facts);
+      parts.backlog.startRoundIfDue(facts);
       parts.timelines.checkIfDue(facts);
     }
     if (facts.server() instanceof ObservedServer.Standby || facts.incarnation() == 0) {
@@ -77,7 +77,7 @@ final class ServerUpkeep {
       } else {
         gate.run(SETTINGS, () -> settings.revertChanges(facts.server()));
       }
-      keepSlots(facts);
+      maintainSlots(facts);
       return facts;
     } catch (IOException | SQLException e) {
       return facts.withTrouble("cannot check the adopted server: " + e.getMessage());
@@ -94,14 +94,14 @@ final class ServerUpkeep {
       Optional<String> found = Optional.empty();
       switch (facts.server()) {
         case ObservedServer.Down _ -> gate.run(SETTINGS, settings::ensureStandbyStart);
-        case ObservedServer.Standby _ when parts.closedEnd().isPresent() -> {}
+        case ObservedServer.Standby _ when parts.findClosedStandbyWalEnd().isPresent() -> {}
         case ObservedServer.Standby standby -> found = repairStandby(facts, standby, goal);
         case ObservedServer.Primary primary -> found = repairPrimary(facts, primary);
         case ObservedServer.Absent _ -> gate.run(ROLE, this::stopVoidServer);
         case ObservedServer.Unresponsive _, ObservedServer.Unusable _ -> {}
       }
-      keepSlots(facts);
-      gate.run(UNLOGGED_TABLES, () -> parts.unlogged.tidyIfDue(facts.server()));
+      maintainSlots(facts);
+      gate.run(UNLOGGED_TABLES, () -> parts.unlogged.cleanUpIfDue(facts.server()));
       return facts.trouble().isPresent() ? facts : found.map(facts::withTrouble).orElse(facts);
     } catch (IOException | SQLException e) {
       return facts.withTrouble(
@@ -134,7 +134,9 @@ final class ServerUpkeep {
     gate.run(SETTINGS, () -> settings.revertChanges(primary));
     gate.run(SETTINGS, () -> new ApplyDelay(instance).setSuspended(false));
     for (ServerState.Sender stale : parts.collector.mayCountTwice()) {
-      gate.run(REPLICATION, () -> DurabilityRuleLoader.end(instance.session(), stale.pid()));
+      gate.run(
+          REPLICATION,
+          () -> DurabilityRuleLoader.terminateWalsender(instance.session(), stale.pid()));
     }
     Optional<String> found = parts.catalog.checkIfDue(parts.observations.incarnation());
     loadOrReviewHostSettings(facts);
@@ -147,9 +149,9 @@ final class ServerUpkeep {
     }
   }
 
-  private void keepSlots(LocalFacts facts) throws IOException, SQLException {
-    if (parts.closedEnd().isEmpty()) {
-      parts.slots.keepIfDue(facts);
+  private void maintainSlots(LocalFacts facts) throws IOException, SQLException {
+    if (parts.findClosedStandbyWalEnd().isEmpty()) {
+      parts.slots.startRoundIfDue(facts);
     }
   }
 
@@ -175,8 +177,8 @@ final class ServerUpkeep {
                       instance,
                       p,
                       asked,
-                      parts.collector.goneStandbys(),
-                      parts.logicalSlots.resumableSenders(incarnation)));
+                      parts.collector.listLostWalsenderPids(),
+                      parts.logicalSlots.listResumableSenders(incarnation)));
     }
     return shutdown.map(s -> s.advance(facts)).orElse(facts);
   }
@@ -185,7 +187,7 @@ final class ServerUpkeep {
   private void stopVoidServer() throws IOException, SQLException {
     if (!instance.hasEnded()) {
       EffectOutcome _ =
-          new ServerStopper(instance).run(Deadline.in(instance.config().times().effect()));
+          new ServerStopper(instance).stop(Deadline.after(instance.config().times().effect()));
     }
   }
 }

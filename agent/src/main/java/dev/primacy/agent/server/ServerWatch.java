@@ -47,12 +47,12 @@ public final class ServerWatch {
 
   private final LocalServerSettings config;
   private final String cluster;
-  private final BackgroundTask rounds = BackgroundTask.named("server-watch");
+  private final BackgroundTask rounds = BackgroundTask.create("server-watch");
   private final Findings findings = new Findings();
   private volatile List<Disk> disks = List.of();
   private volatile Optional<String> crash = Optional.empty();
 
-  private final BackgroundTask logReader = BackgroundTask.named("crash-cause");
+  private final BackgroundTask logReader = BackgroundTask.create("crash-cause");
   private volatile Optional<ServerLogExcerpt> sinceStart = Optional.empty();
   private volatile String crashCause = "";
   private long incarnation; // only the control thread uses it
@@ -92,7 +92,7 @@ public final class ServerWatch {
 
   private void skipOldLog() throws IOException {
     crashCause = "";
-    sinceStart = Optional.of(ServerLogExcerpt.begin(config));
+    sinceStart = Optional.of(ServerLogExcerpt.startAtCurrentEnd(config));
   }
 
   private void readCrashCause() throws IOException {
@@ -152,7 +152,7 @@ public final class ServerWatch {
   }
 
   private List<ServerFinding> compareVersions(String running) throws IOException {
-    long modified = config.program("postgres").toFile().lastModified();
+    long modified = config.programPath("postgres").toFile().lastModified();
     if (modified != installedAt) {
       installed = InstalledVersion.read(config);
       installedAt = modified;
@@ -193,7 +193,7 @@ public final class ServerWatch {
     if (keepsWorking || !hasUpstream) {
       withoutStream = Optional.empty();
     } else if (withoutStream.isEmpty()) {
-      withoutStream = Optional.of(ServerLogExcerpt.begin(config));
+      withoutStream = Optional.of(ServerLogExcerpt.startAtCurrentEnd(config));
     } else {
       withoutStream
           .get()

@@ -16,7 +16,7 @@ public record CatalogObjects(SuperuserSession session) {
 
   public void createRole(String name, String attributes) throws SQLException {
     if (!exists("pg_roles where rolname", name)) {
-      session.execute("create role " + SqlText.identifier(name) + " " + attributes);
+      session.execute("create role " + SqlText.quoteIdentifier(name) + " " + attributes);
     }
   }
 
@@ -36,7 +36,7 @@ public record CatalogObjects(SuperuserSession session) {
       // Nobody can be connected to template0, which would make this fail.
       session.execute(
           "create database %s owner %s template template0"
-              .formatted(SqlText.identifier(name), SqlText.identifier(owner)));
+              .formatted(SqlText.quoteIdentifier(name), SqlText.quoteIdentifier(owner)));
     }
   }
 
@@ -58,18 +58,22 @@ public record CatalogObjects(SuperuserSession session) {
         security definer set search_path = pg_catalog as 'checkpoint'
         """);
     statements.add("revoke execute on function primacy.checkpoint() from public");
-    copier.map(SqlText::identifier).map(CopySource::rights).ifPresent(statements::addAll);
+    copier
+        .map(SqlText::quoteIdentifier)
+        .map(CopySource::buildGrantStatements)
+        .ifPresent(statements::addAll);
     // With it, a standby gets usable copies of logical slots sooner. PostgreSQL 15 lacks it.
     if (copier.isPresent() && exists("pg_proc where proname", "pg_log_standby_snapshot")) {
       statements.add(
           "grant execute on function pg_log_standby_snapshot() to "
-              + SqlText.identifier(copier.get()));
+              + SqlText.quoteIdentifier(copier.get()));
     }
     session.execute("begin;" + String.join(";", statements) + ";commit");
   }
 
   private boolean exists(String where, String name) throws SQLException {
-    return session.one(
-        "select count(*) from " + where + " = " + SqlText.literal(name), row -> row.getInt(1) > 0);
+    return session.queryOne(
+        "select count(*) from " + where + " = " + SqlText.quoteLiteral(name),
+        row -> row.getInt(1) > 0);
   }
 }

@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
 public final class CatalogReconciler implements AutoCloseable {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(CatalogReconciler.class);
-  private static final Duration PAUSE = Duration.ofSeconds(1);
+  private static final Duration INTERVAL = Duration.ofSeconds(1);
 
   // A busy machine may be late, and a server that stops ends its sessions.
   private static final int FAILURES = 3;
@@ -65,10 +65,10 @@ public final class CatalogReconciler implements AutoCloseable {
 
   private final LocalServerSettings config;
   private final EpochMarkerTable marker;
-  private final ReplicationRole role;
+  private final ReplicationLoginCheck role;
   private final Findings findings;
   private final ChangeGate gate;
-  private final BackgroundTask checks = BackgroundTask.named("catalog-watch");
+  private final BackgroundTask checks = BackgroundTask.create("catalog-watch");
   private volatile @Nullable SuperuserSession session;
   private volatile Optional<String> trouble = Optional.empty();
   private volatile long incarnation;
@@ -80,7 +80,7 @@ public final class CatalogReconciler implements AutoCloseable {
     this.findings = instance.findings();
     this.config = instance.config();
     this.marker = marker;
-    this.role = new ReplicationRole(config);
+    this.role = new ReplicationLoginCheck(config);
   }
 
   /**
@@ -90,8 +90,8 @@ public final class CatalogReconciler implements AutoCloseable {
    * @return what the last check has found, in words for operators
    */
   public Optional<String> checkIfDue(long forIncarnation) {
-    noteIncarnation(forIncarnation);
-    checks.start(PAUSE, () -> check(forIncarnation));
+    recordIncarnation(forIncarnation);
+    checks.start(INTERVAL, () -> check(forIncarnation));
     return trouble;
   }
 
@@ -100,7 +100,7 @@ public final class CatalogReconciler implements AutoCloseable {
     findings.publish(WRITERS, List.of());
   }
 
-  private void noteIncarnation(long current) {
+  private void recordIncarnation(long current) {
     if (current != incarnation) {
       incarnation = current;
       closeSession();
@@ -109,19 +109,19 @@ public final class CatalogReconciler implements AutoCloseable {
   }
 
   /** Sets what the next check makes of {@link RemoteApply}; if empty, it stays as it is. */
-  public void remoteApply(Optional<Boolean> wanted) {
+  public void setRemoteApply(Optional<Boolean> wanted) {
     remoteApply = wanted;
   }
 
   /** Leaves the processor to the first commits of a new primary. */
   public void postpone() {
-    checks.postpone(PAUSE);
+    checks.postpone(INTERVAL);
   }
 
   private void check(long forIncarnation) {
     try {
-      SuperuserSession open = open();
-      boolean synchronous = open.one(IS_SYNCHRONOUS, row -> row.getBoolean(1));
+      SuperuserSession open = openSession();
+      boolean synchronous = open.queryOne(IS_SYNCHRONOUS, row -> row.getBoolean(1));
       findings.publish(WRITERS, synchronous ? UnprotectedWriters.find(open) : List.of());
       if (!gate.run(ChangeKind.CATALOG, () -> restore(open, forIncarnation))) {
         trouble = Optional.empty();
@@ -164,24 +164,24 @@ public final class CatalogReconciler implements AutoCloseable {
     trouble = all;
   }
 
-  private SuperuserSession open() throws SQLException {
+  private SuperuserSession openSession() throws SQLException {
     SuperuserSession kept = session;
     if (kept != null && kept.isOpen()) {
       return kept;
     }
-    SuperuserSession opened = EpochMarkerTable.open(config, config.times().patience());
+    SuperuserSession opened = EpochMarkerTable.openSession(config, config.times().patience());
     opened.disableTimeout();
     session = opened;
     return opened;
   }
 
   private Optional<String> reviewLogin(SuperuserSession open) throws SQLException {
-    return open.one(MAY_LOG_IN, row -> row.getBoolean(1))
+    return open.queryOne(MAY_LOG_IN, row -> row.getBoolean(1))
         ? Optional.empty()
         : Optional.of(
             ("the role %1$s has NOLOGIN, so the agents can open no new session, and no failover"
                     + " would end; as a superuser, run on this node: alter role %1$s login")
-                .formatted(SqlText.identifier(config.admin().user())));
+                .formatted(SqlText.quoteIdentifier(config.admin().user())));
   }
 
   private Optional<String> reviewAdminDatabase(SuperuserSession open) throws SQLException {
@@ -197,13 +197,13 @@ public final class CatalogReconciler implements AutoCloseable {
             ("the database %1$s is missing or closed; writes and failovers work, because the"
                     + " agents log in to another one; run on this node: "
                     + remedy)
-                .formatted(SqlText.identifier(name)));
+                .formatted(SqlText.quoteIdentifier(name)));
   }
 
   /** Returns nothing if there is no such database. */
   private static Optional<Boolean> allowsConnections(SuperuserSession open, String database)
       throws SQLException {
-    return open.query(OPEN + SqlText.literal(database), row -> row.getBoolean(1)).stream()
+    return open.query(OPEN + SqlText.quoteLiteral(database), row -> row.getBoolean(1)).stream()
         .findAny();
   }
 
@@ -221,13 +221,13 @@ public final class CatalogReconciler implements AutoCloseable {
               + " run on this node: alter database primacy allow_connections true");
     }
     SuperuserSession inside = open;
-    if (!name.equals(open.one("select current_database()", row -> row.getString(1)))) {
+    if (!name.equals(open.queryOne("select current_database()", row -> row.getString(1)))) {
       closeSession();
       inside = SuperuserSession.open(config, name, config.times().effect());
       session = inside;
       inside.disableTimeout();
     }
-    Optional<String> distrust = OwnDatabase.whyUntrusted(inside.connection());
+    Optional<String> distrust = OwnDatabase.explainIfUntrusted(inside.connection());
     if (distrust.isPresent()) {
       closeSession(); // so that the database can be renamed
       return distrust;
@@ -239,19 +239,21 @@ public final class CatalogReconciler implements AutoCloseable {
       throws SQLException {
     String user = config.replication().user();
     boolean isTrusted = role.isTrusted(open);
-    if (!open.one(COMPLETE, row -> row.getBoolean(1))) {
+    if (!open.queryOne(COMPLETE, row -> row.getBoolean(1))) {
       new CatalogObjects(open).createSchema(isTrusted ? Optional.of(user) : Optional.empty());
       LOGGER.warn(
           "the schema primacy was missing or incomplete, and the agent has created it again");
     }
-    Epoch written = marker.acknowledged(forIncarnation);
-    if (new Epoch(open.one(NEWEST, row -> row.getLong(1))).isBefore(written)) {
+    Epoch written = marker.lastAcknowledgedEpoch(forIncarnation);
+    if (new Epoch(open.queryOne(NEWEST, row -> row.getLong(1))).isBefore(written)) {
       marker.forgetWritten();
     }
-    if (!isTrusted || open.one(MAY_COPY + " " + SqlText.literal(user), row -> row.getBoolean(1))) {
+    if (!isTrusted
+        || open.queryOne(MAY_COPY + " " + SqlText.quoteLiteral(user), row -> row.getBoolean(1))) {
       return Optional.empty();
     }
-    String grants = String.join("; ", CopySource.rights(SqlText.identifier(user)));
+    String grants =
+        String.join("; ", CopySource.buildGrantStatements(SqlText.quoteIdentifier(user)));
     return Optional.of(
         ("the role %s lacks a right; writes continue, but a rewind or a clone may fail; run on"
                 + " this node, in the database primacy: %s")

@@ -29,41 +29,41 @@ public record ConfigurationCheck(LocalInstance instance) {
 
   /** Returns why this node cannot use the configuration. */
   List<String> findProblems(ClusterConfiguration configuration) {
-    LocalServerSettings wanted = instance.hostSettings().in(configuration);
+    LocalServerSettings wanted = instance.hostSettings().withClusterConfiguration(configuration);
     try {
       List<String> problems = new ArrayList<>(TrialStart.findProblems(wanted));
       if (problems.stream().noneMatch(problem -> problem.startsWith("parameters.ssl"))) {
-        CertificateChange.problem(instance.config(), wanted).ifPresent(problems::add);
+        CertificateChange.findProblem(instance.config(), wanted).ifPresent(problems::add);
       }
       return problems;
     } catch (IOException e) {
-      return List.of(failed(e));
+      return List.of(describeFailure(e));
     }
   }
 
   /** Returns the answer for an operator who wants to change to this configuration. */
-  public ConfigurationChecked of(ClusterConfiguration proposed) {
+  public ConfigurationChecked check(ClusterConfiguration proposed) {
     var answer = ConfigurationChecked.newBuilder().addAllProblems(findProblems(proposed));
     try {
       return (answer.getProblemsCount() > 0 ? answer : addEffects(proposed, answer)).build();
     } catch (IOException e) {
-      return answer.addProblems(failed(e)).build();
+      return answer.addProblems(describeFailure(e)).build();
     }
   }
 
   private ConfigurationChecked.Builder addEffects(
       ClusterConfiguration proposed, ConfigurationChecked.Builder answer) throws IOException {
     LocalServerSettings host = instance.hostSettings();
-    Map<String, String> before = parameters(instance.config().cluster());
-    Map<String, String> after = parameters(proposed);
+    Map<String, String> before = resolveParameters(instance.config().cluster());
+    Map<String, String> after = resolveParameters(proposed);
     SortedSet<String> changed = new TreeSet<>(before.keySet());
     changed.addAll(after.keySet());
     changed.removeIf(name -> Objects.equals(before.get(name), after.get(name)));
-    Map<String, String> overriding = ConfigurationFiles.overriding(host);
+    Map<String, String> overriding = ConfigurationFiles.findOverrides(host);
     overriding.remove(FULL_PAGES);
     host.parameters().keySet().forEach(name -> overriding.putIfAbsent(name, "the host's file"));
-    ServerTlsSettings.of(host.in(proposed))
-        .map(ServerTlsSettings::settings)
+    ServerTlsSettings.of(host.withClusterConfiguration(proposed))
+        .map(ServerTlsSettings::buildSettings)
         .orElse(Map.of())
         .forEach((name, value) -> {
           if (!value.equals(after.getOrDefault(name, value))) {
@@ -77,7 +77,7 @@ public record ConfigurationCheck(LocalInstance instance) {
       // Without a configured value, the agent switches full pages on, whatever the files say.
       Map<String, String> next = new TreeMap<>(after);
       next.putIfAbsent(FULL_PAGES, "on");
-      for (var running : runningValues()) {
+      for (var running : readRunningValues()) {
         String name = running.getKey();
         if (needRestart.contains(name)
             && running
@@ -101,7 +101,7 @@ public record ConfigurationCheck(LocalInstance instance) {
    * Returns the parameters in force; none if the server does not answer at once. One that
    * PostgreSQL has computed also occurs with its default, such as -1.
    */
-  private List<Map.Entry<String, String>> runningValues() {
+  private List<Map.Entry<String, String>> readRunningValues() {
     try (SuperuserSession session =
         SuperuserSession.open(instance.config(), instance.config().times().observation())) {
       return session.query(
@@ -113,13 +113,16 @@ public record ConfigurationCheck(LocalInstance instance) {
     }
   }
 
-  private Map<String, String> parameters(ClusterConfiguration configuration) {
-    return OwnedParameters.removedFrom(
-            instance.hostSettings().with(Map.of(), List.of()).in(configuration))
+  private Map<String, String> resolveParameters(ClusterConfiguration configuration) {
+    return OwnedParameters.removeFrom(
+            instance
+                .hostSettings()
+                .with(Map.of(), List.of())
+                .withClusterConfiguration(configuration))
         .parameters();
   }
 
-  private static String failed(IOException e) {
+  private static String describeFailure(IOException e) {
     return "PostgreSQL cannot check it: " + e.getMessage();
   }
 }

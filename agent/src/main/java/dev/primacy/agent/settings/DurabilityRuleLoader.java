@@ -81,34 +81,35 @@ public final class DurabilityRuleLoader {
    * @param known the rule that all processes are proven to use now; empty after a failed attempt or
    *     a restart of the agent, when processes may use different rules
    */
-  public Result run(DurabilityRule rule, Optional<DurabilityRule> known, Deadline deadline)
+  public Result loadAndProve(DurabilityRule rule, Optional<DurabilityRule> known, Deadline deadline)
       throws SQLException, IOException {
-    if (instance.state().inRecovery()) {
+    if (instance.readState().inRecovery()) {
       return Result.failed(EffectOutcome.failed("the server runs as a standby"));
     }
     boolean mayAskTooFew = mayAskTooFew(rule, known);
     Files.deleteIfExists(proofFile());
-    instance.directory().noteRule();
+    instance.directory().writeRuleMarker();
     instance.directory().putStandbySignal();
     new StandbyNote(instance.directory()).delete(); // a promotion by hand leaves it
-    Map<String, String> settings = new TreeMap<>(SynchronizedStandbySlots.withRule(instance, rule));
-    settings.put(OwnedSettings.COMMIT, OwnedSettings.commitLevel(instance.config()));
-    EffectOutcome loaded = new SettingsWriter(instance).put(settings, deadline);
+    Map<String, String> settings =
+        new TreeMap<>(SynchronizedStandbySlots.buildSettingsForRule(instance, rule));
+    settings.put(OwnedSettings.COMMIT, OwnedSettings.chooseSynchronousCommit(instance.config()));
+    EffectOutcome loaded = new SettingsWriter(instance).writeAndReload(settings, deadline);
     SuperuserSession session = instance.session();
     if (loaded instanceof EffectOutcome.Done) {
       loaded = prove(session, rule, known, mayAskTooFew, deadline);
     }
-    if (loaded instanceof EffectOutcome.Done && !OwnedSettings.filesAreGood(session)) {
+    if (loaded instanceof EffectOutcome.Done && !OwnedSettings.areFilesValid(session)) {
       loaded =
           EffectOutcome.failed(
-              "PostgreSQL did not load the setting: " + OwnedSettings.fileErrors(session));
+              "PostgreSQL did not load the setting: " + OwnedSettings.readFileErrors(session));
     }
     if (loaded instanceof EffectOutcome.Failed) {
       return Result.failed(loaded);
     }
-    Lsn barrier = WalEndFinder.flushed(instance.directory(), instance.state());
+    Lsn barrier = WalEndFinder.findFlushedEnd(instance.directory(), instance.readState());
     releaseWaiters(session, deadline);
-    noteProven(rule);
+    saveProvenRule(rule);
     return new Result(EffectOutcome.DONE, barrier);
   }
 
@@ -119,15 +120,17 @@ public final class DurabilityRuleLoader {
       boolean mayAskTooFew,
       Deadline deadline)
       throws SQLException, IOException {
-    Set<String> names = names(rule);
+    Set<String> names = listApplicationNames(rule);
     // No view shows which W a walsender uses. Only a walsender that started after the reload
     // certainly uses the new one. But a standby with a replay backlog takes long to connect again,
     // so walsenders are replaced only if they may ask for too few standbys.
     EffectOutcome senders;
     if (mayAskTooFew) {
-      senders = replace(session, deadline);
+      senders = replaceWalsenders(session, deadline);
     } else if (known.isPresent()) {
-      senders = awaitLoaded(session, names, changed(names(known.get()), names), deadline);
+      senders =
+          awaitLoaded(
+              session, names, findChangedNames(listApplicationNames(known.get()), names), deadline);
     } else {
       senders = awaitNoOthers(session, names, deadline);
     }
@@ -149,18 +152,19 @@ public final class DurabilityRuleLoader {
     return rule.required() > 1
         && !DurableFiles.read(proofFile())
             .equals(
-                Optional.of(proof(rule.required(), instance.state().settings().standbyNames())));
+                Optional.of(
+                    formatProof(rule.required(), instance.readState().settings().standbyNames())));
   }
 
   /** Saves for the agent's next process that no walsender uses a lower W than {@code rule}. */
-  public void noteProven(DurabilityRule rule) throws IOException {
+  public void saveProvenRule(DurabilityRule rule) throws IOException {
     if (rule.required() > 1) {
-      Files.writeString(proofFile(), proof(rule.required(), rule.standbyNames()));
+      Files.writeString(proofFile(), formatProof(rule.required(), rule.formatStandbyNames()));
     }
   }
 
-  private String proof(int required, String standbyNames) throws IOException {
-    return instance.postmaster().map(Postmaster::incarnation).orElse(0L)
+  private String formatProof(int required, String standbyNames) throws IOException {
+    return instance.findPostmaster().map(Postmaster::incarnation).orElse(0L)
         + " "
         + required
         + " "
@@ -169,7 +173,7 @@ public final class DurabilityRuleLoader {
 
   // It needs no sync, because it says nothing about a later start of the server.
   private Path proofFile() {
-    return AgentFile.PROVEN_RULE.in(instance.config());
+    return AgentFile.PROVEN_RULE.pathIn(instance.config());
   }
 
   /** Waits until only walsenders with these names can release commits. */
@@ -180,7 +184,7 @@ public final class DurabilityRuleLoader {
         deadline.await(
             INTERVAL,
             () ->
-                senders(session).stream()
+                readWalsenders(session).stream()
                     .allMatch(s -> s.priority() == 0 || names.contains(s.name()))),
         "a walsender has not loaded the rule");
   }
@@ -196,7 +200,7 @@ public final class DurabilityRuleLoader {
         deadline.await(
             INTERVAL,
             () ->
-                senders(session).stream()
+                readWalsenders(session).stream()
                     .allMatch(s -> !changed.contains(s.name()) || s.hasLoaded(names))),
         "a walsender has not loaded the rule");
   }
@@ -211,23 +215,24 @@ public final class DurabilityRuleLoader {
     // A new session: before the postmaster creates it, it has signalled the reload to all
     // processes.
     SuperuserSession asking = SuperuserSession.open(config, config.times().effect());
-    int pid = asking.one("select pg_backend_pid()", row -> row.getInt(1));
+    int pid = asking.queryOne("select pg_backend_pid()", row -> row.getInt(1));
     AtomicBoolean ended = new AtomicBoolean();
-    TaskSupervisor.spawn("checkpoint", () -> checkpoint(asking, ended));
+    TaskSupervisor.spawn("checkpoint", () -> runCheckpoint(asking, ended));
     SuperuserSession session = instance.session();
     return EffectOutcome.doneIf(
-        deadline.await(INTERVAL, () -> ended.get() || waitsForItsEnd(session, pid)),
+        deadline.await(INTERVAL, () -> ended.get() || isWaitingForCheckpoint(session, pid)),
         "the checkpointer has not loaded the rule");
   }
 
-  private static boolean waitsForItsEnd(SuperuserSession session, int pid) throws SQLException {
-    return session.one(
+  private static boolean isWaitingForCheckpoint(SuperuserSession session, int pid)
+      throws SQLException {
+    return session.queryOne(
         "select count(*) from pg_stat_get_activity(%d) where wait_event = 'CheckpointDone'"
             .formatted(pid),
         row -> row.getInt(1) > 0);
   }
 
-  private static void checkpoint(SuperuserSession asking, AtomicBoolean ended) {
+  private static void runCheckpoint(SuperuserSession asking, AtomicBoolean ended) {
     try (asking) {
       asking.disableTimeout();
       asking.execute("checkpoint");
@@ -237,23 +242,23 @@ public final class DurabilityRuleLoader {
     }
   }
 
-  private static Set<String> names(DurabilityRule rule) {
+  private static Set<String> listApplicationNames(DurabilityRule rule) {
     Set<String> names = new HashSet<>();
     rule.syncStandbys().forEach(a -> names.add(a.applicationName()));
     return names;
   }
 
-  private static Set<String> changed(Set<String> before, Set<String> after) {
+  private static Set<String> findChangedNames(Set<String> before, Set<String> after) {
     Set<String> changed = new HashSet<>(before);
     changed.addAll(after);
     changed.removeIf(name -> before.contains(name) && after.contains(name));
     return changed;
   }
 
-  private static EffectOutcome replace(SuperuserSession session, Deadline deadline)
+  private static EffectOutcome replaceWalsenders(SuperuserSession session, Deadline deadline)
       throws SQLException, IOException {
     Set<Integer> old = new HashSet<>();
-    for (Sender sender : senders(session)) {
+    for (Sender sender : readWalsenders(session)) {
       // Without a priority a walsender releases no commit, whatever W it has loaded. So backups,
       // clones and logical subscribers keep their connections.
       if (sender.priority() > 0) {
@@ -264,9 +269,9 @@ public final class DurabilityRuleLoader {
         deadline.await(
             INTERVAL,
             () -> {
-              old.retainAll(senders(session).stream().map(Sender::pid).toList());
+              old.retainAll(readWalsenders(session).stream().map(Sender::pid).toList());
               for (int pid : old) {
-                end(session, pid);
+                terminateWalsender(session, pid);
               }
               return old.isEmpty();
             }),
@@ -274,7 +279,7 @@ public final class DurabilityRuleLoader {
   }
 
   /** Asks a walsender to end. If its client reads nothing, only a second request ends it. */
-  public static void end(SuperuserSession session, int pid) throws SQLException {
+  public static void terminateWalsender(SuperuserSession session, int pid) throws SQLException {
     session.execute("select pg_terminate_backend(pid) from pg_stat_replication where pid = " + pid);
   }
 
@@ -285,20 +290,20 @@ public final class DurabilityRuleLoader {
    */
   private static void releaseWaiters(SuperuserSession session, Deadline deadline)
       throws SQLException, IOException {
-    Deadline end = deadline.orIn(RELEASE_TIMEOUT);
-    while (waiters(session) > 0 && !end.hasPassed()) {
+    Deadline end = deadline.limitTo(RELEASE_TIMEOUT);
+    while (countWaitingCommits(session) > 0 && !end.hasPassed()) {
       session.execute("select pg_logical_emit_message(true, 'primacy', '')");
-      if (end.orIn(RELEASE_INTERVAL).await(INTERVAL, () -> waiters(session) == 0)) {
+      if (end.limitTo(RELEASE_INTERVAL).await(INTERVAL, () -> countWaitingCommits(session) == 0)) {
         return;
       }
     }
   }
 
-  private static int waiters(SuperuserSession session) throws SQLException {
-    return session.one(WAITERS, row -> row.getInt(1));
+  private static int countWaitingCommits(SuperuserSession session) throws SQLException {
+    return session.queryOne(WAITERS, row -> row.getInt(1));
   }
 
-  private static List<Sender> senders(SuperuserSession session) throws SQLException {
+  private static List<Sender> readWalsenders(SuperuserSession session) throws SQLException {
     return session.query(
         SENDERS,
         row -> new Sender(row.getInt(1), row.getString(2), row.getInt(3), row.getBoolean(4)));

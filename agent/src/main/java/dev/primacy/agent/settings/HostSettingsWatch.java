@@ -65,7 +65,7 @@ public final class HostSettingsWatch {
   private final List<CompletableFuture<List<ServerFinding>>> reloading = new ArrayList<>();
   private long loadedTlsChange;
   private @Nullable LocalServerSettings loaded;
-  private Deadline next = Deadline.in(Duration.ZERO);
+  private Deadline next = Deadline.after(Duration.ZERO);
   private volatile Optional<String> refused = Optional.empty();
 
   public HostSettingsWatch(LocalInstance instance, RevertedSettings reverted) {
@@ -96,11 +96,11 @@ public final class HostSettingsWatch {
         || tlsChange != loadedTlsChange
         || !wanted.equals(loaded)
         || reviewedIncarnation != facts.incarnation()) {
-      next = Deadline.in(INTERVAL);
-      boolean reloads = load(wanted);
+      next = Deadline.after(INTERVAL);
+      boolean reloads = writeAndReload(wanted);
       LostAndFound.makeReadable(wanted.directory());
       if (reloads) {
-        next = Deadline.in(AFTER_RELOAD);
+        next = Deadline.after(AFTER_RELOAD);
       }
       review(wanted);
       loaded = wanted;
@@ -108,7 +108,7 @@ public final class HostSettingsWatch {
       reviewedIncarnation = facts.incarnation();
       if (!reloads) {
         loadedVersion = wanted.cluster().version();
-        reloading.forEach(request -> request.complete(findings(facts)));
+        reloading.forEach(request -> request.complete(listFindings(facts)));
         reloading.clear();
       }
     }
@@ -141,7 +141,7 @@ public final class HostSettingsWatch {
   /** Reviews the running server from time to time, and changes nothing. */
   public void reviewIfDue(LocalFacts facts) throws SQLException, IOException {
     if (next.hasPassed() || reviewedIncarnation != facts.incarnation()) {
-      next = Deadline.in(INTERVAL);
+      next = Deadline.after(INTERVAL);
       // Later versions wait for the end of the pause.
       loadedVersion = loadedVersion > 0 ? loadedVersion : instance.config().cluster().version();
       review(instance.config());
@@ -154,7 +154,7 @@ public final class HostSettingsWatch {
     SettingsReview settings = SettingsReview.read(session, new HostOwnedFiles(wanted));
     limits = settings.limits();
     List<ServerFinding> findings = new ArrayList<>(settings.findings());
-    List<ServerFinding> obstacles = ConfigurationFiles.obstacles(wanted);
+    List<ServerFinding> obstacles = ConfigurationFiles.findObstacles(wanted);
     for (ServerFinding obstacle : obstacles) {
       // Another finding about that setting may advise a restart.
       findings.removeIf(other -> other.getName().equals(obstacle.getName()));
@@ -162,14 +162,14 @@ public final class HostSettingsWatch {
     findings.addAll(obstacles);
     findings.addAll(rules.errors());
     reviewed = findings; // also if one of the checks below fails
-    findings.addAll(takenConnections(session));
+    findings.addAll(checkFreeConnections(session));
     findings.addAll(LostAndFound.review(wanted.directory()));
     findings.addAll(DebianCluster.review(wanted.dataDir()));
     findings.addAll(new FormerUnits(wanted).review());
   }
 
   /** Finds that PostgreSQL refuses new clients, because others use all of its connections. */
-  private static List<ServerFinding> takenConnections(SuperuserSession session)
+  private static List<ServerFinding> checkFreeConnections(SuperuserSession session)
       throws SQLException {
     return session.query(
         TAKEN_CONNECTIONS,
@@ -187,11 +187,11 @@ public final class HostSettingsWatch {
     return reviewedIncarnation != 0 && reviewedIncarnation == facts.incarnation();
   }
 
-  public LocalFacts withLimits(LocalFacts facts) {
+  public LocalFacts addLimits(LocalFacts facts) {
     return isReviewed(facts) ? facts.withLimits(limits) : facts;
   }
 
-  public List<ServerFinding> findings(LocalFacts facts) {
+  public List<ServerFinding> listFindings(LocalFacts facts) {
     if (!isReviewed(facts)) {
       return List.of();
     }
@@ -208,7 +208,7 @@ public final class HostSettingsWatch {
   }
 
   /** Writes the host's files, and loads them if one has changed. Returns whether one has. */
-  private boolean load(LocalServerSettings wanted) throws SQLException, IOException {
+  private boolean writeAndReload(LocalServerSettings wanted) throws SQLException, IOException {
     SuperuserSession session = instance.session();
     HostOwnedFiles files = new HostOwnedFiles(wanted);
     mustReload |= files.refresh(); // remembered, because the next steps may fail

@@ -42,7 +42,7 @@ public final class OwnedSettingsWatch {
     // nobody has changed the file.
     Checked now =
         new Checked(
-            lastChange(),
+            readModificationTime(),
             server instanceof ObservedServer.Standby,
             instance.config().cluster().policy().remoteApply());
     if (now.equals(checked)) {
@@ -50,12 +50,13 @@ public final class OwnedSettingsWatch {
     }
     var facts =
         new SettingsPlan.Facts(
-            instance.directory().autoConf(),
+            instance.directory().readAutoConf(),
             now.asStandby(),
             checked == null && !isStartedByAgent());
     var wanted =
         new SettingsPlan.Wanted(
-            OwnedSettings.constants(instance.config()), findRuleSettings(now.asStandby()));
+            OwnedSettings.buildConstantSettings(instance.config()),
+            findRuleSettings(now.asStandby()));
     checked = null; // the attempt may fail between a change and its reload
     for (SettingsPlan.Step step : SettingsPlan.compute(facts, wanted)) {
       carryOut(step);
@@ -67,10 +68,11 @@ public final class OwnedSettingsWatch {
     Map<String, String> settings = new TreeMap<>();
     if (ofStandby) {
       settings.put(OwnedSettings.STANDBY_NAMES, DurabilityRule.SENTINEL);
-      settings.putAll(SynchronizedStandbySlots.ofStandby(instance));
-    } else if (observations.proven().isPresent()) {
+      settings.putAll(SynchronizedStandbySlots.buildStandbySettings(instance));
+    } else if (observations.provenRule().isPresent()) {
       settings.putAll(
-          SynchronizedStandbySlots.withRule(instance, observations.proven().get().rule()));
+          SynchronizedStandbySlots.buildSettingsForRule(
+              instance, observations.provenRule().get().rule()));
     }
     return settings;
   }
@@ -80,10 +82,11 @@ public final class OwnedSettingsWatch {
     switch (step) {
       case SettingsPlan.Report(var name, var needed, var byHand) ->
           reverted.add(name, needed, byHand);
-      case SettingsPlan.DropProof _ -> observations.loading();
+      case SettingsPlan.DropProof _ -> observations.forgetProvenRule();
       case SettingsPlan.Write(var settings) -> {
         EffectOutcome _ =
-            writer.put(settings, Deadline.in(instance.config().times().observation()));
+            writer.writeAndReload(
+                settings, Deadline.after(instance.config().times().observation()));
       }
       case SettingsPlan.Reload _ -> writer.reload();
     }
@@ -98,7 +101,7 @@ public final class OwnedSettingsWatch {
   public void ensureStandbyStart() throws IOException {
     instance.directory().putStandbySignal();
     Map<String, String> sentinels =
-        new TreeMap<>(SynchronizedStandbySlots.ofStoppedServer(instance));
+        new TreeMap<>(SynchronizedStandbySlots.buildStoppedServerSettings(instance));
     sentinels.put(OwnedSettings.STANDBY_NAMES, DurabilityRule.SENTINEL);
     new SettingsWriter(instance).write(sentinels);
   }
@@ -109,12 +112,12 @@ public final class OwnedSettingsWatch {
   private boolean isStartedByAgent() throws SQLException, IOException {
     return instance
         .session()
-        .one(
+        .queryOne(
             "select source = 'command line' from pg_settings where name = 'data_sync_retry'",
             row -> row.getBoolean(1));
   }
 
-  private FileTime lastChange() throws IOException {
+  private FileTime readModificationTime() throws IOException {
     Path file = instance.directory().autoConfFile();
     return Files.exists(file) ? Files.getLastModifiedTime(file) : FileTime.fromMillis(0);
   }

@@ -47,7 +47,7 @@ public final class ReceivedConfiguration implements AutoCloseable {
 
   private final LocalInstance instance;
   private final Path file;
-  private final BackgroundTask worker = BackgroundTask.named("configuration");
+  private final BackgroundTask worker = BackgroundTask.create("configuration");
   private final ReentrantLock checking = new ReentrantLock();
 
   // Guarded by this.
@@ -59,7 +59,7 @@ public final class ReceivedConfiguration implements AutoCloseable {
 
   public ReceivedConfiguration(LocalInstance instance) {
     this.instance = instance;
-    this.file = AgentFile.CLUSTER_CONFIGURATION.in(instance.config());
+    this.file = AgentFile.CLUSTER_CONFIGURATION.pathIn(instance.config());
     this.newest = instance.config().cluster();
     this.usable = newest;
   }
@@ -109,8 +109,9 @@ public final class ReceivedConfiguration implements AutoCloseable {
   public void update() {
     checking.lock();
     try {
-      unused()
-          .ifPresent(next -> checked(next, new ConfigurationCheck(instance).findProblems(next)));
+      findUncheckedConfiguration()
+          .ifPresent(
+              next -> onCheckResult(next, new ConfigurationCheck(instance).findProblems(next)));
       save();
       publish(); // only now, so that a restarted agent does not go back
     } finally {
@@ -118,11 +119,11 @@ public final class ReceivedConfiguration implements AutoCloseable {
     }
   }
 
-  private synchronized Optional<ClusterConfiguration> unused() {
+  private synchronized Optional<ClusterConfiguration> findUncheckedConfiguration() {
     return newest.equals(usable) ? Optional.empty() : Optional.of(newest);
   }
 
-  private synchronized void checked(ClusterConfiguration next, List<String> problems) {
+  private synchronized void onCheckResult(ClusterConfiguration next, List<String> problems) {
     Optional<String> found = problems.stream().reduce((some, more) -> some + "; " + more);
     if (!next.equals(newest)) {
       return;
@@ -160,7 +161,8 @@ public final class ReceivedConfiguration implements AutoCloseable {
       DurableFiles.write(file, kept.toByteArray());
     } catch (IOException e) {
       LOGGER.warn(
-          "cannot save the cluster's configuration, and will try again: {}", FailureText.of(e));
+          "cannot save the cluster's configuration, and will try again: {}",
+          FailureText.describe(e));
       synchronized (this) {
         unsaved = true;
       }
@@ -179,14 +181,15 @@ public final class ReceivedConfiguration implements AutoCloseable {
       update();
     }
     publish();
-    return finding().map(f -> "the cluster's configuration cannot be used here: " + f.getCause());
+    return describeRefusal()
+        .map(f -> "the cluster's configuration cannot be used here: " + f.getCause());
   }
 
   private synchronized boolean isUnchecked() {
-    return unused().isPresent() && problem.isEmpty();
+    return findUncheckedConfiguration().isPresent() && problem.isEmpty();
   }
 
-  public synchronized Optional<ServerFinding> finding() {
+  public synchronized Optional<ServerFinding> describeRefusal() {
     return problem.map(cause ->
         ServerFinding.newBuilder()
             .setKind(SERVER_FINDING_KIND_CONFIGURATION_REFUSED)

@@ -25,7 +25,7 @@ final class RemoteApply {
   private RemoteApply() {}
 
   static void ensure(SuperuserSession primary, boolean wanted) throws SQLException {
-    boolean isSet = primary.one(IS_SET, row -> row.getBoolean(1));
+    boolean isSet = primary.queryOne(IS_SET, row -> row.getBoolean(1));
     if (isSet != wanted) {
       primary.execute(
           wanted

@@ -37,7 +37,7 @@ public final class RevertedSettings {
             .setOther(byHand)
             .build();
     LOGGER.warn("{} was changed to '{}' by hand; changed back to '{}'", name, byHand, needed);
-    entries.put(name, new Entry(finding, Deadline.in(SHOWN)));
+    entries.put(name, new Entry(finding, Deadline.after(SHOWN)));
   }
 
   List<ServerFinding> findings() {

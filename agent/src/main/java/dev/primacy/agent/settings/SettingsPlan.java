@@ -49,7 +49,7 @@ final class SettingsPlan {
     settings.forEach((name, value) ->
         facts
             .file()
-            .value(name)
+            .getValue(name)
             .filter(byHand -> !byHand.equals(value))
             .ifPresent(byHand -> steps.add(new Report(name, value, byHand))));
     if (facts.standby()) {
@@ -67,7 +67,7 @@ final class SettingsPlan {
 
   private static boolean contains(AutoConf file, Map<String, String> settings) {
     return settings.entrySet().stream()
-        .allMatch(
-            setting -> file.value(setting.getKey()).filter(setting.getValue()::equals).isPresent());
+        .allMatch(setting ->
+            file.getValue(setting.getKey()).filter(setting.getValue()::equals).isPresent());
   }
 }

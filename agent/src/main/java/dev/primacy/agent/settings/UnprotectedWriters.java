@@ -49,10 +49,10 @@ public final class UnprotectedWriters {
    * SUBSCRIPTION} locks its catalog for as long as it waits for the publisher.
    */
   public static List<ServerFinding> find(SuperuserSession session) throws SQLException {
-    return session.query(ALL, UnprotectedWriters::read);
+    return session.query(ALL, UnprotectedWriters::toFinding);
   }
 
-  private static ServerFinding read(ResultSet row) throws SQLException {
+  private static ServerFinding toFinding(ResultSet row) throws SQLException {
     String writer = row.getString("writer");
     String statement = row.getString("remedy");
     String remedy =

@@ -69,7 +69,7 @@ public final class ShellCommand {
    * Replaces placeholders such as {@code %f}, as PostgreSQL does: without quoting, and with {@code
    * %%} for a percent sign. Unknown ones stay.
    */
-  public static String fill(String template, Map<Character, String> values) {
+  public static String fillPlaceholders(String template, Map<Character, String> values) {
     return PLACEHOLDER
         .matcher(template)
         .replaceAll(found -> {
@@ -86,7 +86,7 @@ public final class ShellCommand {
   }
 
   /** Adds environment variables. */
-  public ShellCommand with(Map<String, String> values) {
+  public ShellCommand withEnvironment(Map<String, String> values) {
     variables = Map.copyOf(values);
     return this;
   }
@@ -118,18 +118,18 @@ public final class ShellCommand {
     words.addAll(arguments);
     Process process;
     try {
-      process = new ProgramRunner(words).with(variables).inRootDirectory().start();
+      process = new ProgramRunner(words).withEnvironment(variables).inRootDirectory().start();
     } catch (IOException e) {
-      return unfinished("could not be started: " + FailureText.of(e));
+      return buildUnfinishedResult("could not be started: " + FailureText.describe(e));
     }
     try {
-      Thread reader = TaskSupervisor.spawn("command-output", () -> read(process));
-      while (!process.waitFor(deadline.orIn(INTERVAL).remaining())) {
+      Thread reader = TaskSupervisor.spawn("command-output", () -> readOutput(process));
+      while (!process.waitFor(deadline.limitTo(INTERVAL).remaining())) {
         if (deadline.hasPassed()) {
-          return unfinished(
-              deadline.isGivenUp()
+          return buildUnfinishedResult(
+              deadline.isCancelled()
                   ? "was cancelled"
-                  : "did not end in " + Amounts.millis(limit) + ", and was killed");
+                  : "did not end in " + Amounts.formatMillis(limit) + ", and was killed");
         }
       }
       var _ = reader.join(lastOutput);
@@ -140,13 +140,13 @@ public final class ShellCommand {
           output());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return unfinished("was cancelled");
+      return buildUnfinishedResult("was cancelled");
     } finally {
       kill(process);
     }
   }
 
-  private Ended unfinished(String failure) {
+  private Ended buildUnfinishedResult(String failure) {
     return new Ended(OptionalInt.empty(), Optional.of(failure), output());
   }
 
@@ -163,29 +163,29 @@ public final class ShellCommand {
   }
 
   /** Endless output, even in one line, must not fill the agent's memory. */
-  private void read(Process process) {
+  private void readOutput(Process process) {
     StringBuilder line = new StringBuilder();
     try (BufferedReader output = process.inputReader(StandardCharsets.UTF_8)) {
       for (int next = output.read(); next >= 0; next = output.read()) {
         if (next == '\n' || line.append((char) next).length() >= LONGEST_LINE) {
-          pass(line);
+          emitLine(line);
         }
       }
     } catch (IOException e) {
       // The command was killed.
     }
-    pass(line);
+    emitLine(line);
   }
 
-  private void pass(StringBuilder line) {
+  private void emitLine(StringBuilder line) {
     if (!line.isEmpty()) {
-      keep(line.toString().strip());
+      rememberLine(line.toString().strip());
       onLine.accept(line.toString());
       line.setLength(0);
     }
   }
 
-  private synchronized void keep(String line) {
+  private synchronized void rememberLine(String line) {
     if (line.startsWith("HINT:")) {
       return; // pgBackRest prints so many that they would push the cause out
     }

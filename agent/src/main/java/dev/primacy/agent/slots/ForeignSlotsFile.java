@@ -36,12 +36,12 @@ final class ForeignSlotsFile {
     return text.lines().anyMatch(line -> line.endsWith(" " + slot));
   }
 
-  boolean keeps(String slot) {
+  boolean isKept(String slot) {
     return lines.contains(KEPT + slot);
   }
 
-  void keep(String slot) throws IOException {
-    if (!keeps(slot)) {
+  void recordKept(String slot) throws IOException {
+    if (!isKept(slot)) {
       lines.remove(DROPPED + slot);
       lines.add(KEPT + slot);
       save();
@@ -63,7 +63,7 @@ final class ForeignSlotsFile {
   void update(SlotFacts local) throws IOException {
     for (Slot slot : local.slots()) {
       if (!local.server().inRecovery() && slot.isForeign()) {
-        keep(slot.name());
+        recordKept(slot.name());
       }
     }
     for (String slot : list(KEPT)) {

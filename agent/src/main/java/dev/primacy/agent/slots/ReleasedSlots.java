@@ -39,8 +39,8 @@ public record ReleasedSlots(LocalInstance instance) {
     ForeignSlotsFile foreign = new ForeignSlotsFile(data);
     Predicate<String> isUnattended =
         name ->
-            (SlotNames.isOfNode(name) || foreign.keeps(name)) ? !isPrimary : SlotNames.isOwn(name);
-    if (instance.postmaster().isPresent()) {
+            (SlotNames.isOfNode(name) || foreign.isKept(name)) ? !isPrimary : SlotNames.isOwn(name);
+    if (instance.findPostmaster().isPresent()) {
       SuperuserSession session = instance.session();
       SlotEditor local =
           SlotEditor.ofLocalServer(instance, session, instance.config().admin().database());
@@ -51,7 +51,7 @@ public record ReleasedSlots(LocalInstance instance) {
       }
     } else {
       Path slots = data.resolve("pg_replslot");
-      for (String name : DurableFiles.names(slots)) {
+      for (String name : DurableFiles.listNames(slots)) {
         if (isUnattended.test(name) && !name.endsWith(".tmp")) {
           // PostgreSQL drops a slot in this way, and deletes such a directory when it starts.
           DurableFiles.move(slots.resolve(name), slots.resolve(name + ".tmp"));
@@ -69,16 +69,16 @@ public record ReleasedSlots(LocalInstance instance) {
     Optional<ObservedServer.Upstream> cascade =
         instance
             .directory()
-            .autoConf()
-            .value(OwnedSettings.PRIMARY_CONNINFO)
-            .flatMap(ConnInfo::upstream)
+            .readAutoConf()
+            .getValue(OwnedSettings.PRIMARY_CONNINFO)
+            .flatMap(ConnInfo::parseUpstream)
             .filter(ObservedServer.Upstream::isStandby);
     if (cascade.isEmpty()) {
       return EffectOutcome.DONE;
     }
-    String name = SlotNames.ofApplication(cascade.get().applicationName());
+    String name = SlotNames.forApplicationName(cascade.get().applicationName());
     return new SettingsWriter(instance)
-        .put(Map.of(OwnedSettings.PRIMARY_SLOT, ""), deadline)
+        .writeAndReload(Map.of(OwnedSettings.PRIMARY_SLOT, ""), deadline)
         .then(() -> {
           dropOn(cascade.get().address(), true, name, deadline);
           dropOn(cascade.get().primaryAddress(), false, name, deadline);
@@ -93,7 +93,7 @@ public record ReleasedSlots(LocalInstance instance) {
         new UpstreamSlots(instance, Address.parse(server).orElseThrow(), isStandby)) {
       isGone =
           deadline
-              .orIn(instance.config().times().effect())
+              .limitTo(instance.config().times().effect())
               .await(
                   INTERVAL,
                   () ->
@@ -114,15 +114,15 @@ public record ReleasedSlots(LocalInstance instance) {
   }
 
   /** Returns this standby's slot if it streams without it, and could use it. */
-  public Optional<String> unusedOnPrimary() throws IOException {
-    AutoConf file = instance.directory().autoConf();
+  public Optional<String> findUnusedSlotOnPrimary() throws IOException {
+    AutoConf file = instance.directory().readAutoConf();
     Optional<ObservedServer.Upstream> upstream =
-        file.value(OwnedSettings.PRIMARY_CONNINFO).flatMap(ConnInfo::upstream);
+        file.getValue(OwnedSettings.PRIMARY_CONNINFO).flatMap(ConnInfo::parseUpstream);
     Optional<Address> address = upstream.flatMap(u -> Address.parse(u.address()));
-    if (address.isEmpty() || !file.value(OwnedSettings.PRIMARY_SLOT).equals(Optional.of(""))) {
+    if (address.isEmpty() || !file.getValue(OwnedSettings.PRIMARY_SLOT).equals(Optional.of(""))) {
       return Optional.empty();
     }
-    String name = SlotNames.ofApplication(upstream.orElseThrow().applicationName());
+    String name = SlotNames.forApplicationName(upstream.orElseThrow().applicationName());
     try (UpstreamSlots primary = new UpstreamSlots(instance, address.get(), false)) {
       return primary.read().filter(all -> all.hasUsable(name)).map(_ -> name);
     } catch (SQLException e) {

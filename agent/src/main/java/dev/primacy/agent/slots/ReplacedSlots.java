@@ -22,7 +22,7 @@ public record ReplacedSlots(LocalServerSettings config) {
     if (successors.isEmpty()) {
       DurableFiles.delete(file());
     } else {
-      DurableFiles.ensure(
+      DurableFiles.writeIfChanged(
           file(),
           successors.entrySet().stream()
               .map(s -> s.getKey() + " " + s.getValue() + "\n")
@@ -31,10 +31,10 @@ public record ReplacedSlots(LocalServerSettings config) {
   }
 
   /** Lets these slots follow those of the same name on the primary, also when they are dropped. */
-  public void share(Collection<String> slots) throws IOException {
+  public void trackAsCopies(Collection<String> slots) throws IOException {
     ForeignSlotsFile foreign = new ForeignSlotsFile(config.dataDir());
     for (String slot : slots) {
-      foreign.keep(slot);
+      foreign.recordKept(slot);
     }
   }
 
@@ -43,7 +43,7 @@ public record ReplacedSlots(LocalServerSettings config) {
     if (slot.isEmpty() || SlotNames.isOwn(slot)) {
       DurableFiles.delete(usedFile());
     } else {
-      DurableFiles.ensure(usedFile(), slot);
+      DurableFiles.writeIfChanged(usedFile(), slot);
     }
   }
 
@@ -69,10 +69,10 @@ public record ReplacedSlots(LocalServerSettings config) {
   }
 
   private Path usedFile() {
-    return AgentFile.USED_SLOT.in(config);
+    return AgentFile.USED_SLOT.pathIn(config);
   }
 
   private Path file() {
-    return AgentFile.REPLACED_SLOTS.in(config);
+    return AgentFile.REPLACED_SLOTS.pathIn(config);
   }
 }

@@ -100,7 +100,7 @@ record SlotEditor(
         new ForeignSlotsFile(instance.config().dataDir()).forget(name);
       }
       case GiveUp(String name, long keptBytes) -> {
-        return giveUp(name, keptBytes);
+        return terminateReaderAndDrop(name, keptBytes);
       }
     }
     return true;
@@ -109,7 +109,7 @@ record SlotEditor(
   private void create(String name, Optional<Lsn> position) throws SQLException, IOException {
     ForeignSlotsFile foreign = new ForeignSlotsFile(instance.config().dataDir());
     if (!SlotNames.isOwn(name)) {
-      foreign.keep(name); // first, or a crash would leave a copy that counts as made by hand
+      foreign.recordKept(name); // first, or a crash would leave a copy that counts as made by hand
     }
     try {
       if (position.isEmpty()) {
@@ -133,7 +133,7 @@ record SlotEditor(
       SlotFeedback.send(walsender, DRAFT, position);
       sql.execute(
           "select pg_copy_physical_replication_slot('%s', %s, false)"
-              .formatted(DRAFT, SqlText.literal(name)));
+              .formatted(DRAFT, SqlText.quoteLiteral(name)));
       sql.execute("select pg_drop_replication_slot('%s')".formatted(DRAFT));
     }
   }
@@ -148,7 +148,8 @@ record SlotEditor(
   }
 
   /** Terminates the slot's reader first. A standby would be back before the next round. */
-  private boolean giveUp(String name, long keptBytes) throws SQLException, IOException {
+  private boolean terminateReaderAndDrop(String name, long keptBytes)
+      throws SQLException, IOException {
     for (int attempt = 0; attempt < ATTEMPTS_TO_DROP; attempt++) {
       execute(
           "select pg_terminate_backend(active_pid), pg_sleep(0.01) from pg_replication_slots where active and slot_name = ?",
@@ -157,7 +158,7 @@ record SlotEditor(
         LOGGER.warn(
             "gave up the replication slot {}, because its {} of WAL were about to fill the disk; writes continue; see: primacy check",
             name,
-            Amounts.bytes(keptBytes));
+            Amounts.formatBytes(keptBytes));
         new ForeignSlotsFile(instance.config().dataDir()).forget(name);
         return true;
       }
@@ -168,7 +169,7 @@ record SlotEditor(
   /** Returns false if the statement found no row, or its slot was in use. */
   private boolean execute(String sql, Object... arguments) throws SQLException {
     try {
-      return !Queries.all(connection, sql, _ -> true, arguments).isEmpty();
+      return !Queries.queryAll(connection, sql, _ -> true, arguments).isEmpty();
     } catch (SQLException e) {
       if (!IN_USE.equals(e.getSQLState())) {
         throw e;

@@ -82,13 +82,14 @@ record SlotFacts(
       LocalServerSettings config, SuperuserSession session, List<String> shared, long spaceBytes)
       throws SQLException, IOException {
     List<Slot> slots = session.query(Slot.ALL, Slot::read);
-    ServerValues server = session.one(SERVER, row -> readServer(row, spaceBytes));
+    ServerValues server = session.queryOne(SERVER, row -> readServer(row, spaceBytes));
     Lsn oldest = Lsn.ZERO;
     if (slots.stream().anyMatch(Slot::isForeign)
         || (server.archives()
             && slots.stream().map(Slot::name).noneMatch(SlotNames.ARCHIVE::equals))) {
       oldest =
-          new Segments(config.directory().wal()).oldestBefore(server.end(), server.segmentBytes());
+          new Segments(config.directory().walDirectory())
+              .findOldestBefore(server.end(), server.segmentBytes());
       // Again, or a reader that has just moved on would seem to need a removed file.
       slots = session.query(Slot.ALL, Slot::read);
     }
@@ -96,13 +97,13 @@ record SlotFacts(
     List<Sender> senders =
         server.inRecovery()
             ? List.of()
-            : Queries.all(
+            : Queries.queryAll(
                 session.connection(), SENDERS, SlotFacts::readSender, config.replication().user());
     return new SlotFacts(server, slots, shared, senders, oldest);
   }
 
   private static ServerValues readServer(ResultSet row, long spaceBytes) throws SQLException {
-    long allowed = SlotLimit.bytesForOwnSlots(spaceBytes, row.getLong("max_wal"));
+    long allowed = SlotLimit.computeBytesForOwnSlots(spaceBytes, row.getLong("max_wal"));
     return new ServerValues(
         row.getBoolean(1),
         Lsn.parse(row.getString(2)),
@@ -119,7 +120,7 @@ record SlotFacts(
   private static Sender readSender(ResultSet row) throws SQLException {
     Optional<Lsn> flushed = Optional.ofNullable(row.getString(3)).map(Lsn::parse);
     return new Sender(
-        row.getInt(1), SlotNames.ofApplication(row.getString(2)), flushed, row.getString(4));
+        row.getInt(1), SlotNames.forApplicationName(row.getString(2)), flushed, row.getString(4));
   }
 
   Optional<Slot> find(String name) {

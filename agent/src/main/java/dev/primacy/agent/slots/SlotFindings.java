@@ -82,7 +82,7 @@ record SlotFindings(
               SERVER_FINDING_KIND_UNREAD_SLOT,
               slot.name(),
               "the replication slot %s keeps %s of WAL, and no program reads it"
-                  .formatted(slot.name(), Amounts.bytes(slot.keptBytes())),
+                  .formatted(slot.name(), Amounts.formatBytes(slot.keptBytes())),
               "if it is no longer needed, " + describeDrop(slot)));
     }
     return Optional.empty();
@@ -134,8 +134,8 @@ record SlotFindings(
         "the replication slot %s keeps %s of WAL; after another %s, it is given up to protect the disk, and %s"
             .formatted(
                 slot.name(),
-                Amounts.bytes(slot.keptBytes()),
-                Amounts.bytes(Math.max(0, slot.safeBytes().orElse(0L))),
+                Amounts.formatBytes(slot.keptBytes()),
+                Amounts.formatBytes(Math.max(0, slot.safeBytes().orElse(0L))),
                 outcome),
         remedy + ", or add disk space and see max_slot_wal_keep_size");
   }

@@ -70,7 +70,7 @@ public final class SlotKeeper implements AutoCloseable {
   private final KeptSession session;
   private final StreamingSlot streaming;
   private final ReplacedSlots replaced;
-  private Deadline nextMeasurement = Deadline.in(Duration.ZERO);
+  private Deadline nextMeasurement = Deadline.after(Duration.ZERO);
   private long freeBytes;
   private long walBytes;
   private volatile Optional<String> self = Optional.empty();
@@ -104,14 +104,14 @@ public final class SlotKeeper implements AutoCloseable {
                 Optional.of(
                     nodes.stream()
                         .filter(node -> !node.equals(own))
-                        .map(SlotNames::of)
+                        .map(SlotNames::forNode)
                         .sorted()
                         .toList()));
   }
 
   /** Returns the slot that a new upstream should have for this node; empty if that is not known. */
   public Optional<String> expectedSlot() {
-    return others.flatMap(_ -> self).map(SlotNames::of);
+    return others.flatMap(_ -> self).map(SlotNames::forNode);
   }
 
   /** Returns how much WAL each slot kept in the last round. */
@@ -125,12 +125,12 @@ public final class SlotKeeper implements AutoCloseable {
   }
 
   /** Begins a round if one is due. Is called with each observation, while no effect runs. */
-  public void keepIfDue(LocalFacts facts) throws IOException, SQLException {
+  public void startRoundIfDue(LocalFacts facts) throws IOException, SQLException {
     switch (facts.server()) {
       case ObservedServer.Primary _ ->
           switchTo(new Situation(facts.incarnation(), true, Optional.empty())).startAsPrimary();
       case ObservedServer.Standby standby ->
-          switchTo(new Situation(facts.incarnation(), false, standby.followed()))
+          switchTo(new Situation(facts.incarnation(), false, standby.followedUpstream()))
               .startAsStandby(standby);
       case ObservedServer.Unresponsive _ -> {}
       case ObservedServer.Down _, ObservedServer.Absent _, ObservedServer.Unusable _ -> {
@@ -183,9 +183,9 @@ public final class SlotKeeper implements AutoCloseable {
     private final String ownName;
     private final Map<String, Deadline> postponed = new HashMap<>();
     private final Map<String, Deadline> rowsHeldUntil = new HashMap<>();
-    private final BackgroundTask task = BackgroundTask.named("slots");
-    private final Deadline receiverStarted = Deadline.in(FOR_RECEIVER);
-    private final Deadline settled = Deadline.in(AFTER_CHANGE);
+    private final BackgroundTask task = BackgroundTask.create("slots");
+    private final Deadline receiverStarted = Deadline.after(FOR_RECEIVER);
+    private final Deadline settled = Deadline.after(AFTER_CHANGE);
     private final AtomicReference<OwnSlot> own = new AtomicReference<>(OwnSlot.UNKNOWN);
     private volatile boolean over;
     private boolean waited;
@@ -205,7 +205,10 @@ public final class SlotKeeper implements AutoCloseable {
               .flatMap(u -> Address.parse(u.address()))
               .map(address -> new UpstreamSlots(instance, address, true));
       this.ownName =
-          situation.upstream().map(u -> SlotNames.ofApplication(u.applicationName())).orElse("");
+          situation
+              .upstream()
+              .map(u -> SlotNames.forApplicationName(u.applicationName()))
+              .orElse("");
     }
 
     void startAsPrimary() throws IOException, SQLException {
@@ -229,7 +232,7 @@ public final class SlotKeeper implements AutoCloseable {
       if (seen == OwnSlot.USABLE) {
         streaming.use(ownName, standby);
       } else if (seen == OwnSlot.UNUSABLE) {
-        streaming.avoid();
+        streaming.stopUsing();
       }
     }
 
@@ -238,13 +241,13 @@ public final class SlotKeeper implements AutoCloseable {
         throws SQLException, IOException {
       try {
         Optional<Originals> slots = upstream.read();
-        slots.ifPresent(all -> noteOwn(all.hasUsable(ownName), waits));
+        slots.ifPresent(all -> recordOwnSlotState(all.hasUsable(ownName), waits));
         return slots;
       } catch (SQLException | IOException e) {
         // A server that is gone refuses the receiver too. Any other refusal hides the slot's state.
         if (failures > QUIET_FAILURES
             || !(e instanceof SQLException sql && SuperuserSession.isLost(sql))) {
-          noteOwn(false, waits);
+          recordOwnSlotState(false, waits);
         }
         throw e;
       }
@@ -287,20 +290,20 @@ public final class SlotKeeper implements AutoCloseable {
       } catch (SQLException | IOException e) {
         failures++;
         if (!waits) { // a standby that gets no WAL is reported as that
-          throw new IOException("the primary does not show its slots: " + FailureText.of(e));
+          throw new IOException("the primary does not show its slots: " + FailureText.describe(e));
         }
       } finally {
         synchronized (session) {
           try {
             updateLocalServer(originals);
           } finally {
-            session.endRound();
+            session.finishRound();
           }
         }
       }
     }
 
-    private void noteOwn(boolean usable, boolean waits) {
+    private void recordOwnSlotState(boolean usable, boolean waits) {
       if (usable || waits) {
         own.set(usable ? OwnSlot.USABLE : OwnSlot.UNUSABLE);
         if (!usable && !over && expectedSlot().isPresent()) {
@@ -314,7 +317,7 @@ public final class SlotKeeper implements AutoCloseable {
         return;
       }
       SuperuserSession open =
-          session.of(situation.incarnation(), instance.config().times().patience());
+          session.getOrOpen(situation.incarnation(), instance.config().times().patience());
       boolean measured = measureDiskIfDue(open);
       for (int pass = 0; pass < MOST_PASSES; pass++) {
         ForeignSlotsFile foreign = new ForeignSlotsFile(instance.config().dataDir());
@@ -353,15 +356,15 @@ public final class SlotKeeper implements AutoCloseable {
           .forEach(slot -> unread.add(slot.name()));
       rowsHeldUntil.keySet().retainAll(unread);
       unread.removeIf(
-          name -> !rowsHeldUntil.computeIfAbsent(name, _ -> Deadline.in(ROWS_HELD)).hasPassed());
-      String name = situation.primary() ? self.map(SlotNames::of).orElse("") : ownName;
+          name -> !rowsHeldUntil.computeIfAbsent(name, _ -> Deadline.after(ROWS_HELD)).hasPassed());
+      String name = situation.primary() ? self.map(SlotNames::forNode).orElse("") : ownName;
       return new SlotGoal(name, others, replaced.read(), postponed.keySet(), unread);
     }
 
     private boolean protectDisk(SlotFacts facts, SlotEditor editor, SuperuserSession open)
         throws SQLException, IOException {
       List<SlotChange.GiveUp> made = editor.apply(SlotPlan.planDiskProtection(facts), () -> over);
-      made.forEach(slot -> postponed.put(slot.name(), Deadline.in(AFTER_GIVING_UP)));
+      made.forEach(slot -> postponed.put(slot.name(), Deadline.after(AFTER_GIVING_UP)));
       // Only a checkpoint removes the WAL.
       return !made.isEmpty()
           && instance.gate().run(ChangeKind.WAL_RETENTION, () -> open.execute("checkpoint"));
@@ -387,14 +390,15 @@ public final class SlotKeeper implements AutoCloseable {
 
   /** Listing a large {@code pg_wal} is slow, so it is done early only if the disk fills quickly. */
   private boolean measureDiskIfDue(SuperuserSession open) throws SQLException, IOException {
-    long free = Files.getFileStore(instance.directory().wal()).getUsableSpace();
+    long free = Files.getFileStore(instance.directory().walDirectory()).getUsableSpace();
     if (!nextMeasurement.hasPassed() && Math.abs(free - freeBytes) <= freeBytes / 10) {
       return false;
     }
-    walBytes = open.one(WAL_BYTES, row -> row.getLong(1));
+    walBytes = open.queryOne(WAL_BYTES, row -> row.getLong(1));
     // A checkpoint may have removed files meanwhile. They must count as one or the other.
-    freeBytes = Math.max(free, Files.getFileStore(instance.directory().wal()).getUsableSpace());
-    nextMeasurement = Deadline.in(BETWEEN_MEASUREMENTS);
+    freeBytes =
+        Math.max(free, Files.getFileStore(instance.directory().walDirectory()).getUsableSpace());
+    nextMeasurement = Deadline.after(BETWEEN_MEASUREMENTS);
     return true;
   }
 }

@@ -14,13 +14,13 @@ public final class SlotNames {
   private SlotNames() {}
 
   /** Returns the slot of a node. A slot's name holds no hyphen, and a node's no underscore. */
-  public static String of(String node) {
+  public static String forNode(String node) {
     return PREFIX + node.replace('-', '_');
   }
 
   /** Returns the slot of the standby with this {@code application_name}, such as {@code n2_17}. */
-  public static String ofApplication(String applicationName) {
-    return of(applicationName.replaceFirst("_\\d+$", ""));
+  public static String forApplicationName(String applicationName) {
+    return forNode(applicationName.replaceFirst("_\\d+$", ""));
   }
 
   /** Whether the slot belongs to Primacy, and not to another tool. */

@@ -26,15 +26,15 @@ record StreamingSlot(LocalInstance instance) {
 
   /** Lets a standby use its slot, which was just seen usable. */
   void use(String slot, ObservedServer.Standby standby) throws IOException, SQLException {
-    if (standby.backlog() < SMALL_BACKLOG && !readName().equals(slot) && set(slot)) {
+    if (standby.unreplayedBytes() < SMALL_BACKLOG && !readName().equals(slot) && set(slot)) {
       LOGGER.info("this standby streams through its replication slot {} from now on", slot);
     }
   }
 
   /** Lets a standby go without its slot, which was seen unusable while it did not stream. */
-  void avoid() throws IOException, SQLException {
+  void stopUsing() throws IOException, SQLException {
     String slot = readName();
-    if (!slot.isEmpty() && !instance.state().streaming() && set("")) {
+    if (!slot.isEmpty() && !instance.readState().isStreaming() && set("")) {
       LOGGER.info(
           "this standby goes without its replication slot {} until its upstream has it ready",
           slot);
@@ -49,7 +49,7 @@ record StreamingSlot(LocalInstance instance) {
   }
 
   private String readName() throws IOException {
-    return instance.directory().autoConf().value(OwnedSettings.PRIMARY_SLOT).orElse("");
+    return instance.directory().readAutoConf().getValue(OwnedSettings.PRIMARY_SLOT).orElse("");
   }
 
   private boolean set(String slot) throws IOException, SQLException {
@@ -61,9 +61,9 @@ record StreamingSlot(LocalInstance instance) {
     instance.setQueryTimeout(instance.config().times().effect());
     try {
       return new SettingsWriter(instance)
-              .put(
+              .writeAndReload(
                   Map.of(OwnedSettings.PRIMARY_SLOT, slot),
-                  Deadline.in(instance.config().times().observation()))
+                  Deadline.after(instance.config().times().observation()))
           instanceof EffectOutcome.Done;
     } finally {
       instance.setQueryTimeout(instance.config().times().observation());

@@ -82,7 +82,7 @@ final class UpstreamSlots implements AutoCloseable {
       return read(open);
     } catch (SQLException e) {
       disconnect();
-      if (!SuperuserSession.lacksRoom(e)) {
+      if (!SuperuserSession.isOutOfConnections(e)) {
         throw e;
       }
     }

@@ -32,10 +32,10 @@ public record FormerUnits(LocalServerSettings config) {
   private static final Duration INTERVAL = Duration.ofMillis(50);
 
   public Path file() {
-    return AgentFile.FORMER_UNITS.in(config);
+    return AgentFile.FORMER_UNITS.pathIn(config);
   }
 
-  public List<String> names() throws IOException {
+  public List<String> readNames() throws IOException {
     return DurableFiles.read(file()).orElse("").lines().toList();
   }
 
@@ -48,26 +48,27 @@ public record FormerUnits(LocalServerSettings config) {
    * stops whatever server it finds in the data directory. That costs only another start, so a unit
    * that hangs does not keep the server down.
    */
-  public void awaitEnd() throws SQLException {
+  public void awaitStopped() throws SQLException {
     try {
-      List<String> names = names();
+      List<String> names = readNames();
       // Not the deadline of the start: each new order gives that up, and the start still goes on.
       boolean _ =
-          Deadline.in(FOR_END)
+          Deadline.after(FOR_END)
               .await(
                   INTERVAL,
-                  () -> SystemdUnit.show(names, FOR_END).stream().noneMatch(SystemdUnit::isBusy));
+                  () -> SystemdUnit.query(names, FOR_END).stream().noneMatch(SystemdUnit::isBusy));
     } catch (IOException e) {
       LOGGER.warn(
-          "PostgreSQL starts, although its former unit may not have ended: {}", FailureText.of(e));
+          "PostgreSQL starts, although its former unit may not have ended: {}",
+          FailureText.describe(e));
     }
   }
 
   /** Finds that the adopted postmaster still runs. Only root could move it out of its unit. */
   public List<ServerFinding> review() throws IOException {
     return Postmaster.of(config.dataDir())
-        .flatMap(server -> SystemdUnit.nameOf(server.pid()))
-        .filter(names()::contains)
+        .flatMap(server -> SystemdUnit.findUnitOfProcess(server.pid()))
+        .filter(readNames()::contains)
         .map(unit ->
             Findings.warning(
                 SERVER_FINDING_KIND_IN_FORMER_UNIT,
@@ -81,13 +82,13 @@ public record FormerUnits(LocalServerSettings config) {
   }
 
   /** Lets the units start the server again, as they did before the adoption. */
-  public void giveBack() throws IOException {
+  public void reenable() throws IOException {
     for (DebianCluster cluster : DebianCluster.of(config.dataDir())) {
       cluster.restoreStartMode();
-      if (!cluster.startMode().equals("auto")) {
+      if (!cluster.readStartMode().equals("auto")) {
         LOGGER.warn(
             "Debian does not start PostgreSQL at a boot; if no other tool does, run: echo auto >{}",
-            cluster.startFile());
+            cluster.startConfFile());
       }
     }
     DurableFiles.delete(file());

@@ -34,7 +34,7 @@ public record SystemdUnit(String properties) {
       Pattern.compile("(?m)^\\d+:(?:name=systemd)?:.*/([^/\\n]+\\.(?:service|scope))$");
 
   /** Asks systemd for the units with these names or patterns. A host without systemd has none. */
-  public static List<SystemdUnit> show(Collection<String> names, Duration limit)
+  public static List<SystemdUnit> query(Collection<String> names, Duration limit)
       throws IOException {
     if (names.isEmpty() || !Files.isDirectory(Path.of("/run/systemd/system"))) {
       return List.of();
@@ -44,7 +44,7 @@ public record SystemdUnit(String properties) {
     // The result of a run has only the end of a long output.
     Queue<String> lines = new ConcurrentLinkedQueue<>();
     ProgramRunner.Ended ended =
-        new ProgramRunner(command).inRootDirectory().onLine(lines::add).run(Deadline.in(limit));
+        new ProgramRunner(command).inRootDirectory().onLine(lines::add).run(Deadline.after(limit));
     if (!ended.succeeded()) {
       throw new IOException(ended.failure().orElseThrow());
     }
@@ -52,61 +52,62 @@ public record SystemdUnit(String properties) {
   }
 
   /** Returns the services that are enabled, and so start at a boot. */
-  public static List<String> enabledNames() {
-    return entries(new File("/etc/systemd/system"))
+  public static List<String> listEnabledNames() {
+    return listEntries(new File("/etc/systemd/system"))
         .filter(directory -> directory.getName().matches(".*\\.(wants|requires)"))
-        .flatMap(SystemdUnit::entries)
+        .flatMap(SystemdUnit::listEntries)
         .map(File::getName)
         .filter(name -> name.matches(".*[^@]\\.service"))
         .toList();
   }
 
-  private static Stream<File> entries(File directory) {
+  private static Stream<File> listEntries(File directory) {
     return Stream.ofNullable(directory.listFiles()).flatMap(Stream::of);
   }
 
   /** Returns the name of the service or scope that a process belongs to. */
-  public static Optional<String> nameOf(int pid) {
-    return RunningProcesses.text(pid, "cgroup")
+  public static Optional<String> findUnitOfProcess(int pid) {
+    return RunningProcesses.readProcFile(pid, "cgroup")
         .flatMap(
             text -> CONTROL_GROUP.matcher(text).results().map(found -> found.group(1)).findFirst());
   }
 
   public String name() {
-    return value("Id");
+    return getProperty("Id");
   }
 
   public boolean hasMainProcess(int pid) {
-    return value("MainPID").equals(Integer.toString(pid));
+    return getProperty("MainPID").equals(Integer.toString(pid));
   }
 
   public boolean startsPostgres() {
-    return SERVER_COMMAND.matcher(value("ExecStart")).find();
+    return SERVER_COMMAND.matcher(getProperty("ExecStart")).find();
   }
 
   /** Whether its command or its environment names this file or directory. */
-  public boolean names(Path path) {
-    return Stream.of((value("ExecStart") + " " + value("Environment")).split("[\\s=\"']+(-D)?"))
+  public boolean mentionsPath(Path path) {
+    return Stream.of(
+            (getProperty("ExecStart") + " " + getProperty("Environment")).split("[\\s=\"']+(-D)?"))
         .anyMatch(word -> word.startsWith("/") && isSame(word, path));
   }
 
   /** Whether it asks for this file before each start. */
   public boolean hasConditionOn(Path file) {
-    return value("ExecCondition").contains(" ! -e " + file + " ");
+    return getProperty("ExecCondition").contains(" ! -e " + file + " ");
   }
 
   /** Whether a stop of the unit would end all processes in it. */
-  public boolean endsItsProcesses() {
-    return value("SubState").matches("running|exited")
-        && value("KillMode").matches("control-group|mixed");
+  public boolean killsProcessesOnStop() {
+    return getProperty("SubState").matches("running|exited")
+        && getProperty("KillMode").matches("control-group|mixed");
   }
 
   /** Whether it has yet to notice the end of its server, or still cleans up after it. */
   boolean isBusy() {
-    return value("SubState").matches("running|reload.*|stop.*|final.*");
+    return getProperty("SubState").matches("running|reload.*|stop.*|final.*");
   }
 
-  private String value(String key) {
+  private String getProperty(String key) {
     return properties
         .lines()
         .filter(line -> line.startsWith(key + "="))

@@ -39,7 +39,7 @@ final class ArchivedHistories {
 
   ArchivedHistories(LocalInstance instance, WalArchive archive) {
     this.instance = instance;
-    this.history = instance.directory().history();
+    this.history = instance.directory().historyFiles();
     this.archive = archive;
   }
 
@@ -55,13 +55,13 @@ final class ArchivedHistories {
    * Returns the timeline that a restore would follow if it is above {@code own}, or else {@code
    * own}.
    */
-  int lookAbove(int own, Deadline deadline) throws IOException {
+  int findNewestTimelineAbove(int own, Deadline deadline) throws IOException {
     int followed = own;
     int found = own;
     // It looks past one missing number, because the next promotion would fill that gap.
     for (int number = own + 1; number <= Math.min(found + 2, own + MOST_ABOVE); number++) {
       if (read(number, deadline)
-          .filter(text -> !HistoryFiles.entries(text).isEmpty())
+          .filter(text -> !HistoryFiles.parseEntries(text).isEmpty())
           .isPresent()) {
         found = number;
         followed = number == followed + 1 ? number : followed;
@@ -75,30 +75,30 @@ final class ArchivedHistories {
   List<ServerFinding> review(Lineage lineage, Deadline deadline) throws IOException {
     List<ServerFinding> found = new ArrayList<>();
     int own = lineage.current().number();
-    int followed = lookAbove(own, deadline);
+    int followed = findNewestTimelineAbove(own, deadline);
     if (followed > own) {
-      found.add(foreign(followed, own));
+      found.add(describeForeignTimeline(followed, own));
     }
     List<Integer> compared = new ArrayList<>(List.of(own));
     lineage.branches().stream()
         .map(branch -> branch.timeline().number())
-        .filter(this::waits)
+        .filter(this::hasReadyFile)
         .forEach(compared::add);
     for (int number : compared) {
       Optional<String> text = number == 1 ? Optional.empty() : read(number, deadline);
       if (text.isPresent() && !history.agreesWith(number, text.get())) {
-        found.add(clash(number));
+        found.add(describeClash(number));
       }
     }
     return found;
   }
 
-  boolean waits(int number) {
-    return Files.exists(history.readyMark(number));
+  boolean hasReadyFile(int number) {
+    return Files.exists(history.readyFile(number));
   }
 
   boolean has(String name, Deadline deadline) throws IOException {
-    Path target = target();
+    Path target = fetchTargetFile();
     try {
       return archive.fetch(name, target, deadline) instanceof WalArchive.Answer.Found;
     } finally {
@@ -107,10 +107,10 @@ final class ArchivedHistories {
   }
 
   private Optional<String> read(int number, Deadline deadline) throws IOException {
-    Path target = target();
+    Path target = fetchTargetFile();
     try {
       return !deadline.hasPassed()
-              && archive.fetch(HistoryFiles.name(number), target, deadline)
+              && archive.fetch(HistoryFiles.fileName(number), target, deadline)
                   instanceof WalArchive.Answer.Found
           ? DurableFiles.read(target)
           : Optional.empty();
@@ -119,7 +119,7 @@ final class ArchivedHistories {
     }
   }
 
-  private Path target() {
+  private Path fetchTargetFile() {
     return instance
         .config()
         .stateDir()
@@ -127,33 +127,33 @@ final class ArchivedHistories {
             AgentFile.FETCHED_HISTORY.fileName(Long.toString(Thread.currentThread().threadId())));
   }
 
-  private static ServerFinding foreign(int followed, int own) {
+  private static ServerFinding describeForeignTimeline(int followed, int own) {
     return Findings.problem(
         SERVER_FINDING_KIND_FOREIGN_TIMELINE,
-        HistoryFiles.name(followed),
+        HistoryFiles.fileName(followed),
         "another server, such as a restored copy, has archived timeline %d; a restore would follow it instead of this cluster's timeline %d"
             .formatted(followed, own),
         "stop that server's archiving, then move the cluster to a higher timeline: primacy switchover");
   }
 
-  private ServerFinding clash(int number) {
+  private ServerFinding describeClash(int number) {
     String repair =
-        waits(number)
+        hasReadyFile(number)
             ? "move all files whose names begin with %08X out of the archive".formatted(number)
             : "type: primacy switchover, and take a new full backup";
     return Findings.problem(
         SERVER_FINDING_KIND_TIMELINE_CLASH,
-        HistoryFiles.name(number),
+        HistoryFiles.fileName(number),
         "the archive has another server's timeline %d, and this cluster uses that number too; a restore can get that server's rows"
             .formatted(number),
         "stop its archiving, then %s".formatted(repair));
   }
 
-  static ServerFinding possibleClash(int number) {
+  static ServerFinding describePossibleClash(int number) {
     return Findings.warning(
         SERVER_FINDING_KIND_TIMELINE_CLASH,
-        HistoryFiles.name(number),
-        "%s waits for the archive, and all WAL behind it".formatted(HistoryFiles.name(number)),
+        HistoryFiles.fileName(number),
+        "%s waits for the archive, and all WAL behind it".formatted(HistoryFiles.fileName(number)),
         "if the archive works and has another server's file of that name, move all files whose names begin with %08X out of it; with backup.restore_command, Primacy avoids such numbers"
             .formatted(number));
   }

@@ -35,7 +35,7 @@ final class SkippedHistory {
   private boolean archived;
   private boolean doubted;
   private int refusals;
-  private Deadline retry = Deadline.in(Duration.ZERO);
+  private Deadline retry = Deadline.after(Duration.ZERO);
   private Optional<ArchiverCounts> atOffer = Optional.empty();
   // Present until the archiver has gone on to another file. Until then it may read this one again.
   private Optional<ArchiverCounts> atRefusal = Optional.empty();
@@ -46,10 +46,10 @@ final class SkippedHistory {
 
   SkippedHistory(LocalInstance instance, ArchivedHistories archive, int number) {
     this.instance = instance;
-    this.history = instance.directory().history();
+    this.history = instance.directory().historyFiles();
     this.archive = archive;
     this.number = number;
-    this.name = HistoryFiles.name(number);
+    this.name = HistoryFiles.fileName(number);
   }
 
   boolean isUrgent() {
@@ -57,7 +57,7 @@ final class SkippedHistory {
   }
 
   void advance(int own, ArchiverCounts now, Deadline deadline) throws IOException {
-    if (archive.waits(number)) {
+    if (archive.hasReadyFile(number)) {
       withdrawIfRefused(now);
       return;
     }
@@ -72,17 +72,18 @@ final class SkippedHistory {
         retry.hasPassed()
             || (atRefusal.isEmpty() && (refusals < QUICK_ATTEMPTS || archive.isReadable()));
     // The primary's own file goes first, or a restore would follow the skipped timeline.
-    if (!archived && due && !archive.waits(own)) {
-      offerIfMissing(own, now, deadline);
+    if (!archived && due && !archive.hasReadyFile(own)) {
+      archiveIfMissing(own, now, deadline);
     }
   }
 
-  private void offerIfMissing(int own, ArchiverCounts now, Deadline deadline) throws IOException {
-    Optional<String> exact = history.asPromoted(number);
+  private void archiveIfMissing(int own, ArchiverCounts now, Deadline deadline) throws IOException {
+    Optional<String> exact = history.reconstructPromotedFile(number);
     // An archive that is down may answer as if the file were missing.
-    boolean mayOffer = exact.isPresent() || !archive.isReadable() || answers(own, now, deadline);
-    archived = archive.has(name, deadline.orIn(Duration.ofSeconds(exact.isPresent() ? 5 : 20)));
-    if (archived || deadline.isGivenUp()) {
+    boolean mayOffer =
+        exact.isPresent() || !archive.isReadable() || isArchiveReachable(own, now, deadline);
+    archived = archive.has(name, deadline.limitTo(Duration.ofSeconds(exact.isPresent() ? 5 : 20)));
+    if (archived || deadline.isCancelled()) {
       return;
     }
     if (!mayOffer) {
@@ -93,31 +94,33 @@ final class SkippedHistory {
       replaced = DurableFiles.read(history.file(number));
     }
     DurableFiles.write(history.file(number), exact.orElse(HistoryFiles.NEUTRAL));
-    Files.deleteIfExists(history.readyMark(number).resolveSibling(name + ".done"));
-    DurableFiles.write(history.readyMark(number), "");
+    Files.deleteIfExists(history.readyFile(number).resolveSibling(name + ".done"));
+    DurableFiles.write(history.readyFile(number), "");
     atOffer = Optional.of(now);
     Archiver.wake(instance);
   }
 
-  private boolean answers(int own, ArchiverCounts now, Deadline deadline) throws IOException {
-    return archive.has(HistoryFiles.name(own), deadline)
+  private boolean isArchiveReachable(int own, ArchiverCounts now, Deadline deadline)
+      throws IOException {
+    return archive.has(HistoryFiles.fileName(own), deadline)
         || (!now.lastArchived().isEmpty() && archive.has(now.lastArchived(), deadline));
   }
 
   private void withdrawIfRefused(ArchiverCounts now) throws IOException {
     if (now.lastFailed().equals(name)
         && atOffer.filter(then -> then.failed() == now.failed()).isEmpty()) {
-      Files.deleteIfExists(history.readyMark(number));
+      Files.deleteIfExists(history.readyFile(number));
       refusals += atRefusal.isEmpty() ? 1 : 0; // otherwise the archive may just be down
       doubted = true;
       atOffer = Optional.empty();
       atRefusal = Optional.of(now);
-      retry = Deadline.in(refusals < QUICK_ATTEMPTS || archive.isReadable() ? RETRY : LATE_RETRY);
+      retry =
+          Deadline.after(refusals < QUICK_ATTEMPTS || archive.isReadable() ? RETRY : LATE_RETRY);
       Archiver.wake(instance);
     }
   }
 
-  Optional<ServerFinding> finding() {
+  Optional<ServerFinding> findProblem() {
     if (archived || !doubted) {
       return Optional.empty();
     }

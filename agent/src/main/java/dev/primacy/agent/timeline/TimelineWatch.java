@@ -60,8 +60,8 @@ public final class TimelineWatch {
 
   private final LocalInstance instance;
   private final ArchivedHistories archive;
-  private final BackgroundTask search = BackgroundTask.named("archived-timelines");
-  private final BackgroundTask upkeep = BackgroundTask.named("history-files");
+  private final BackgroundTask search = BackgroundTask.create("archived-timelines");
+  private final BackgroundTask upkeep = BackgroundTask.create("history-files");
   private volatile Optional<Run> current = Optional.empty();
 
   // Only the upkeep task uses these.
@@ -91,7 +91,7 @@ public final class TimelineWatch {
 
   /** Begins the work that is due, and does not wait for it. */
   public void checkIfDue(LocalFacts facts) {
-    change(
+    switchToRun(
         switch (facts.server()) {
           case ObservedServer.Primary p ->
               Optional.of(new Run(facts.incarnation(), true, p.lineage()));
@@ -102,12 +102,12 @@ public final class TimelineWatch {
               Optional.empty();
         });
     current.ifPresent(run -> {
-      search.start(run.primary() ? INTERVAL : ON_STANDBY, () -> search(run));
-      upkeep.start(INTERVAL, () -> keep(run));
+      search.start(run.primary() ? INTERVAL : ON_STANDBY, () -> searchArchive(run));
+      upkeep.start(INTERVAL, () -> maintainHistoryFiles(run));
     });
   }
 
-  private synchronized void change(Optional<Run> run) {
+  private synchronized void switchToRun(Optional<Run> run) {
     if (!run.equals(current)) {
       current = run;
       instance.findings().publish(FOREIGN, List.of());
@@ -129,42 +129,43 @@ public final class TimelineWatch {
   }
 
   /** Asks the archive now, and waits a few seconds at most. May be called from any thread. */
-  public void lookBeforeSwitchover() {
+  public void searchArchiveBeforeSwitchover() {
     try {
-      archive.lookAbove(
-          instance.directory().history().newestNumber(), Deadline.in(BEFORE_SWITCHOVER));
+      archive.findNewestTimelineAbove(
+          instance.directory().historyFiles().findNewestNumber(),
+          Deadline.after(BEFORE_SWITCHOVER));
     } catch (IOException e) {
       LOGGER.debug("the switchover goes by what was found in the archive earlier", e);
     }
   }
 
-  private void search(Run run) throws IOException {
-    Deadline deadline = Deadline.in(ArchivedHistories.FOR_FETCH, () -> !isCurrent(run));
+  private void searchArchive(Run run) throws IOException {
+    Deadline deadline = Deadline.after(ArchivedHistories.FOR_FETCH, () -> !isCurrent(run));
     if (!run.primary()) {
-      archive.lookAbove(run.timeline(), deadline);
+      archive.findNewestTimelineAbove(run.timeline(), deadline);
     } else if (archive.isReadable()) {
       List<ServerFinding> found = archive.review(run.lineage(), deadline);
       if (!found.isEmpty() || !deadline.hasPassed()) {
         publish(run, FOREIGN, found);
       }
     } else {
-      boolean stuck = waited.equals(Optional.of(run)) && archive.waits(run.timeline());
+      boolean stuck = waited.equals(Optional.of(run)) && archive.hasReadyFile(run.timeline());
       waited = Optional.of(run);
       publish(
           run,
           FOREIGN,
-          stuck ? List.of(ArchivedHistories.possibleClash(run.timeline())) : List.of());
+          stuck ? List.of(ArchivedHistories.describePossibleClash(run.timeline())) : List.of());
     }
   }
 
-  private void keep(Run run) throws IOException, SQLException {
+  private void maintainHistoryFiles(Run run) throws IOException, SQLException {
     if (!kept.equals(Optional.of(run))
         && instance.gate().run(ChangeKind.ARCHIVE, () -> restoreOriginals(run.lineage()))) {
       skipped.clear();
       kept = Optional.of(run);
     }
-    if (run.primary() && !run.lineage().skippedNumbers().isEmpty()) {
-      keepSkipped(run);
+    if (run.primary() && !run.lineage().listSkippedNumbers().isEmpty()) {
+      archiveSkippedHistories(run);
     }
   }
 
@@ -173,13 +174,13 @@ public final class TimelineWatch {
    */
   private void restoreOriginals(Lineage lineage) throws IOException {
     for (Position branch : lineage.branches()) {
-      if (instance.directory().history().restoreOriginal(branch.timeline().number())) {
+      if (instance.directory().historyFiles().restoreOriginal(branch.timeline().number())) {
         Archiver.wake(instance);
       }
     }
   }
 
-  private void keepSkipped(Run run) throws IOException, SQLException {
+  private void archiveSkippedHistories(Run run) throws IOException, SQLException {
     List<SkippedHistory.ArchiverCounts> archiver;
     List<String> streamers;
     try (SuperuserSession session = SuperuserSession.open(instance.config(), INTERVAL)) {
@@ -194,8 +195,8 @@ public final class TimelineWatch {
     List<ServerFinding> found = new ArrayList<>();
     List<Integer> unstreamed = new ArrayList<>();
     int copied = instance.config().cluster().postgres().backup().historyCopiedUpTo();
-    for (int number : run.lineage().skippedNumbers()) {
-      Deadline deadline = Deadline.in(ArchivedHistories.FOR_FETCH, () -> !isCurrent(run));
+    for (int number : run.lineage().listSkippedNumbers()) {
+      Deadline deadline = Deadline.after(ArchivedHistories.FOR_FETCH, () -> !isCurrent(run));
       SkippedHistory file =
           skipped.computeIfAbsent(number, _ -> new SkippedHistory(instance, archive, number));
       if (!archiver.isEmpty() && isCurrent(run)) {
@@ -210,35 +211,35 @@ public final class TimelineWatch {
           upkeep.postpone(SOON);
         }
       }
-      file.finding().ifPresent(found::add);
+      file.findProblem().ifPresent(found::add);
       // Without an archiver, restore_command can only read what was streamed.
       if (!streamers.isEmpty()
           && number > copied
-          && !(archiver.isEmpty() && archive.has(HistoryFiles.name(number), deadline))) {
+          && !(archiver.isEmpty() && archive.has(HistoryFiles.fileName(number), deadline))) {
         unstreamed.addFirst(number);
       }
     }
     if (!unstreamed.isEmpty()) {
-      found.add(notStreamed(streamers, unstreamed));
+      found.add(describeUnstreamedHistory(streamers, unstreamed));
     }
     publish(run, SKIPPED, found);
   }
 
-  private ServerFinding notStreamed(List<String> streamers, List<Integer> numbers) {
+  private ServerFinding describeUnstreamedHistory(List<String> streamers, List<Integer> numbers) {
     return Findings.problem(
         SERVER_FINDING_KIND_HISTORY_NOT_STREAMED,
-        HistoryFiles.name(numbers.getLast()),
+        HistoryFiles.fileName(numbers.getLast()),
         "%s does not fetch the history files of skipped timeline numbers, so a restore from its WAL would end early without an error"
             .formatted(String.join(", ", streamers)),
         "copy %s from %s to its directory if missing there, then type: primacy config set backup.history_copied_up_to=%d"
             .formatted(
-                numbers.stream().map(HistoryFiles::name).collect(Collectors.joining(" ")),
-                instance.directory().wal(),
+                numbers.stream().map(HistoryFiles::fileName).collect(Collectors.joining(" ")),
+                instance.directory().walDirectory(),
                 numbers.getLast()));
   }
 
   /** Ends the work until the next observation. */
   public void stop() {
-    change(Optional.empty());
+    switchToRun(Optional.empty());
   }
 }

@@ -14,27 +14,27 @@ public final class CertificateChange {
   private CertificateChange() {}
 
   /** Says why the other nodes could no longer verify this server. */
-  public static Optional<String> problem(LocalServerSettings before, LocalServerSettings after)
+  public static Optional<String> findProblem(LocalServerSettings before, LocalServerSettings after)
       throws IOException {
-    return before.tlsDirectory().isRequired() && fault(before).isEmpty()
-        ? fault(after)
+    return before.tlsDirectory().isRequired() && findFault(before).isEmpty()
+        ? findFault(after)
         : Optional.empty();
   }
 
-  private static Optional<String> fault(LocalServerSettings config) {
-    return ServerTlsSettings.of(config).flatMap(tls -> fault(tls, config.tls().host()));
+  private static Optional<String> findFault(LocalServerSettings config) {
+    return ServerTlsSettings.of(config).flatMap(tls -> findFault(tls, config.tls().host()));
   }
 
-  private static Optional<String> fault(ServerTlsSettings tls, String host) {
+  private static Optional<String> findFault(ServerTlsSettings tls, String host) {
     return new ServerCertificate(
-            CertificateInstaller.read(tls.presented()),
-            tls.authorities().stream()
+            CertificateInstaller.read(tls.certificateFile()),
+            tls.listCaFiles().stream()
                 .flatMap(file -> CertificateInstaller.read(file).stream())
                 .toList())
-        .fault(host)
+        .findFault(host)
         .map(fault ->
             ("standbys would refuse this server with %s, because %s; it needs a certificate with its"
                     + " name, from a CA in agent.postgres.tls.ca_file or ssl_ca_file")
-                .formatted(tls.presented(), fault));
+                .formatted(tls.certificateFile(), fault));
   }
 }

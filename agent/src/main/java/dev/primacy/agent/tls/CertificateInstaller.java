@@ -46,51 +46,54 @@ final class CertificateInstaller {
 
   private void update() throws IOException, CertificateException {
     List<X509Certificate> roots = new ArrayList<>();
-    for (Path file : settings.authorities()) {
-      roots.addAll(PemFile.read(file).certificates());
+    for (Path file : settings.listCaFiles()) {
+      roots.addAll(PemFile.read(file).parseCertificates());
     }
-    Optional<PostgresTls.KeyFiles> source = settings.source();
+    Optional<PostgresTls.KeyFiles> source = settings.findSourceFiles();
     if (source.isPresent()) {
       ServerCertificate before =
-          new ServerCertificate(read(directory.certificate()), read(directory.roots()));
+          new ServerCertificate(read(directory.certificateFile()), read(directory.rootsFile()));
       try {
         replaceCertificate(source.get(), roots, before);
       } catch (IOException e) {
         refuse(String.valueOf(e.getMessage())); // a new CA is still needed for the other nodes
       }
-      if (before.fault(host).isEmpty()
-          && new ServerCertificate(read(directory.certificate()), roots).fault(host).isPresent()) {
-        refuse("the CA of its present certificate is missing in " + settings.authorities());
+      if (before.findFault(host).isEmpty()
+          && new ServerCertificate(read(directory.certificateFile()), roots)
+              .findFault(host)
+              .isPresent()) {
+        refuse("the CA of its present certificate is missing in " + settings.listCaFiles());
         return;
       }
     }
-    DurableFiles.ensure(directory.roots(), text(roots));
+    DurableFiles.writeIfChanged(directory.rootsFile(), formatPem(roots));
   }
 
   private void replaceCertificate(
       PostgresTls.KeyFiles source, List<X509Certificate> roots, ServerCertificate before)
       throws IOException, CertificateException {
-    List<X509Certificate> chain = PemFile.read(source.certificate()).certificates();
+    List<X509Certificate> chain = PemFile.read(source.certificate()).parseCertificates();
     if (chain.equals(before.chain())) {
       return;
     }
-    PrivateKey key = PemFile.read(source.key()).keyOf(chain.getFirst());
+    PrivateKey key = PemFile.read(source.key()).parsePrivateKeyFor(chain.getFirst());
     ServerCertificate next = new ServerCertificate(chain, roots);
-    Optional<String> fault = next.fault(host);
-    if (fault.isEmpty() && before.fault(host).or(before::wrongDate).isEmpty()) {
-      fault = next.wrongDate();
+    Optional<String> fault = next.findFault(host);
+    if (fault.isEmpty() && before.findFault(host).or(before::checkValidityDates).isEmpty()) {
+      fault = next.checkValidityDates();
     }
-    if (fault.isPresent() && (before.fault(host).isEmpty() || next.hasWeakKey())) {
+    if (fault.isPresent() && (before.findFault(host).isEmpty() || next.hasWeakKey())) {
       refuse(
           "%s would be refused, because %s; replace that file"
               .formatted(source.certificate(), fault.get()));
     } else {
-      DurableFiles.write(directory.certificate(), PemFile.write(key) + text(chain));
+      DurableFiles.write(directory.certificateFile(), PemFile.format(key) + formatPem(chain));
     }
   }
 
   private void refuse(String reason) {
-    boolean hasPrevious = settings.source().isEmpty() || Files.exists(directory.certificate());
+    boolean hasPrevious =
+        settings.findSourceFiles().isEmpty() || Files.exists(directory.certificateFile());
     problems.add(
         (hasPrevious
                 ? "PostgreSQL continues with its previous certificates: "
@@ -101,16 +104,16 @@ final class CertificateInstaller {
   /** Returns the certificates in a copy; none if it is missing or damaged. */
   static List<X509Certificate> read(Path copy) {
     try {
-      return PemFile.read(copy).certificates();
+      return PemFile.read(copy).parseCertificates();
     } catch (IOException e) {
       return List.of();
     }
   }
 
-  private static String text(List<X509Certificate> certificates) throws CertificateException {
+  private static String formatPem(List<X509Certificate> certificates) throws CertificateException {
     StringBuilder text = new StringBuilder();
     for (X509Certificate certificate : certificates) {
-      text.append(PemFile.write(certificate));
+      text.append(PemFile.format(certificate));
     }
     return text.toString();
   }

@@ -13,13 +13,14 @@ public enum OfferedTls {
   VERIFIED;
 
   /** Fails if the server does not answer. */
-  public static OfferedTls by(Address server, LocalServerSettings config) throws IOException {
-    List<X509Certificate> chain = ServerHandshake.chain(server);
+  public static OfferedTls probe(Address server, LocalServerSettings config) throws IOException {
+    List<X509Certificate> chain = ServerHandshake.fetchCertificateChain(server);
     if (chain.isEmpty()) {
       return NONE;
     }
-    List<X509Certificate> roots = CertificateInstaller.read(config.tlsDirectory().roots());
-    return !roots.isEmpty() && new ServerCertificate(chain, roots).fault(server.host()).isEmpty()
+    List<X509Certificate> roots = CertificateInstaller.read(config.tlsDirectory().rootsFile());
+    return !roots.isEmpty()
+            && new ServerCertificate(chain, roots).findFault(server.host()).isEmpty()
         ? VERIFIED
         : UNVERIFIED;
   }

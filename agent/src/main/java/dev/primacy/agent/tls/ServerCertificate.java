@@ -32,21 +32,21 @@ record ServerCertificate(List<X509Certificate> chain, List<X509Certificate> root
   private static final int FEWEST_RSA_BITS = 2048; // with fewer, PostgreSQL may not start
 
   /** Says why this is not the server at {@code host}, whatever the date is. */
-  Optional<String> fault(String host) {
+  Optional<String> findFault(String host) {
     if (chain.isEmpty()) {
       return Optional.of(NO_TLS);
     }
     if (hasWeakKey()) {
       return Optional.of("its RSA key has fewer than " + FEWEST_RSA_BITS + " bits");
     }
-    if (path().isEmpty()) {
+    if (buildTrustPath().isEmpty()) {
       return Optional.of(
           "its certificate is from a CA that this node does not trust (%s)"
               .formatted(chain.getLast().getIssuerX500Principal()));
     }
     try {
       validate();
-      return ServerNames.match(chain.getFirst(), host)
+      return ServerNames.matchesHost(chain.getFirst(), host)
           ? Optional.empty()
           : Optional.of("its certificate lacks the name " + host);
     } catch (GeneralSecurityException e) {
@@ -62,11 +62,11 @@ record ServerCertificate(List<X509Certificate> chain, List<X509Certificate> root
 
   @SuppressWarnings("JavaUtilDate") // the JDK takes no Instant here
   private void validate() throws GeneralSecurityException {
-    List<X509Certificate> path = path();
+    List<X509Certificate> path = buildTrustPath();
     PKIXBuilderParameters parameters =
         new PKIXBuilderParameters(Set.of(new TrustAnchor(path.getLast(), null)), null);
     parameters.setRevocationEnabled(false);
-    parameters.setDate(Date.from(end()));
+    parameters.setDate(Date.from(validUntil()));
     TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
     factory.init(new CertPathTrustManagerParameters(parameters));
     ((X509TrustManager) factory.getTrustManagers()[0])
@@ -74,7 +74,7 @@ record ServerCertificate(List<X509Certificate> chain, List<X509Certificate> root
   }
 
   /** Returns the certificates up to a trusted, self-signed one, as OpenSSL needs it; or none. */
-  private List<X509Certificate> path() {
+  private List<X509Certificate> buildTrustPath() {
     List<X509Certificate> path = new ArrayList<>();
     Optional<X509Certificate> next = chain.stream().findFirst();
     while (next.isPresent() && !path.contains(next.get())) {
@@ -84,16 +84,17 @@ record ServerCertificate(List<X509Certificate> chain, List<X509Certificate> root
           && last.getSubjectX500Principal().equals(last.getIssuerX500Principal())) {
         return path;
       }
-      next = issuer(last, roots).or(() -> issuer(last, chain));
+      next = findIssuer(last, roots).or(() -> findIssuer(last, chain));
     }
     return List.of();
   }
 
-  private static Optional<X509Certificate> issuer(X509Certificate of, List<X509Certificate> among) {
+  private static Optional<X509Certificate> findIssuer(
+      X509Certificate of, List<X509Certificate> among) {
     return among.stream()
         .filter(ca ->
             ca.getSubjectX500Principal().equals(of.getIssuerX500Principal()) && hasSigned(ca, of))
-        .max(Comparator.comparing(ServerCertificate::endOf));
+        .max(Comparator.comparing(ServerCertificate::expiryOf));
   }
 
   private static boolean hasSigned(X509Certificate ca, X509Certificate certificate) {
@@ -106,34 +107,35 @@ record ServerCertificate(List<X509Certificate> chain, List<X509Certificate> root
   }
 
   /** Returns when the certificate or one of its CAs expires. Only for one without a fault. */
-  Instant end() {
-    return Collections.min(path().stream().map(ServerCertificate::endOf).toList());
+  Instant validUntil() {
+    return Collections.min(buildTrustPath().stream().map(ServerCertificate::expiryOf).toList());
   }
 
-  Instant begin() {
-    return Collections.max(path().stream().map(c -> c.getNotBefore().toInstant()).toList());
+  Instant validFrom() {
+    return Collections.max(
+        buildTrustPath().stream().map(c -> c.getNotBefore().toInstant()).toList());
   }
 
-  private static Instant endOf(X509Certificate certificate) {
+  private static Instant expiryOf(X509Certificate certificate) {
     return certificate.getNotAfter().toInstant();
   }
 
-  Optional<String> wrongDate() {
+  Optional<String> checkValidityDates() {
     Instant now = WallClock.now();
-    if (now.isBefore(begin())) {
-      return Optional.of("its certificate is not valid before " + begin());
+    if (now.isBefore(validFrom())) {
+      return Optional.of("its certificate is not valid before " + validFrom());
     }
-    return now.isBefore(end())
+    return now.isBefore(validUntil())
         ? Optional.empty()
-        : Optional.of("its certificate or its CA expired at " + end());
+        : Optional.of("its certificate or its CA expired at " + validUntil());
   }
 
   /** Tools renew a short-lived certificate when a third of its time is left. That is not late. */
-  boolean endsSoon() {
-    return path().stream()
+  boolean expiresSoon() {
+    return buildTrustPath().stream()
         .anyMatch(one -> {
-          Duration left = Duration.between(WallClock.now(), endOf(one));
-          Duration whole = Duration.between(one.getNotBefore().toInstant(), endOf(one));
+          Duration left = Duration.between(WallClock.now(), expiryOf(one));
+          Duration whole = Duration.between(one.getNotBefore().toInstant(), expiryOf(one));
           return left.compareTo(SOON) < 0 && left.compareTo(whole.dividedBy(4)) < 0;
         });
   }

@@ -24,7 +24,7 @@ final class ServerHandshake {
    *
    * @throws IOException if the server does not answer
    */
-  static List<X509Certificate> chain(Address server) throws IOException {
+  static List<X509Certificate> fetchCertificateChain(Address server) throws IOException {
     try (Socket socket = new Socket()) {
       socket.connect(new InetSocketAddress(server.host(), server.port()), LIMIT_MILLIS);
       socket.setSoTimeout(LIMIT_MILLIS);

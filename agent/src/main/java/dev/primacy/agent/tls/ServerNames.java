@@ -25,17 +25,17 @@ public final class ServerNames implements HostnameVerifier {
   @Override
   public boolean verify(String host, SSLSession session) {
     try {
-      return match((X509Certificate) session.getPeerCertificates()[0], host);
+      return matchesHost((X509Certificate) session.getPeerCertificates()[0], host);
     } catch (SSLPeerUnverifiedException | CertificateParsingException e) {
       return false;
     }
   }
 
-  static boolean match(X509Certificate certificate, String host)
+  static boolean matchesHost(X509Certificate certificate, String host)
       throws CertificateParsingException {
-    Optional<InetAddress> ip = literal(host);
-    List<String> names = new ArrayList<>(names(certificate, DNS_NAME));
-    List<String> addresses = names(certificate, IP_ADDRESS);
+    Optional<InetAddress> ip = parseIpLiteral(host);
+    List<String> names = new ArrayList<>(readAlternativeNames(certificate, DNS_NAME));
+    List<String> addresses = readAlternativeNames(certificate, IP_ADDRESS);
     if ((ip.isPresent() ? addresses : names).isEmpty()) {
       COMMON_NAME
           .matcher(certificate.getSubjectX500Principal().getName())
@@ -46,10 +46,11 @@ public final class ServerNames implements HostnameVerifier {
     String wildcard = host.replaceFirst("^[^.]+\\.", "*.");
     return names.stream()
             .anyMatch(name -> name.equalsIgnoreCase(host) || name.equalsIgnoreCase(wildcard))
-        || (ip.isPresent() && addresses.stream().map(ServerNames::literal).anyMatch(ip::equals));
+        || (ip.isPresent()
+            && addresses.stream().map(ServerNames::parseIpLiteral).anyMatch(ip::equals));
   }
 
-  private static List<String> names(X509Certificate certificate, int kind)
+  private static List<String> readAlternativeNames(X509Certificate certificate, int kind)
       throws CertificateParsingException {
     return Stream.ofNullable(certificate.getSubjectAlternativeNames())
         .flatMap(Collection::stream)
@@ -58,7 +59,7 @@ public final class ServerNames implements HostnameVerifier {
         .toList();
   }
 
-  private static Optional<InetAddress> literal(String host) {
+  private static Optional<InetAddress> parseIpLiteral(String host) {
     try {
       return Optional.of(InetAddress.ofLiteral(host));
     } catch (IllegalArgumentException e) {

@@ -34,33 +34,33 @@ final class ServerVerifier {
     try {
       ServerCertificate shown =
           new ServerCertificate(
-              ServerHandshake.chain(server),
-              CertificateInstaller.read(config.tlsDirectory().roots()));
+              ServerHandshake.fetchCertificateChain(server),
+              CertificateInstaller.read(config.tlsDirectory().rootsFile()));
       Optional<Result> wrong =
           shown
-              .fault(server.host())
+              .findFault(server.host())
               .<Result>map(Refused::new)
-              .or(() -> shown.wrongDate().map(Expired::new));
+              .or(() -> shown.checkValidityDates().map(Expired::new));
       if (wrong.isPresent()) {
         return wrong.get();
       }
       return shown.equals(acceptedByLibpq.get(server))
           ? new Verified(shown)
-          : askLibpq(config, server, shown);
+          : verifyWithLibpq(config, server, shown);
     } catch (IOException e) {
       return new Silent();
     }
   }
 
   /** The WAL receiver uses libpq, which may be stricter than Java but does not say why. */
-  private Result askLibpq(LocalServerSettings config, Address server, ServerCertificate shown)
-      throws IOException {
+  private Result verifyWithLibpq(
+      LocalServerSettings config, Address server, ServerCertificate shown) throws IOException {
     ConnInfo plain =
         new ConnInfo(Map.of("host", server.host()))
             .with("port", Integer.toString(server.port()))
             .with("user", config.replication().user())
             .with("dbname", OwnDatabase.NAME);
-    ConnInfo verifying = plain.withAll(config.tlsDirectory().verifyingOptions());
+    ConnInfo verifying = plain.withAll(config.tlsDirectory().buildVerifyingOptions());
     // A server that is just starting must not count as one with a wrong certificate.
     if (!isReady(config, plain)) {
       return new Silent();
@@ -71,16 +71,16 @@ final class ServerVerifier {
     }
     return isReady(config, plain)
         ? new Refused(
-            "libpq refuses its certificate (to see why: psql \"%s\")".formatted(verifying.text()))
+            "libpq refuses its certificate (to see why: psql \"%s\")".formatted(verifying.format()))
         : new Silent();
   }
 
   private static boolean isReady(LocalServerSettings config, ConnInfo server) {
     return ProgramRunner.run(
             List.of(
-                config.program("pg_isready").toString(),
+                config.programPath("pg_isready").toString(),
                 "--timeout=0",
-                "--dbname=" + server.text()),
+                "--dbname=" + server.format()),
             "",
             LIMIT)
         .succeeded();

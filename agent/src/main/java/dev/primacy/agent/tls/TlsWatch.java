@@ -39,16 +39,16 @@ import org.slf4j.LoggerFactory;
  */
 public final class TlsWatch implements AutoCloseable {
   private static final Logger LOGGER = LoggerFactory.getLogger(TlsWatch.class);
-  private static final Duration PAUSE = Duration.ofSeconds(10);
-  private static final Duration SHORT_PAUSE = Duration.ofSeconds(2);
+  private static final Duration INTERVAL = Duration.ofSeconds(10);
+  private static final Duration SHORT_INTERVAL = Duration.ofSeconds(2);
   private static final String NO_ANSWER = ": it does not answer";
 
   private final LocalInstance instance;
-  private final BackgroundTask rounds = BackgroundTask.named("postgres-tls");
+  private final BackgroundTask rounds = BackgroundTask.create("postgres-tls");
   private final ServerVerifier verifier = new ServerVerifier();
   private volatile Map<String, String> nodes = Map.of();
   private volatile List<ServerFinding> findings = List.of();
-  private Deadline withoutStream = Deadline.in(SHORT_PAUSE);
+  private Deadline withoutStream = Deadline.after(SHORT_INTERVAL);
   private boolean closed;
 
   public TlsWatch(LocalInstance instance) {
@@ -71,7 +71,7 @@ public final class TlsWatch implements AutoCloseable {
     return findings;
   }
 
-  public boolean refuses(String node) {
+  public boolean refusesCertificateOf(String node) {
     return findings.stream()
         .anyMatch(
             f -> f.getKind() == SERVER_FINDING_KIND_UNVERIFIED_SERVER && f.getName().equals(node));
@@ -90,12 +90,12 @@ public final class TlsWatch implements AutoCloseable {
       return List.of();
     }
     if (mode == PostgresTls.Mode.OPTIONAL) {
-      directory.encrypt(false);
+      directory.setEncrypted(false);
     }
     if (mode != PostgresTls.Mode.AUTO) {
-      directory.require(false);
+      directory.setRequired(false);
     } else if (!directory.isDecided()) {
-      directory.require(!hasRunWithoutTls(config));
+      directory.setRequired(!hasRunWithoutTls(config));
     }
     return ServerTlsSettings.of(config)
         .map(tls -> CertificateInstaller.install(config, tls))
@@ -105,11 +105,11 @@ public final class TlsWatch implements AutoCloseable {
   private static boolean hasRunWithoutTls(LocalServerSettings config) throws IOException {
     boolean hasRun =
         Files.exists(config.passFile())
-            || config.directory().contents() instanceof DataDirectory.Contents.Data;
+            || config.directory().inspectContents() instanceof DataDirectory.Contents.Data;
     return hasRun
         && !DurableFiles.read(config.hbaFile())
             .orElse("")
-            .contains(ServerTlsSettings.rejection(config));
+            .contains(ServerTlsSettings.buildPlaintextRejectRule(config));
   }
 
   /** Begins the next round if it is due. Nobody waits for it. */
@@ -119,13 +119,13 @@ public final class TlsWatch implements AutoCloseable {
             ? standby.upstream().flatMap(upstream -> Address.parse(upstream.address()))
             : Optional.empty();
     if (unreached.isEmpty()) {
-      withoutStream = Deadline.in(SHORT_PAUSE);
+      withoutStream = Deadline.after(SHORT_INTERVAL);
     } else if (withoutStream.hasPassed()) {
-      withoutStream = Deadline.in(SHORT_PAUSE);
+      withoutStream = Deadline.after(SHORT_INTERVAL);
       checkSoon();
     }
     rounds.start(
-        findings.isEmpty() ? PAUSE : SHORT_PAUSE,
+        findings.isEmpty() ? INTERVAL : SHORT_INTERVAL,
         () -> instance.gate().run(ChangeKind.STATE_DIRECTORY, () -> check(unreached)));
   }
 
@@ -133,7 +133,7 @@ public final class TlsWatch implements AutoCloseable {
     LocalServerSettings config = instance.config();
     List<ServerFinding> found = new ArrayList<>();
     try {
-      updateFiles().forEach(problem -> found.add(problem(problem)));
+      updateFiles().forEach(problem -> found.add(buildProblem(problem)));
       if (config.tls().mode() != PostgresTls.Mode.OFF) {
         if (unreached.isPresent()) {
           // Its certificate may just have expired. This also works without managers.
@@ -142,13 +142,15 @@ public final class TlsWatch implements AutoCloseable {
         found.addAll(checkNodes(config));
       }
     } catch (IOException e) {
-      found.add(problem("the files for PostgreSQL's TLS cannot be updated: " + FailureText.of(e)));
+      found.add(
+          buildProblem(
+              "the files for PostgreSQL's TLS cannot be updated: " + FailureText.describe(e)));
     }
     found.stream()
         .filter(one -> !findings.contains(one))
         .forEach(one -> LOGGER.warn("{}", Findings.describe(one)));
     if (findings.isEmpty() && !found.isEmpty() && !rounds.isDue()) {
-      rounds.postpone(SHORT_PAUSE);
+      rounds.postpone(SHORT_INTERVAL);
     }
     findings = List.copyOf(found);
   }
@@ -164,25 +166,27 @@ public final class TlsWatch implements AutoCloseable {
       boolean isHere = address.filter(a -> a.host().equals(config.tls().host())).isPresent();
       switch (address.isEmpty() ? new ServerVerifier.Silent() : verify(config, address.get())) {
         case ServerVerifier.Verified(ServerCertificate certificate) -> {
-          if (isHere && certificate.endsSoon()) {
-            found.add(badDate(name, "its certificate or its CA expires at " + certificate.end()));
+          if (isHere && certificate.expiresSoon()) {
+            found.add(
+                describeBadDate(
+                    name, "its certificate or its CA expires at " + certificate.validUntil()));
           }
         }
         case ServerVerifier.Expired(String reason) -> {
           obstacles.add(name + ": " + reason);
-          found.add(badDate(name, reason));
+          found.add(describeBadDate(name, reason));
         }
         case ServerVerifier.Refused(String reason) -> {
           obstacles.add(name + ": " + reason);
           if (required) {
-            found.add(unverified(name, reason));
+            found.add(describeUnverifiedServer(name, reason));
           }
         }
         case ServerVerifier.Silent _ -> obstacles.add(name + NO_ANSWER);
       }
     }
     if (!required && !all.isEmpty()) {
-      requireUnless(obstacles).ifPresent(found::add);
+      requireTlsUnless(obstacles).ifPresent(found::add);
     }
     return found;
   }
@@ -193,31 +197,31 @@ public final class TlsWatch implements AutoCloseable {
     boolean expired = result instanceof ServerVerifier.Expired;
     synchronized (this) {
       if (!closed && (expired || result instanceof ServerVerifier.Verified)) {
-        config.tlsDirectory().noteExpired(server, expired);
+        config.tlsDirectory().recordExpired(server, expired);
       }
     }
     return result;
   }
 
   /** Any node may be the next primary, so one that cannot be verified is reason enough to wait. */
-  private synchronized Optional<ServerFinding> requireUnless(List<String> obstacles)
+  private synchronized Optional<ServerFinding> requireTlsUnless(List<String> obstacles)
       throws IOException {
     LocalServerSettings config = instance.config();
     if (config.tls().mode() != PostgresTls.Mode.AUTO) {
       return Optional.of(
-          notRequired(
+          describeTlsNotRequired(
               "until agent.postgres.tls.mode is auto",
               "set that on its host, then: primacy reload"));
     }
     if (!obstacles.isEmpty()) {
       return Optional.of(
-          notRequired(
+          describeTlsNotRequired(
               "until it can verify PostgreSQL on all nodes (%s)"
                   .formatted(String.join("; ", obstacles)),
               chooseRemedy(obstacles)));
     }
     if (!closed) {
-      config.tlsDirectory().require(true);
+      config.tlsDirectory().setRequired(true);
       LOGGER.info("all nodes have a valid certificate, so replication requires TLS from now on");
     }
     return Optional.empty();
@@ -233,7 +237,7 @@ public final class TlsWatch implements AutoCloseable {
         : "set agent.postgres.tls.cert_file on those hosts to a certificate that all nodes trust: see docs/guides/security.md";
   }
 
-  private ServerFinding notRequired(String until, String remedy) {
+  private ServerFinding describeTlsNotRequired(String until, String remedy) {
     return Findings.warning(
         SERVER_FINDING_KIND_TLS_NOT_REQUIRED,
         "",
@@ -244,7 +248,7 @@ public final class TlsWatch implements AutoCloseable {
         remedy);
   }
 
-  private static ServerFinding unverified(String node, String reason) {
+  private static ServerFinding describeUnverifiedServer(String node, String reason) {
     return Findings.problem(
         SERVER_FINDING_KIND_UNVERIFIED_SERVER,
         node,
@@ -254,7 +258,7 @@ public final class TlsWatch implements AutoCloseable {
         "give it a certificate with its name from a CA that all nodes trust: see docs/guides/security.md");
   }
 
-  private static ServerFinding badDate(String node, String reason) {
+  private static ServerFinding describeBadDate(String node, String reason) {
     return Findings.problem(
         SERVER_FINDING_KIND_CERTIFICATE,
         "",
@@ -263,7 +267,7 @@ public final class TlsWatch implements AutoCloseable {
         "renew the certificate");
   }
 
-  private static ServerFinding problem(String sentence) {
+  private static ServerFinding buildProblem(String sentence) {
     return Findings.problem(
         SERVER_FINDING_KIND_CERTIFICATE,
         "",

@@ -43,7 +43,7 @@ public final class BackupVerifier implements AutoCloseable {
 
   private final Host host;
   private final Path file;
-  private final BackgroundTask worker = BackgroundTask.named("backup-verify");
+  private final BackgroundTask worker = BackgroundTask.create("backup-verify");
   private volatile Verifications known =
       Verifications.getDefaultInstance(); // written under this lock
   private volatile Optional<String> cancelled = Optional.empty();
@@ -64,7 +64,7 @@ public final class BackupVerifier implements AutoCloseable {
   /** Loads the saved results, and begins to remove what an earlier agent has left. */
   public BackupVerifier(Host host) {
     this.host = host;
-    this.file = AgentFile.VERIFICATIONS.in(host.config().get());
+    this.file = AgentFile.VERIFICATIONS.pathIn(host.config().get());
     load();
     if (known.hasOwn()) {
       Verification last = known.getOwn();
@@ -77,16 +77,16 @@ public final class BackupVerifier implements AutoCloseable {
   }
 
   /** Takes the newest results of other nodes. */
-  public synchronized void learn(Verifications others) {
+  public synchronized void mergeResults(Verifications others) {
     Verifications before = known;
-    known = withNewest(before, others);
+    known = mergeNewest(before, others);
     if (!known.equals(before) && !worker.isShutDown()) {
       worker.enqueue(this::save);
     }
   }
 
-  private static Verifications withNewest(Verifications own, Verifications others) {
-    Verifications newest = VerificationResults.newest(List.of(others, own), _ -> true);
+  private static Verifications mergeNewest(Verifications own, Verifications others) {
+    Verifications newest = VerificationResults.findNewest(List.of(others, own), _ -> true);
     return own.hasOwn() ? newest.toBuilder().setOwn(own.getOwn()).build() : newest;
   }
 
@@ -112,10 +112,10 @@ public final class BackupVerifier implements AutoCloseable {
   }
 
   private synchronized void publish(Verification run) {
-    known = withNewest(known.toBuilder().setOwn(run).build(), known);
+    known = mergeNewest(known.toBuilder().setOwn(run).build(), known);
   }
 
-  private synchronized void progress(String message) {
+  private synchronized void publishProgress(String message) {
     if (known.getOwn().getPhase() == VERIFICATION_PHASE_RUNNING) {
       publish(known.getOwn().toBuilder().setMessage(message).build());
     }
@@ -127,28 +127,30 @@ public final class BackupVerifier implements AutoCloseable {
     fail(run, "a bug has ended it; see the agent's log", "");
     try {
       DurableFiles.write(file, known.toByteArray()); // tells the next agent where the copy is
-      new TrialRestore(host, () -> cancelled.isPresent(), this::progress).run(run);
+      new TrialRestore(host, () -> cancelled.isPresent(), this::publishProgress).run(run);
       run.setPhase(VERIFICATION_PHASE_SUCCEEDED).clearMessage();
     } catch (VerificationFailure e) {
-      fail(run, FailureText.of(e), e.output());
+      fail(run, FailureText.describe(e), e.output());
     } catch (IOException | UncheckedIOException e) {
-      fail(run, FailureText.of(e), "");
+      fail(run, FailureText.describe(e), "");
     } finally {
       cancelled.ifPresent(
           why -> run.setPhase(VERIFICATION_PHASE_CANCELLED).setMessage(why).clearOutput());
-      progress("removing the copy");
+      publishProgress("removing the copy");
       removeCopy(run);
-      end(run.setTotalMillis(TrialRestore.millisSince(began)));
+      finish(run.setTotalMillis(TrialRestore.millisSince(began)));
     }
   }
 
   private static void fail(Verification.Builder run, String message, String output) {
     run.setPhase(VERIFICATION_PHASE_FAILED)
-        .setMessage(printable(message))
-        .setOutput(printable(output.substring(Math.max(0, output.length() - LONGEST_OUTPUT))));
+        .setMessage(stripControlCharacters(message))
+        .setOutput(
+            stripControlCharacters(
+                output.substring(Math.max(0, output.length() - LONGEST_OUTPUT))));
   }
 
-  private static String printable(String text) {
+  private static String stripControlCharacters(String text) {
     return text.replaceAll("\\p{Cc}+", " ");
   }
 
@@ -157,7 +159,7 @@ public final class BackupVerifier implements AutoCloseable {
         last.toBuilder().setPhase(VERIFICATION_PHASE_CANCELLED).setMessage(AGENT_ENDED);
     removeCopy(run);
     if (last.getPhase() == VERIFICATION_PHASE_RUNNING) {
-      end(run);
+      finish(run);
     }
   }
 
@@ -170,18 +172,18 @@ public final class BackupVerifier implements AutoCloseable {
           "%sthe copy could not be removed (%s); delete %s"
               .formatted(
                   run.getMessage().isEmpty() ? "" : run.getMessage() + "; also, ",
-                  FailureText.of(e),
+                  FailureText.describe(e),
                   run.getDirectory()),
           run.getOutput());
     }
   }
 
-  private void end(Verification.Builder run) {
+  private void finish(Verification.Builder run) {
     if (run.getPhase() == VERIFICATION_PHASE_SUCCEEDED) {
       LOGGER.info(
           "{} has verified the newest backup in {}",
           run.getNode(),
-          Amounts.millis(run.getTotalMillis()));
+          Amounts.formatMillis(run.getTotalMillis()));
     } else {
       LOGGER.warn(
           "{} has not verified the backup: {}{}",
@@ -202,7 +204,7 @@ public final class BackupVerifier implements AutoCloseable {
       LOGGER.warn(
           "cannot read {}, so the other agents supply the last verifications: {}",
           file,
-          FailureText.of(e));
+          FailureText.describe(e));
     }
   }
 
@@ -210,7 +212,7 @@ public final class BackupVerifier implements AutoCloseable {
     try {
       DurableFiles.write(file, known.toByteArray());
     } catch (IOException e) {
-      LOGGER.warn("cannot save the last verifications in {}: {}", file, FailureText.of(e));
+      LOGGER.warn("cannot save the last verifications in {}: {}", file, FailureText.describe(e));
     }
   }
 
@@ -225,7 +227,7 @@ public final class BackupVerifier implements AutoCloseable {
   }
 
   /** Returns the directory for a node's copy. Several agents may share a scratch directory. */
-  public static Path directoryIn(Path scratch, ClusterId cluster, NodeId node) {
+  public static Path resolveCopyDirectory(Path scratch, ClusterId cluster, NodeId node) {
     return scratch.resolve(ScratchCopy.PREFIX + cluster + "." + node);
   }
 }

@@ -65,32 +65,32 @@ final class CopyServer {
     configure(target, deadline);
     ReplayLog log = new ReplayLog(target);
     Deadline watched =
-        Deadline.in(
+        Deadline.after(
             deadline.remaining(),
             () -> {
-              progress.accept(log.progress());
-              return (deadline.isGivenUp() || log.isStalled()) && hasIgnoredQuit();
+              progress.accept(log.describeProgress());
+              return (deadline.isCancelled() || log.isStalled()) && hasIgnoredQuit();
             });
     ShellCommand.Ended ended =
         new ShellCommand(START)
             .withArguments(
-                List.of(live.program("postgres").toString(), "-D", copy.root().toString()))
-            .with(copy.environment())
-            .onLine(log::read)
+                List.of(live.programPath("postgres").toString(), "-D", copy.root().toString()))
+            .withEnvironment(copy.buildEnvironment())
+            .onLine(log::parseLine)
             .awaitAllOutput()
             .run(watched);
     copy.stopServer();
-    log.ended(ended);
+    log.onServerExit(ended);
     return log;
   }
 
   /** A server that is killed leaves its shared memory segment behind, so it is asked first. */
   private boolean hasIgnoredQuit() {
     if (quitting == null) {
-      quitting = Deadline.in(QUIT);
+      quitting = Deadline.after(QUIT);
     }
     try {
-      Postmaster.of(copy.data().path()).ifPresent(server -> server.signal(Libc.SIGQUIT));
+      Postmaster.of(copy.dataDirectory().path()).ifPresent(server -> server.signal(Libc.SIGQUIT));
       return quitting.hasPassed();
     } catch (IOException e) {
       return true;
@@ -99,28 +99,29 @@ final class CopyServer {
 
   private void configure(TargetCommits.Commit target, Deadline deadline) throws IOException {
     long prepared = 0;
-    for (DataDirectory data : List.of(copy.data(), live.directory())) {
+    for (DataDirectory data : List.of(copy.dataDirectory(), live.directory())) {
       prepared =
           Math.max(
-              prepared, ControlData.of(live, data, deadline).number("max_prepared_xacts setting"));
+              prepared, ControlData.of(live, data, deadline).getLong("max_prepared_xacts setting"));
     }
     Map<String, String> own =
         Map.of(
-            "data_directory", copy.data().path().toString(),
-            "restore_command", restoreCommand(),
+            "data_directory", copy.dataDirectory().path().toString(),
+            "restore_command", buildRestoreCommand(),
             "recovery_target_name", target.restorePoint(),
             "max_prepared_transactions", Long.toString(prepared));
     DurableFiles.write(
-        copy.root().resolve("postgresql.conf"), AutoConf.parse(SETTINGS).with(own).text());
+        copy.root().resolve("postgresql.conf"), AutoConf.parse(SETTINGS).with(own).format());
     DurableFiles.write(copy.root().resolve("pg_hba.conf"), "local all all reject\n");
     DurableFiles.write(copy.root().resolve("pg_ident.conf"), "");
   }
 
   /** pgBackRest takes PostgreSQL's relative %p only in the live data directory. */
-  private String restoreCommand() {
+  private String buildRestoreCommand() {
     String command = live.cluster().postgres().backup().restoreCommand().orElse("false");
     String marked =
-        ShellCommand.fill(command, Map.of('f', "\0f", 'p', copy.data().path() + "/\0p"));
+        ShellCommand.fillPlaceholders(
+            command, Map.of('f', "\0f", 'p', copy.dataDirectory().path() + "/\0p"));
     return "echo " + ReplayLog.FETCHING + "%f; " + marked.replace("%", "%%").replace('\0', '%');
   }
 }

@@ -27,7 +27,7 @@ final class ReplayLog {
   private static final int TIMELINE_DIGITS = 8;
 
   private final TargetCommits.Commit target;
-  private Deadline patience = Deadline.in(LONGEST_FILE);
+  private Deadline patience = Deadline.after(LONGEST_FILE);
   private String segment = "";
   private boolean isSegmentRestored;
   private int newestHistory = 1;
@@ -39,7 +39,7 @@ final class ReplayLog {
     this.target = target;
   }
 
-  synchronized void read(String line) {
+  synchronized void parseLine(String line) {
     Matcher asked = ASKED.matcher(line);
     Matcher restored = RESTORED.matcher(line);
     Matcher failed = FATAL.matcher(line);
@@ -49,10 +49,10 @@ final class ReplayLog {
         segment = asked.group(1);
         isSegmentRestored = false;
       }
-      patience = Deadline.in(LONGEST_FILE);
+      patience = Deadline.after(LONGEST_FILE);
     } else if (restored.find()) {
       isSegmentRestored |= restored.group(1).equals(segment);
-      newestHistory = Math.max(newestHistory, WalFileNames.timelineOf(restored.group(1)));
+      newestHistory = Math.max(newestHistory, WalFileNames.parseTimeline(restored.group(1)));
     } else if (fatal.isEmpty() && failed.matches() && !line.contains("the database system is")) {
       fatal = failed.group(1);
     }
@@ -60,7 +60,7 @@ final class ReplayLog {
         line.contains("recovery stopping at restore point \"" + target.restorePoint());
   }
 
-  synchronized void ended(ShellCommand.Ended server) {
+  synchronized void onServerExit(ShellCommand.Ended server) {
     output = fatal.isEmpty() ? server.output() : fatal;
   }
 
@@ -76,20 +76,20 @@ final class ReplayLog {
     return patience.hasPassed();
   }
 
-  synchronized String progress() {
+  synchronized String describeProgress() {
     return "replaying the archive: %sup to WAL file %s"
         .formatted(segment.isEmpty() ? "" : "at " + segment + ", ", target.walFile());
   }
 
   /** Returns the WAL file for lack of which replay has ended. */
-  synchronized Optional<String> missingFile() {
+  synchronized Optional<String> findMissingFile() {
     return !segment.isEmpty() && !isSegmentRestored && END_OF_WAL.matcher(fatal).find()
         ? Optional.of(segment)
         : Optional.empty();
   }
 
   /** Says why the target was not reached. */
-  synchronized VerificationFailure failure(DataDirectory copy, HistoryFiles live)
+  synchronized VerificationFailure explainFailure(DataDirectory copy, HistoryFiles live)
       throws IOException {
     if (isStalled()) {
       return new VerificationFailure(
@@ -101,8 +101,8 @@ final class ReplayLog {
       return new VerificationFailure(
           "a tablespace was created after the backup, and the copy must not write into its live directory; take a new backup");
     }
-    int followed = Math.max(newestHistory, copy.checkpointTimeline());
-    if (followed > target.timeline() || isForeign(followed, copy.history(), live)) {
+    int followed = Math.max(newestHistory, copy.readCheckpointTimeline());
+    if (followed > target.timeline() || isForeign(followed, copy.historyFiles(), live)) {
       return new VerificationFailure(
           "a restore would get wrong data: it follows timeline %1$d of the archive, which is not the history of the primary (timeline %2$d); stop any restored server that archives there, move to a higher timeline with primacy switchover, and take a new backup"
               .formatted(followed, target.timeline()));
@@ -117,7 +117,9 @@ final class ReplayLog {
           output);
     }
     Optional<String> missing =
-        followed < target.timeline() ? Optional.of(HistoryFiles.name(followed + 1)) : missingFile();
+        followed < target.timeline()
+            ? Optional.of(HistoryFiles.fileName(followed + 1))
+            : findMissingFile();
     return new VerificationFailure(
         missing
             .map(
@@ -133,6 +135,6 @@ final class ReplayLog {
         && timeline > 1
         && copy.exists(timeline)
         && live.exists(timeline)
-        && !copy.forks(timeline).equals(live.forks(timeline));
+        && !copy.readForks(timeline).equals(live.readForks(timeline));
   }
 }

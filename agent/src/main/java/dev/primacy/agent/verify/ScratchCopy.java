@@ -43,28 +43,28 @@ record ScratchCopy(Path root) {
           "tablespace_map",
           "pg_replslot");
 
-  DataDirectory data() {
+  DataDirectory dataDirectory() {
     return new DataDirectory(root.resolve("data"));
   }
 
-  Path tablespaces() {
+  Path tablespacesDirectory() {
     return root.resolve("tablespaces");
   }
 
-  private Path links() {
-    return data().path().resolve("pg_tblspc");
+  private Path tablespaceLinksDirectory() {
+    return dataDirectory().path().resolve("pg_tblspc");
   }
 
   /**
    * Overrides the file that pgBackRest shares with the live server. By that file it may restore
    * tablespaces and links to their live paths, and use the live archiver's lock and queue.
    */
-  Map<String, String> environment() {
+  Map<String, String> buildEnvironment() {
     return Map.of(
         "PGBACKREST_PG1_PATH",
-        data().path().toString(),
+        dataDirectory().path().toString(),
         "PGBACKREST_TABLESPACE_MAP_ALL",
-        tablespaces().toString(),
+        tablespacesDirectory().toString(),
         "PGBACKREST_LINK_ALL",
         "n",
         "PGBACKREST_ARCHIVE_ASYNC",
@@ -78,24 +78,24 @@ record ScratchCopy(Path root) {
     try {
       // Any other missing parent is not created: its disk may not be mounted.
       ReplacementPaths paths = ReplacementPaths.of(live);
-      if (parent.equals(paths.work())) {
+      if (parent.equals(paths.workDirectory())) {
         paths.createWork();
       } else if (parent.toRealPath().startsWith(live.dataDir().toRealPath())) {
         throw new IOException("it is inside the data directory");
       }
       remove();
-      for (Path directory : List.of(root, data().path(), tablespaces())) {
+      for (Path directory : List.of(root, dataDirectory().path(), tablespacesDirectory())) {
         Files.createDirectory(directory, PosixFilePermissions.asFileAttribute(PRIVATE));
       }
     } catch (IOException e) {
       throw new VerificationFailure(
           "the copy cannot be made in %s (%s); set agent.scratch_dir to a directory in which the agent's user may write"
-              .formatted(parent, FailureText.of(e)));
+              .formatted(parent, FailureText.describe(e)));
     }
   }
 
   void requireBackupOf(long systemId) throws VerificationFailure, IOException {
-    if (!(data().contents() instanceof DataDirectory.Contents.Data(long found))) {
+    if (!(dataDirectory().inspectContents() instanceof DataDirectory.Contents.Data(long found))) {
       throw new VerificationFailure(
           "no backup was restored: backup.verify_command succeeded, but left no data directory; make sure that there is a backup, and that the command restores it into the directory that it is given");
     }
@@ -108,10 +108,10 @@ record ScratchCopy(Path root) {
 
   /** Removes all by which a server on the copy could write elsewhere, or act as a node. */
   void isolate(LocalServerSettings live) throws VerificationFailure, IOException {
-    Path data = data().path();
-    if (!isInside(data().controlFile())
-        || !isInside(links())
-        || (int) Files.getAttribute(data().controlFile(), "unix:nlink") > 1) {
+    Path data = dataDirectory().path();
+    if (!isInside(dataDirectory().controlFile())
+        || !isInside(tablespaceLinksDirectory())
+        || (int) Files.getAttribute(dataDirectory().controlFile(), "unix:nlink") > 1) {
       throw new VerificationFailure(
           "the copy was not started, because it consists of links, and replay would change the original; let backup.verify_command copy the files");
     }
@@ -137,19 +137,20 @@ record ScratchCopy(Path root) {
     Files.createFile(data.resolve("recovery.signal"));
     // Replay of CREATE TABLESPACE would link the live directory here. Before it fails to do so, it
     // gives that directory the permissions of the data directory.
-    Files.setPosixFilePermissions(links(), PosixFilePermissions.fromString("r-x------"));
+    Files.setPosixFilePermissions(
+        tablespaceLinksDirectory(), PosixFilePermissions.fromString("r-x------"));
     Files.setPosixFilePermissions(data, Files.getPosixFilePermissions(live.dataDir()));
   }
 
   /** PostgreSQL would make the links in tablespace_map anew, with their live paths. */
   private void requireOwnTablespaces() throws VerificationFailure, IOException {
-    SortedSet<String> all = new TreeSet<>(DurableFiles.names(links()));
-    DurableFiles.read(data().path().resolve("tablespace_map"))
+    SortedSet<String> all = new TreeSet<>(DurableFiles.listNames(tablespaceLinksDirectory()));
+    DurableFiles.read(dataDirectory().path().resolve("tablespace_map"))
         .orElse("")
         .lines()
         .forEach(line -> all.add(line.split(" ", 2)[0]));
     for (String oid : all) {
-      if (!isInside(links().resolve(oid))) {
+      if (!isInside(tablespaceLinksDirectory().resolve(oid))) {
         throw new VerificationFailure(
             "the copy was not started, because its tablespace %1$s is missing or outside the scratch directory; let backup.verify_command restore it below %%t, with a link at %%d/pg_tblspc/%1$s"
                 .formatted(oid));
@@ -168,8 +169,8 @@ record ScratchCopy(Path root) {
       return;
     }
     stopServer();
-    if (isInside(links())) {
-      Files.setPosixFilePermissions(links(), PRIVATE);
+    if (isInside(tablespaceLinksDirectory())) {
+      Files.setPosixFilePermissions(tablespaceLinksDirectory(), PRIVATE);
     }
     DurableFiles.deleteTree(root);
   }
@@ -177,13 +178,13 @@ record ScratchCopy(Path root) {
   /** A restored postmaster.pid may name the live server, so only the working directory counts. */
   void stopServer() throws IOException {
     Path real = root.toRealPath();
-    Deadline deadline = Deadline.in(LONGEST_STOP);
+    Deadline deadline = Deadline.after(LONGEST_STOP);
     while (true) {
       List<ProcessHandle> left =
-          RunningProcesses.all().stream()
+          RunningProcesses.listAll().stream()
               .filter(process -> process.name().equals("postgres"))
               .filter(process ->
-                  RunningProcesses.workingDirectory(process.pid())
+                  RunningProcesses.readWorkingDirectory(process.pid())
                       .filter(place -> place.startsWith(real))
                       .isPresent())
               .flatMap(process -> ProcessHandle.of(process.pid()).stream())

@@ -26,8 +26,8 @@ final class TargetCommits {
   private static final Duration PRIMARY_PATIENCE = Duration.ofMinutes(5);
   private static final Duration USUAL_WAIT = Duration.ofSeconds(5);
   private static final Duration LONGEST_FETCH = Duration.ofMinutes(2);
-  private static final Duration SHORTEST_PAUSE = Duration.ofMillis(50);
-  private static final Duration LONGEST_PAUSE = Duration.ofSeconds(2);
+  private static final Duration SHORTEST_INTERVAL = Duration.ofMillis(50);
+  private static final Duration LONGEST_INTERVAL = Duration.ofSeconds(2);
   private static final String NO_RIGHT = "42501";
 
   private final BackupVerifier.Host host;
@@ -42,7 +42,7 @@ final class TargetCommits {
    */
   record Commit(long transaction, String restorePoint, String walFile) {
     int timeline() {
-      return WalFileNames.timelineOf(walFile);
+      return WalFileNames.parseTimeline(walFile);
     }
   }
 
@@ -53,10 +53,10 @@ final class TargetCommits {
   }
 
   /** Returns a new commit that the archive has. After a change of primary it makes another one. */
-  Commit archived() throws VerificationFailure, IOException {
+  Commit commitAndAwaitArchive() throws VerificationFailure, IOException {
     while (true) {
       progress.accept("making a commit on the primary");
-      Commit commit = onPrimary(TargetCommits::commit);
+      Commit commit = runOnPrimary(TargetCommits::commit);
       progress.accept("waiting until the archive has that commit: WAL file " + commit.walFile());
       if (awaitArchive(commit)) {
         return commit;
@@ -66,9 +66,10 @@ final class TargetCommits {
 
   private static Commit commit(Statement primary) throws SQLException {
     String name = "primacy-verify-" + UUID.randomUUID();
-    String transaction = text(primary, "select pg_current_xact_id()");
+    String transaction = queryString(primary, "select pg_current_xact_id()");
     String file =
-        text(primary, "select pg_walfile_name(pg_create_restore_point('%s'))".formatted(name));
+        queryString(
+            primary, "select pg_walfile_name(pg_create_restore_point('%s'))".formatted(name));
     primary.execute("select pg_switch_wal()");
     return new Commit(Long.parseLong(transaction), name, file);
   }
@@ -76,7 +77,7 @@ final class TargetCommits {
   /** Returns false if the primary has changed first. */
   private boolean awaitArchive(Commit commit) throws VerificationFailure, IOException {
     Duration limit = host.config().get().cluster().postgres().backup().maxArchiveDelay();
-    Deadline patience = deadline.orIn(limit);
+    Deadline patience = deadline.limitTo(limit);
     long began = System.nanoTime();
     while (true) {
       boolean isLast = patience.hasPassed();
@@ -92,20 +93,20 @@ final class TargetCommits {
 
         throw new VerificationFailure(
             "a restore would lack the newest commits, because WAL file %s was not in the archive after %s (backup.max_archive_delay): %s"
-                .formatted(commit.walFile(), Units.formatTime(limit), whyNotArchived(commit)));
+                .formatted(commit.walFile(), Units.formatTime(limit), explainNotArchived(commit)));
       }
       if (System.nanoTime() - began > USUAL_WAIT.toNanos()) {
         progress.accept(
             "waiting for up to %s until the archive has WAL file %s: %s"
-                .formatted(Units.formatTime(limit), commit.walFile(), whyNotArchived(commit)));
+                .formatted(Units.formatTime(limit), commit.walFile(), explainNotArchived(commit)));
       }
-      pause(began);
+      backOff(began);
     }
   }
 
-  private String whyNotArchived(Commit commit) throws VerificationFailure {
-    return onPrimary(primary ->
-        text(
+  private String explainNotArchived(Commit commit) throws VerificationFailure {
+    return runOnPrimary(primary ->
+        queryString(
             primary,
             """
             select case
@@ -122,8 +123,9 @@ final class TargetCommits {
   }
 
   boolean hasPrimaryChanged(Commit commit) throws VerificationFailure {
-    return WalFileNames.timelineOf(
-            onPrimary(primary -> text(primary, "select pg_walfile_name(pg_current_wal_lsn())")))
+    return WalFileNames.parseTimeline(
+            runOnPrimary(
+                primary -> queryString(primary, "select pg_walfile_name(pg_current_wal_lsn())")))
         != commit.timeline();
   }
 
@@ -144,18 +146,18 @@ final class TargetCommits {
   private WalArchive.Answer fetch(String file) throws IOException {
     LocalServerSettings config = host.config().get();
     return new WalArchive(config.cluster().postgres().backup()::restoreCommand, config.dataDir())
-        .fetch(file, host.directory().resolve("fetched"), deadline.orIn(LONGEST_FETCH));
+        .fetch(file, host.directory().resolve("fetched"), deadline.limitTo(LONGEST_FETCH));
   }
 
   private interface Query<T> {
-    T ask(Statement primary) throws SQLException;
+    T run(Statement primary) throws SQLException;
   }
 
   /** Waits through a change of primary. */
-  private <T> T onPrimary(Query<T> query) throws VerificationFailure {
-    Deadline patience = deadline.orIn(PRIMARY_PATIENCE);
+  private <T> T runOnPrimary(Query<T> query) throws VerificationFailure {
+    Deadline patience = deadline.limitTo(PRIMARY_PATIENCE);
     String why = "the cluster has none";
-    for (long began = System.nanoTime(); !patience.hasPassed(); pause(began)) {
+    for (long began = System.nanoTime(); !patience.hasPassed(); backOff(began)) {
       Optional<Address> primary = host.primary().get();
       if (primary.isEmpty()) {
         continue;
@@ -163,14 +165,16 @@ final class TargetCommits {
       LocalServerSettings config = host.config().get();
       try (Connection connection = new CopySource(config, primary.get()).connect();
           Statement statement = connection.createStatement()) {
-        return query.ask(statement);
+        return query.run(statement);
       } catch (SQLException | IOException e) {
-        why = FailureText.of(e);
+        why = FailureText.describe(e);
         if (e instanceof SQLException refusal && NO_RIGHT.equals(refusal.getSQLState())) {
           throw new VerificationFailure(
               "the replication role lacks a right; run on the primary, in the database primacy: "
                   + String.join(
-                      "; ", CopySource.rights(SqlText.identifier(config.replication().user()))));
+                      "; ",
+                      CopySource.buildGrantStatements(
+                          SqlText.quoteIdentifier(config.replication().user()))));
         }
       }
     }
@@ -178,18 +182,18 @@ final class TargetCommits {
         "no commit could be made on the primary (%s); see: primacy status".formatted(why));
   }
 
-  private static String text(Statement statement, String query) throws SQLException {
+  private static String queryString(Statement statement, String query) throws SQLException {
     try (ResultSet row = statement.executeQuery(query)) {
       row.next();
       return row.getString(1);
     }
   }
 
-  private static void pause(long beganNanos) {
+  private static void backOff(long beganNanos) {
     LockSupport.parkNanos(
         Math.clamp(
             (System.nanoTime() - beganNanos) / 4,
-            SHORTEST_PAUSE.toNanos(),
-            LONGEST_PAUSE.toNanos()));
+            SHORTEST_INTERVAL.toNanos(),
+            LONGEST_INTERVAL.toNanos()));
   }
 }

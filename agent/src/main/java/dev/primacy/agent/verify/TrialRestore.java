@@ -45,7 +45,7 @@ final class TrialRestore {
     this.config = host.config().get();
     this.copy = new ScratchCopy(host.directory());
     this.progress = progress;
-    this.deadline = Deadline.in(LONGEST_RUN, () -> cancelled.getAsBoolean() || isDiskFull());
+    this.deadline = Deadline.after(LONGEST_RUN, () -> cancelled.getAsBoolean() || isDiskFull());
     this.commits = new TargetCommits(host, progress, deadline);
   }
 
@@ -55,19 +55,19 @@ final class TrialRestore {
       String command = verifyCommand();
       copy.create(config);
       long expected = requireSpace();
-      var _ = commits.archived(); // a stuck archiver shows now, and not after hours
+      var _ = commits.commitAndAwaitArchive(); // a stuck archiver shows now, and not after hours
       long began = System.nanoTime();
       restore(command, expected);
       run.setRestoreMillis(millisSince(began));
       copy.requireBackupOf(run.getSystemId());
       copy.isolate(config);
-      run.setRestoredBytes(size(copy.data().path()));
+      run.setRestoredBytes(measureSize(copy.dataDirectory().path()));
       replay(run);
     } catch (VerificationFailure | IOException e) {
       if (wasDiskFull) {
         throw new VerificationFailure(
             "it was stopped before it filled the disk of %s, where less than %s were left; %s"
-                .formatted(copy.root(), Amounts.bytes(reserve), MORE_SPACE));
+                .formatted(copy.root(), Amounts.formatBytes(reserve), MORE_SPACE));
       }
       throw e;
     }
@@ -83,11 +83,11 @@ final class TrialRestore {
             .orElseThrow(() ->
                 new VerificationFailure(
                     "this node does not have backup.verify_command yet; see why: primacy status"));
-    if (!(config.directory().contents() instanceof DataDirectory.Contents.Data)) {
+    if (!(config.directory().inspectContents() instanceof DataDirectory.Contents.Data)) {
       throw new VerificationFailure(
           "this node has no data, so the size of the copy is unknown; name another one with --node");
     }
-    if (!command.contains("%t") && !new Tablespaces(config.directory()).links().isEmpty()) {
+    if (!command.contains("%t") && !new Tablespaces(config.directory()).readLinks().isEmpty()) {
       throw new VerificationFailure(
           "backup.verify_command was not run, because it could overwrite the live tablespaces; let it restore them below %t, for pgBackRest with --tablespace-map-all=\"%t\"");
     }
@@ -95,7 +95,7 @@ final class TrialRestore {
   }
 
   private long requireSpace() throws VerificationFailure, IOException {
-    long needed = size(config.dataDir());
+    long needed = measureSize(config.dataDir());
     long spare =
         Math.min(
             Math.max(LEAST_RESERVE, needed / RESERVE_PART),
@@ -105,10 +105,10 @@ final class TrialRestore {
       throw new VerificationFailure(
           "nothing was restored: the copy needs about %s, and %s must stay free, but %s has only %s; %s"
               .formatted(
-                  Amounts.bytes(needed),
-                  Amounts.bytes(spare),
+                  Amounts.formatBytes(needed),
+                  Amounts.formatBytes(spare),
                   copy.root().getParent(),
-                  Amounts.bytes(free),
+                  Amounts.formatBytes(free),
                   MORE_SPACE));
     }
     reserve = spare;
@@ -124,7 +124,7 @@ final class TrialRestore {
   }
 
   /** Unlike Java, du knows how much a compressing file system really uses. */
-  private long size(Path data) throws IOException {
+  private long measureSize(Path data) throws IOException {
     // It also fails if a file vanishes meanwhile, but then still prints the sum.
     String sum =
         new ProgramRunner(
@@ -139,21 +139,28 @@ final class TrialRestore {
   }
 
   private void restore(String command, long expected) throws VerificationFailure {
-    BackgroundTask sizes = BackgroundTask.named("backup-size");
+    BackgroundTask sizes = BackgroundTask.create("backup-size");
     Deadline watched =
-        Deadline.in(
+        Deadline.after(
             deadline.remaining(),
             () -> {
               sizes.start(BETWEEN_SIZES, this::measureCopy);
               progress.accept(
                   "restoring the newest backup: %s of about %s"
-                      .formatted(Amounts.bytes(restoredBytes), Amounts.bytes(expected)));
-              return deadline.isGivenUp();
+                      .formatted(
+                          Amounts.formatBytes(restoredBytes), Amounts.formatBytes(expected)));
+              return deadline.isCancelled();
             });
     Map<Character, String> places =
-        Map.of('d', copy.data().path().toString(), 't', copy.tablespaces().toString());
+        Map.of(
+            'd',
+            copy.dataDirectory().path().toString(),
+            't',
+            copy.tablespacesDirectory().toString());
     ShellCommand.Ended ended =
-        new ShellCommand(ShellCommand.fill(command, places)).with(copy.environment()).run(watched);
+        new ShellCommand(ShellCommand.fillPlaceholders(command, places))
+            .withEnvironment(copy.buildEnvironment())
+            .run(watched);
     if (ended.failure().isPresent()) {
       throw new VerificationFailure(
           "no backup was restored: backup.verify_command %s; make sure that there is a backup, and that this host can read it"
@@ -164,7 +171,7 @@ final class TrialRestore {
 
   private void measureCopy() {
     try {
-      restoredBytes = size(copy.root());
+      restoredBytes = measureSize(copy.root());
     } catch (IOException e) {
       // The run has ended meanwhile.
     }
@@ -172,7 +179,7 @@ final class TrialRestore {
 
   private void replay(Verification.Builder run) throws VerificationFailure, IOException {
     for (int attempt = 1; ; attempt++) {
-      TargetCommits.Commit commit = commits.archived();
+      TargetCommits.Commit commit = commits.commitAndAwaitArchive();
       run.setTransaction(commit.transaction()).setWalFile(commit.walFile());
       long began = System.nanoTime();
       ReplayLog log = new CopyServer(host.config().get(), copy).replay(commit, progress, deadline);
@@ -183,14 +190,14 @@ final class TrialRestore {
         return;
       }
       // A failover may have taken the commit back, or the archive may have been down for a moment.
-      Optional<String> missing = log.missingFile();
+      Optional<String> missing = log.findMissingFile();
       boolean mayWorkNow =
           attempt < MOST_REPLAYS
               && !deadline.hasPassed()
               && (commits.hasPrimaryChanged(commit)
                   || (missing.isPresent() && commits.isArchived(missing.get())));
       if (!mayWorkNow) {
-        throw log.failure(copy.data(), config.directory().history());
+        throw log.explainFailure(copy.dataDirectory(), config.directory().historyFiles());
       }
     }
   }

@@ -39,7 +39,7 @@ final class AdoptedServers {
   private void introduce(TestServer server) {
     server.local.setNodes(
         all.stream().collect(Collectors.toMap(s -> s.node.name(), TestServer::address)));
-    server.local.noteGoal(new Goal.Observe(false, true));
+    server.local.setGoal(new Goal.Observe(false, true));
   }
 
   void restartAgent(TestServer server, LocalServerSettings config) {
@@ -102,7 +102,7 @@ final class AdoptedServers {
     Map<Path, String> files = new TreeMap<>();
     for (Path directory :
         List.of(server.config.dataDir(), DurableFiles.parentOf(server.config.configFile()))) {
-      for (String name : DurableFiles.names(directory)) {
+      for (String name : DurableFiles.listNames(directory)) {
         Path file = directory.resolve(name);
         if (Files.isRegularFile(file)) {
           files.put(file, DurableFiles.read(file).orElseThrow());

@@ -56,9 +56,10 @@ class AdoptionObstaclesIT {
       servers.takeOver(a);
       assertThat(a.sql(hash)).isEqualTo(before);
       assertThat(a.sql("show fsync")).isEqualTo("on");
-      a.local.noteGoal(new Goal.Observe(true, true));
+      a.local.setGoal(new Goal.Observe(true, true));
       a.does(new LocalEffect.LetGo(true));
-      assertThat(a.config.directory().autoConf().value("wal_retrieve_retry_interval")).isEmpty();
+      assertThat(a.config.directory().readAutoConf().getValue("wal_retrieve_retry_interval"))
+          .isEmpty();
     }
   }
 

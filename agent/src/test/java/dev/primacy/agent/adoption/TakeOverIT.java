@@ -88,7 +88,7 @@ class TakeOverIT {
               "drop the slot b on all nodes, once primacy_b has taken its place");
       assertThat(AdoptedServers.files(a)).isEqualTo(before);
       b.refuses(servers.effect(b)); // the primary has no role for it yet
-      assertThat(b.config.directory().token()).isEmpty();
+      assertThat(b.config.directory().readToken()).isEmpty();
       servers.takeOver(a, b);
       Map<Path, String> once = AdoptedServers.files(b);
       servers.takeOver(a, b);
@@ -96,13 +96,14 @@ class TakeOverIT {
       assertThat(b.sql("select pid from pg_stat_wal_receiver")).isEqualTo(receiver);
       assertThat(a.sql("show synchronous_standby_names")).isEqualTo("b");
 
-      a.does(new LoadRule(1, DurabilityRule.any(1, List.of(b.admission(2)))));
+      a.does(new LoadRule(1, DurabilityRule.anyOf(1, List.of(b.admission(2)))));
       Goal follow =
           new Goal.BeStandby(
               a.address(),
               b.admission(2),
               new MaxWalEndToFollow(a.primary().lineage(), Optional.empty()));
-      b.local.hurryThrough(new WritePause(follow, Deadline.in(Duration.ofHours(1))));
+      b.local.postponeUpkeepDuring(
+          new AdoptionWriteGap(follow, Deadline.after(Duration.ofHours(1))));
       assertThat(b.facts().limits()).as("settings are not reviewed while commits wait").isEmpty();
       servers.attach(b, 2);
       servers.until(() -> !b.facts().limits().isEmpty());
@@ -226,7 +227,7 @@ class TakeOverIT {
             .hasMessageContaining("rejects");
       }
       assertThat(b.sql("show primary_conninfo")).contains("sslmode='require'");
-      assertThat(a.local.check(a.config.cluster()).getProblemsList()).isEmpty();
+      assertThat(a.local.checkConfiguration(a.config.cluster()).getProblemsList()).isEmpty();
     }
   }
 
@@ -242,9 +243,9 @@ class TakeOverIT {
           "alter system set synchronous_commit = remote_apply");
       a.config.directory().removeStandbySignal();
       AdoptedServers.restart(a);
-      new StandbyNote(a.config.directory()).put();
+      new StandbyNote(a.config.directory()).write();
       Path backlog = Files.writeString(a.config.dataDir().resolve("primacy.backlog"), "old");
-      Path consent = Files.createFile(AgentFile.DELETE_OLD_DATA.in(a.config));
+      Path consent = Files.createFile(AgentFile.DELETE_OLD_DATA.pathIn(a.config));
       String rules = Files.readString(a.config.hbaFile());
       AdoptedServers servers = new AdoptedServers(a);
       servers.refuses(a, "synchronous_commit is remote_apply");
@@ -265,7 +266,9 @@ class TakeOverIT {
               true,
               false);
       servers.restartAgent(
-          a, a.config.in(new ClusterConfiguration(2, applying, PostgresConfiguration.NONE)));
+          a,
+          a.config.withClusterConfiguration(
+              new ClusterConfiguration(2, applying, PostgresConfiguration.NONE)));
       a.execute("create role ann login password 'x'");
 
       try (Connection ann = logIn(a, "ann");
@@ -280,7 +283,7 @@ class TakeOverIT {
         assertThat(show(ann, "synchronous_commit")).isEqualTo("remote_apply");
       }
       assertThat(a.config.hbaFile()).hasContent(rules);
-      assertThat(a.config.directory().autoConf().value("recovery_target_name")).isEmpty();
+      assertThat(a.config.directory().readAutoConf().getValue("recovery_target_name")).isEmpty();
       assertThat(a.details().getFindingsList()).isEmpty();
     }
   }
@@ -295,7 +298,7 @@ class TakeOverIT {
   }
 
   private static String show(Connection session, String name) throws SQLException {
-    return Queries.all(session, "show " + name, row -> row.getString(1)).getFirst();
+    return Queries.queryAll(session, "show " + name, row -> row.getString(1)).getFirst();
   }
 
   private static void giveCertificate(TestCa ca, TestServer... agents) throws Exception {

@@ -161,7 +161,7 @@ class BacklogKeeperIT {
     write(a, 2);
     await(() -> Files.size(hung) > 0);
 
-    a.local.noteGoal(new Goal.StopPrimary());
+    a.local.setGoal(new Goal.StopPrimary());
     a.does(new LocalEffect.StopCleanly());
     await(() -> a.facts().server() instanceof ObservedServer.Down ended && !ended.attached());
 
@@ -169,7 +169,7 @@ class BacklogKeeperIT {
     assertThat(ProcessHandle.of(Long.parseLong(Files.readString(hung).strip()))).isPresent();
     b.does(new Detach());
     await(() -> b.standby().settled());
-    assertThat(a.config.directory().cleanEnd()).hasValue(b.standby().end());
+    assertThat(a.config.directory().findCleanWalEnd()).hasValue(b.standby().end());
     promote(b);
     running.add(b);
     Files.delete(hung);
@@ -181,14 +181,14 @@ class BacklogKeeperIT {
   @Test
   void aPausedAgentDeletesNothingWhenArchivingIsSwitchedOff() throws Exception {
     TestServer a = first();
-    a.local.noteGoal(new Goal.Paused(Goal.Paused.Serving.WRITES));
+    a.local.setGoal(new Goal.Paused(Goal.Paused.Serving.WRITES));
     var _ = a.facts();
     // With this value, the slot still advances, which shows that a round has run.
     a.execute("alter system set archive_mode = always");
     Files.createFile(down);
     a.restartByHand();
     Path kept = Files.createDirectories(wal(a).resolve(KeptSegments.DIRECTORY));
-    Path segment = Files.createFile(kept.resolve(WalFileNames.segment(1, 1, SEGMENT)));
+    Path segment = Files.createFile(kept.resolve(WalFileNames.formatSegmentName(1, 1, SEGMENT)));
     write(a, 2);
 
     awaitSlotAtEnd(a);
@@ -213,13 +213,13 @@ class BacklogKeeperIT {
             DurabilityRule.NONE_REQUIRED,
             1,
             false);
-    a.local.noteGoal(new Goal.PrepareSwitchover(stay, 7));
+    a.local.setGoal(new Goal.PrepareSwitchover(stay, 7));
     a.does(new LocalEffect.Checkpoint(7));
     await(() -> a.facts().server() instanceof ObservedServer.Primary p && p.checkpointed() == 7);
     write(a, 2);
     assertThat(waiting(a)).hasSizeGreaterThanOrEqualTo(2);
 
-    a.local.noteGoal(stay);
+    a.local.setGoal(stay);
 
     assertComplete(a);
   }
@@ -297,7 +297,8 @@ class BacklogKeeperIT {
             new TreeMap<>(Map.of("wal_segsize", "1")),
             backup,
             CloneSettings.DEFAULT);
-    return server.config.in(new ClusterConfiguration(1, Policy.QUORUM, postgres));
+    return server.config.withClusterConfiguration(
+        new ClusterConfiguration(1, Policy.QUORUM, postgres));
   }
 
   private String restoreCommand() {
@@ -395,15 +396,16 @@ class BacklogKeeperIT {
     SegmentChain chain = new SegmentChain(seen.lineage(), SEGMENT);
     List<String> needed = new ArrayList<>();
     long first =
-        chain.number(
-            DurableFiles.names(archive).stream()
+        chain.toSegmentNumber(
+            DurableFiles.listNames(archive).stream()
                 .filter(WalFileNames::isSegment)
                 .min(String::compareTo)
                 .orElseThrow());
-    LongStream.range(first, chain.number(seen.flushed())).forEach(n -> needed.add(chain.name(n)));
+    LongStream.range(first, chain.toSegmentNumber(seen.flushed()))
+        .forEach(n -> needed.add(chain.toFileName(n)));
     IntStream.rangeClosed(2, timeline).forEach(n -> needed.add("%08X.history".formatted(n)));
-    await(() -> DurableFiles.names(archive).containsAll(needed) && waiting(primary).isEmpty());
-    assertThat(DurableFiles.names(archive))
+    await(() -> DurableFiles.listNames(archive).containsAll(needed) && waiting(primary).isEmpty());
+    assertThat(DurableFiles.listNames(archive))
         .filteredOn(name -> !name.endsWith(".backup"))
         .containsExactlyInAnyOrderElementsOf(needed);
   }
@@ -425,7 +427,7 @@ class BacklogKeeperIT {
   }
 
   private static Path wal(TestServer server) {
-    return server.config.directory().wal();
+    return server.config.directory().walDirectory();
   }
 
   private static List<String> waiting(TestServer server) throws IOException {

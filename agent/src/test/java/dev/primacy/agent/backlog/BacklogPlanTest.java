@@ -24,11 +24,10 @@ class BacklogPlanTest {
 
   private static final long BYTES = 1 << 20;
   private static final SegmentChain CHAIN =
-      new SegmentChain(
-          Lineage.FIRST.forkedAt(new Lsn(5 * BYTES + 100), new Timeline(3, 33)), BYTES);
+      new SegmentChain(Lineage.FIRST.forkAt(new Lsn(5 * BYTES + 100), new Timeline(3, 33)), BYTES);
   private static final View VIEW = new View(0, CHAIN, 7);
   private static final Backlog BACKLOG =
-      new Backlog(CHAIN.name(4), new TreeSet<>(Set.of(2L)), 1, Optional.empty());
+      new Backlog(CHAIN.toFileName(4), new TreeSet<>(Set.of(2L)), 1, Optional.empty());
 
   @ParameterizedTest(name = "{0}")
   @CsvSource(
@@ -122,14 +121,14 @@ class BacklogPlanTest {
     assertThat(
             format(
                 BacklogPlan.planWithdrawal(
-                    CHAIN, BACKLOG, BACKLOG.withNext(CHAIN.name(6)), status)))
+                    CHAIN, BACKLOG, BACKLOG.withNext(CHAIN.toFileName(6)), status)))
         .isEqualTo("SetStatus 1/4 DONE, WakeArchiver");
   }
 
   @Test
   void archivingThatASwitchoverSwitchesOnBeginsWithoutAHole() {
     WalFiles files = parse("1/4 1/4.done 3/5 3/5.ready");
-    Backlog first = Backlog.first(CHAIN, 6, files.status());
+    Backlog first = Backlog.createInitial(CHAIN, 6, files.status());
     assertThat(first.listWanted(CHAIN, 6)).containsExactly(5L);
     assertThat(BacklogPlan.planTakeover(CHAIN, first, List.copyOf(files.inWal()), files.status()))
         .isEmpty();

@@ -38,11 +38,11 @@ class BacklogStoreTest {
   @BeforeEach
   void begin(@TempDir Path data) throws IOException {
     directory = new DataDirectory(data);
-    Files.createDirectories(directory.wal().resolve("archive_status"));
+    Files.createDirectories(directory.walDirectory().resolve("archive_status"));
     directory.writeToken(TOKEN);
-    Files.writeString(directory.history().file(3), "1\t0/400100\tx\n");
-    chain = new SegmentChain(directory.history().lineage(3), BYTES);
-    status = new ArchiveStatus(directory.wal());
+    Files.writeString(directory.historyFiles().file(3), "1\t0/400100\tx\n");
+    chain = new SegmentChain(directory.historyFiles().readLineage(3), BYTES);
+    status = new ArchiveStatus(directory.walDirectory());
     store = new BacklogStore(directory);
   }
 
@@ -53,7 +53,7 @@ class BacklogStoreTest {
     files(".ready", name(1, 1), name(1, 5), name(2, 4), name(1, 4) + ".partial");
     files("", name(1, 4), name(3, 6));
 
-    store.promote(end(), NEXT);
+    store.takeOverAtPromotion(end(), NEXT);
 
     assertThat(status.read().ready())
         .containsOnly(name(1, 3), name(3, 4), name(3, 5), "00000003.history");
@@ -64,9 +64,9 @@ class BacklogStoreTest {
   void theNeutralFileOfASkippedNumberIsNeverOffered() throws IOException {
     saved(backlog(name(3, 6), 1));
     files("", name(3, 6));
-    Files.writeString(directory.history().file(2), HistoryFiles.NEUTRAL);
+    Files.writeString(directory.historyFiles().file(2), HistoryFiles.NEUTRAL);
 
-    store.promote(end(), NEXT);
+    store.takeOverAtPromotion(end(), NEXT);
 
     assertThat(status.read().ready()).containsOnly("00000003.history");
   }
@@ -77,7 +77,7 @@ class BacklogStoreTest {
     files(".ready", "00000002.history");
     status.set("00000003.history", Status.DONE);
 
-    assertThat(store.adopt(view())).isTrue();
+    assertThat(store.takeOverRunningPrimary(view())).isTrue();
 
     assertThat(status.read().ready()).containsOnly("00000002.history");
     assertThat(store.read(view()).orElseThrow().history()).isEqualTo(3);
@@ -85,8 +85,8 @@ class BacklogStoreTest {
 
   @Test
   void nothingIsFetchedWhileWaitingWalTakesHalfOfTheSpace() throws Exception {
-    KeptSegments kept = new KeptSegments(directory.wal());
-    long bytes = CopySpace.room(directory.wal()) / 10;
+    KeptSegments kept = new KeptSegments(directory.walDirectory());
+    long bytes = CopySpace.measureUsableBytes(directory.walDirectory()) / 10;
     kept.add(name(1, 1), bytes, _ -> true);
     for (int segment = 4; segment < 100; segment++) {
       status.set(name(3, segment), Status.READY);
@@ -100,14 +100,14 @@ class BacklogStoreTest {
   void aServerThatWasPromotedByHandOffersItsInheritanceOnce() throws IOException {
     saved(backlog(name(1, 3), 1));
     files(".done", name(1, 3), name(3, 4));
-    assertThat(store.adopt(view())).isTrue();
+    assertThat(store.takeOverRunningPrimary(view())).isTrue();
     assertThat(status.read().ready()).containsOnly(name(1, 3));
     store.save(view());
     status.set(name(1, 3), Status.DONE);
 
     store = new BacklogStore(directory);
 
-    assertThat(store.adopt(view())).isFalse();
+    assertThat(store.takeOverRunningPrimary(view())).isFalse();
     assertThat(store.read(view()).orElseThrow().listWanted(chain, 6)).containsExactly(5L);
   }
 
@@ -142,7 +142,7 @@ class BacklogStoreTest {
   void workFromBeforeAPromotionChangesNoStatusAfterIt() throws IOException {
     files("", name(3, 6));
     View old = view();
-    store.promote(end(), NEXT);
+    store.takeOverAtPromotion(end(), NEXT);
 
     assertThatIOException()
         .isThrownBy(() -> store.setStatus(old, new SetStatus(name(3, 6), Status.READY)));
@@ -178,7 +178,7 @@ class BacklogStoreTest {
 
   private void files(String suffix, String... names) throws IOException {
     for (String name : names) {
-      Files.write(directory.wal().resolve(name), new byte[(int) BYTES]);
+      Files.write(directory.walDirectory().resolve(name), new byte[(int) BYTES]);
       if (!suffix.isEmpty()) {
         Files.createFile(status.resolve(name, suffix));
       }

@@ -105,7 +105,7 @@ class ActivityInspectorIT {
     ProgramRunner command =
         new ProgramRunner(
             List.of(
-                a.config.program("pg_basebackup").toString(),
+                a.config.programPath("pg_basebackup").toString(),
                 "--host=127.0.0.1",
                 "--port=" + a.config.listen().port(),
                 "--username=" + a.config.replication().user(),
@@ -114,7 +114,7 @@ class ActivityInspectorIT {
                 "--checkpoint=fast"));
     Process backup =
         command
-            .with(Map.of("PGPASSFILE", a.config.passFile().toString()))
+            .withEnvironment(Map.of("PGPASSFILE", a.config.passFile().toString()))
             .start(cluster.root().resolve("log"));
     try {
       TestCluster.await().until(() -> inspect(a).getBackups() == 1);
@@ -169,6 +169,6 @@ class ActivityInspectorIT {
 
   private static ServerInventory inventory(TestServer server) {
     return TestCluster.await()
-        .until(() -> InventoryScan.of(server.config), found -> !found.getIncomplete());
+        .until(() -> InventoryScan.scan(server.config), found -> !found.getIncomplete());
   }
 }

@@ -9,22 +9,22 @@ final class CopyProgressTest {
   private final CopyProgress progress = new CopyProgress();
 
   private void note(String line, long second) {
-    progress.note(CopyProgress.parse(line).orElseThrow(), second * SECOND);
+    progress.record(CopyProgress.parse(line).orElseThrow(), second * SECOND);
   }
 
   @Test
   void estimatesEachCopyByItsOwnSpeed() {
     note("  100/1100 kB (9%), 0/1 tablespace", 50);
-    assertThat(progress.at(51 * SECOND).orElseThrow().hasMillisLeft()).isFalse();
+    assertThat(progress.getProgressAt(51 * SECOND).orElseThrow().hasMillisLeft()).isFalse();
     note("  300/1100 kB (27%), 0/1 tablespace", 52);
-    assertThat(progress.at(52 * SECOND).orElseThrow().getMillisLeft()).isEqualTo(8000);
-    assertThat(progress.at(54 * SECOND).orElseThrow().getMillisLeft())
+    assertThat(progress.getProgressAt(52 * SECOND).orElseThrow().getMillisLeft()).isEqualTo(8000);
+    assertThat(progress.getProgressAt(54 * SECOND).orElseThrow().getMillisLeft())
         .as("it stalls")
         .isEqualTo(16_000);
 
-    progress.end();
+    progress.clear();
     note("   0/2000 kB (0%) copied", 90);
     note("1000/2000 kB (50%) copied", 91);
-    assertThat(progress.at(91 * SECOND).orElseThrow().getMillisLeft()).isEqualTo(1000);
+    assertThat(progress.getProgressAt(91 * SECOND).orElseThrow().getMillisLeft()).isEqualTo(1000);
   }
 }

@@ -20,10 +20,10 @@ final class CopySpaceTest {
     CopySpace space = new CopySpace(List.of(place), Optional.empty(), Path.of("/signal"));
     assertThat(space.isTooSmall("waiting for checkpoint")).isFalse();
     assertThat(space.isTooSmall(progress(0, 1))).isFalse();
-    assertThat(space.outcome()).isEqualTo(EffectOutcome.DONE);
+    assertThat(space.failIfOutOfSpace()).isEqualTo(EffectOutcome.DONE);
     assertThat(space.isTooSmall(progress(KILOBYTES - 1, KILOBYTES))).isFalse();
     assertThat(space.isTooSmall(progress(0, KILOBYTES))).isTrue();
-    assertThat(space.outcome())
+    assertThat(space.failIfOutOfSpace())
         .isInstanceOfSatisfying(
             EffectOutcome.Failed.class,
             failed ->

@@ -42,7 +42,7 @@ final class AgentPortsTest {
         "restapi:\n  listen: '*:%d'\npostgresql:\n  listen: a:5432\n  data_dir: %s\n"
             .formatted(port, data));
     pause(false);
-    checks.reported(report(OBSERVE, ALONE));
+    checks.onReport(report(OBSERVE, ALONE));
   }
 
   @Test
@@ -60,10 +60,10 @@ final class AgentPortsTest {
 
   @Test
   void leavesThePortAloneAtABootButNotForAFileFromABackup() throws IOException {
-    checks.reported(report(OBSERVE, new ObservedServer.Down(false)));
+    checks.onReport(report(OBSERVE, new ObservedServer.Down(false)));
     try (AgentPorts ports = ports()) {
       assertThat(listens(ports)).isFalse();
-      checks.reported(report(OBSERVE, ALONE));
+      checks.onReport(report(OBSERVE, ALONE));
       assertThat(listens(ports)).isTrue();
     }
   }
@@ -71,16 +71,16 @@ final class AgentPortsTest {
   @Test
   void aManagedNodeWantsThePortAndKeepsIt() throws IOException {
     try (AgentPorts ports = startedBesidePatroni()) {
-      checks.reported(report(ADOPT, ALONE));
+      checks.onReport(report(ADOPT, ALONE));
       try (var _ = listen()) {
-        ports.follow();
+        ports.updateSharedPorts();
         assertThat(ports.findings()).hasSize(1);
       }
       try (var _ = patroni()) {
         assertThat(listens(ports)).isTrue();
         assertThat(ports.findings()).isEmpty();
       }
-      checks.reported(report(OBSERVE, ALONE));
+      checks.onReport(report(OBSERVE, ALONE));
       assertThat(listens(ports)).as("after a release").isTrue();
     }
   }
@@ -117,7 +117,7 @@ final class AgentPortsTest {
   }
 
   private boolean listens(AgentPorts ports) throws IOException {
-    ports.follow();
+    ports.updateSharedPorts();
     try (var _ = new Socket(InetAddress.ofLiteral(HOST), port)) {
       return true;
     } catch (ConnectException e) {

@@ -58,13 +58,13 @@ final class HealthChecksTest {
 
   private void hear(Goal goal, ObservedServer own, ObservedServer other) {
     AgentReport report = report(goal, own);
-    checks.reported(report);
-    checks.confirmed(
-        ObservedStanding.of(
+    checks.onReport(report);
+    checks.onConfirmation(
+        ObservedStanding.build(
             RELEASED,
             report,
             List.of(report, cluster().sees("a", other).observationsByNode().report("a"))));
-    checks.reported(report);
+    checks.onReport(report);
   }
 
   private List<String> passing() {
@@ -120,16 +120,16 @@ final class HealthChecksTest {
     hear(ADOPT, PRIMARY, STANDBY);
     skipped += Duration.ofSeconds(6).toNanos();
     assertThat(passing()).contains("/primary");
-    checks.reported(report(ADOPT, ALONE));
+    checks.onReport(report(ADOPT, ALONE));
     assertThat(passing()).isEmpty();
   }
 
   @Test
   void aStandbyKeepsItsAnswersWhileItConnectsUnderItsNewName() {
     hear(ADOPT, STANDBY, PRIMARY);
-    checks.confirmed(
+    checks.onConfirmation(
         NodeStanding.newBuilder().setEpoch(2).setOtherPrimary(true).setSyncStandby(true).build());
-    checks.reported(
+    checks.onReport(
         cluster().sees("b", StandbyBuilder.aStandby().build()).observationsByNode().report("b"));
     assertThat(passing()).containsExactly("/replica", "/sync?lag=1MB", "/readiness");
     skipped += Duration.ofSeconds(6).toNanos();

@@ -23,7 +23,7 @@ final class PrimaryEvidenceTest {
     try (ScheduledExecutorService manager = Executors.newSingleThreadScheduledExecutor()) {
       var _ =
           manager.scheduleAtFixedRate(
-              () -> evidence.confirmed(reported), 0, 50, TimeUnit.MILLISECONDS);
+              () -> evidence.onConfirmation(reported), 0, 50, TimeUnit.MILLISECONDS);
 
       assertThat(evidence.isCurrent(new Epoch(3), () -> {})).isEqualTo(passes);
     }
@@ -33,8 +33,8 @@ final class PrimaryEvidenceTest {
   void onlyACommitThatBeganAfterTheQuestionCounts() {
     long before = System.nanoTime() - 1;
 
-    assertThat(evidence.isCurrent(new Epoch(3), () -> evidence.committed(before))).isFalse();
-    assertThat(evidence.isCurrent(new Epoch(3), () -> evidence.committed(System.nanoTime())))
+    assertThat(evidence.isCurrent(new Epoch(3), () -> evidence.onCommit(before))).isFalse();
+    assertThat(evidence.isCurrent(new Epoch(3), () -> evidence.onCommit(System.nanoTime())))
         .isTrue();
   }
 }

@@ -113,7 +113,7 @@ class ClusterBootstrapperIT {
   @Test
   void aPrimaryThatHadARuleIsNotFoundedAgain() throws Exception {
     TestServer a = cluster.primary("a");
-    a.does(new LoadRule(3, DurabilityRule.any(1, List.of(a.admission(4)))));
+    a.does(new LoadRule(3, DurabilityRule.anyOf(1, List.of(a.admission(4)))));
     a.does(new Stop());
     a.refuses(new CreateDatabaseCluster(1));
     assertThat(a.facts().server()).isEqualTo(new ObservedServer.Down(false));
@@ -140,16 +140,16 @@ class ClusterBootstrapperIT {
   @Test
   void aCloneIsBrandedDetachedAndUnderTheSentinelBeforeAnybodyCanStartIt() throws Exception {
     TestServer a = cluster.primary("a");
-    a.does(new LoadRule(20, DurabilityRule.any(1, List.of(a.admission(21)))));
+    a.does(new LoadRule(20, DurabilityRule.anyOf(1, List.of(a.admission(21)))));
     TestServer b = cluster.server("b");
     b.does(new Clone(a.address(), 31));
     assertThat(b.facts().server()).isEqualTo(new ObservedServer.Down(false));
     assertThat(b.facts().token()).hasValue(31);
     assertThat(b.facts().systemId()).isEqualTo(a.facts().systemId());
     assertThat(b.config.dataDir().resolve("standby.signal")).exists();
-    AutoConf conf = b.config.directory().autoConf();
-    assertThat(conf.value("synchronous_standby_names")).hasValue(DurabilityRule.SENTINEL);
-    assertThat(conf.value("primary_conninfo")).hasValue("");
+    AutoConf conf = b.config.directory().readAutoConf();
+    assertThat(conf.getValue("synchronous_standby_names")).hasValue(DurabilityRule.SENTINEL);
+    assertThat(conf.getValue("primary_conninfo")).hasValue("");
     b.does(new StartDetached());
     TestCluster.attach(b, a, 32);
     assertThat(b.sql("show port")).isEqualTo(Integer.toString(b.config.listen().port()));
@@ -179,10 +179,10 @@ class ClusterBootstrapperIT {
     b.does(new Promote(new Timeline(4, 4711), 12, DurabilityRule.NONE_REQUIRED));
     TestServer c = cluster.server("c");
     c.does(new Clone(b.address(), 13));
-    HistoryFiles history = c.config.directory().history();
+    HistoryFiles history = c.config.directory().historyFiles();
     assertThat(history.isNeutral(2)).isTrue();
     assertThat(history.isNeutral(3)).isTrue();
-    assertThat(history.forks(4)).hasSize(1);
+    assertThat(history.readForks(4)).hasSize(1);
     c.does(new StartDetached());
     assertThat(c.standby().lineage()).isEqualTo(b.primary().lineage());
   }
@@ -229,17 +229,17 @@ class ClusterBootstrapperIT {
   @Test
   void allThatIsMissingIsSaidAtOnce() throws Exception {
     TestServer a = cluster.primary("a");
-    assertThat(PostgresPrerequisites.missing(a.config)).isEmpty();
+    assertThat(PostgresPrerequisites.listMissing(a.config)).isEmpty();
     Files.setPosixFilePermissions(
         a.config.replication().passwordFile(), PosixFilePermissions.fromString("rw-r--r--"));
     Files.writeString(a.config.dataDir().resolve("PG_VERSION"), "99\n");
-    assertThat(PostgresPrerequisites.missing(a.config, true))
+    assertThat(PostgresPrerequisites.listMissing(a.config, true))
         .hasSize(3)
         .anyMatch(s -> s.contains("root"))
         .anyMatch(s -> s.contains("chmod 0600"))
         .anyMatch(s -> s.contains("is of PostgreSQL 99"));
     Files.writeString(a.config.dataDir().resolve("PG_VERSION"), "9.6\n");
-    assertThat(PostgresPrerequisites.missing(a.config))
+    assertThat(PostgresPrerequisites.listMissing(a.config))
         .singleElement()
         .asString()
         .contains("is of PostgreSQL 9, but Primacy supports 15");

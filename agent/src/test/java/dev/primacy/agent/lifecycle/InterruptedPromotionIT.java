@@ -87,7 +87,7 @@ class InterruptedPromotionIT {
   @Test
   void standbysThatGotOnlyItsHistoryFileGiveItUp() throws Exception {
     for (TestServer server : List.of(a, b)) {
-      new StandbyNote(server.config.directory()).put();
+      new StandbyNote(server.config.directory()).write();
       server.does(new Stop());
       writeDeadHistory(server);
       start(server);
@@ -153,16 +153,16 @@ class InterruptedPromotionIT {
   @Test
   void itsFirstSegmentIsNotTakenForWalOfALaterHistory() throws Exception {
     Files.write(segment(b, DEAD), new byte[16 << 20]);
-    Files.writeString(b.config.directory().history().file(NEXT.number()), "1\t0/F000100\tx\n");
+    Files.writeString(b.config.directory().historyFiles().file(NEXT.number()), "1\t0/F000100\tx\n");
     assertThat(
-            new WholeRecords(b.config.directory().wal(), 16 << 20)
-                .endBefore(NEXT.number(), fork.lsn()))
+            new WholeRecords(b.config.directory().walDirectory(), 16 << 20)
+                .findEndBefore(NEXT.number(), fork.lsn()))
         .hasValue(fork.lsn());
   }
 
   private void failEarly(TestServer server, Timeline timeline) throws Exception {
-    Postmaster.of(server.config.dataDir()).orElseThrow().children().stream()
-        .filter(child -> RunningProcesses.title(child.pid()).contains("checkpointer"))
+    Postmaster.of(server.config.dataDir()).orElseThrow().listChildren().stream()
+        .filter(child -> RunningProcesses.readTitle(child.pid()).contains("checkpointer"))
         .forEach(child -> Libc.kill(child.pid(), Libc.SIGSTOP));
     server.does(promotion(timeline));
     server.execute("set synchronous_commit = local", "insert into public.t values (9)");
@@ -171,8 +171,8 @@ class InterruptedPromotionIT {
   }
 
   private void writeDeadHistory(TestServer server) throws IOException {
-    HistoryFiles history = server.config.directory().history();
-    history.prepare(1, DEAD, List.of());
+    HistoryFiles history = server.config.directory().historyFiles();
+    history.prepareForPromotion(1, DEAD, List.of());
     Files.writeString(
         history.file(DEAD.number()),
         Files.readString(history.file(1)) + "1\t" + fork.lsn() + "\tno recovery target\n");
@@ -180,7 +180,7 @@ class InterruptedPromotionIT {
 
   private Path segment(TestServer server, Timeline timeline) {
     String name = "%08X%016X".formatted(timeline.number(), fork.lsn().value() / (16 << 20));
-    return server.config.directory().wal().resolve(name);
+    return server.config.directory().walDirectory().resolve(name);
   }
 
   private Promote promotion(Timeline timeline) {

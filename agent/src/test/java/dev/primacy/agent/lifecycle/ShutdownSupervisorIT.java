@@ -136,7 +136,7 @@ class ShutdownSupervisorIT {
     List<String> command =
         new ArrayList<>(
             List.of(
-                a.config.program(program).toString(),
+                a.config.programPath(program).toString(),
                 "-h127.0.0.1",
                 "-p" + a.config.listen().port(),
                 "-U" + System.getProperty("user.name")));

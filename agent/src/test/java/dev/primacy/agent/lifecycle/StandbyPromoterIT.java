@@ -80,10 +80,10 @@ class StandbyPromoterIT {
   void aHistoryOfTheWantedNumberRefusesThePromotion() throws Exception {
     b.does(new Detach());
     Files.writeString(
-        b.config.directory().history().file(NINTH.number()), "1\t0/1000\tsomebody was here\n");
+        b.config.directory().historyFiles().file(NINTH.number()), "1\t0/1000\tsomebody was here\n");
     b.refuses(promotion(NINTH));
     assertThat(b.facts().server()).isInstanceOf(ObservedServer.Standby.class);
-    assertThat(b.config.directory().history().exists(2)).isFalse();
+    assertThat(b.config.directory().historyFiles().exists(2)).isFalse();
   }
 
   @Test
@@ -99,8 +99,8 @@ class StandbyPromoterIT {
   @Test
   void neutralFilesOfAPromotionThatDidNotHappenGoBeforeTheNextStart() throws Exception {
     b.does(new Detach());
-    HistoryFiles history = b.config.directory().history();
-    history.prepare(1, NINTH, List.of());
+    HistoryFiles history = b.config.directory().historyFiles();
+    history.prepareForPromotion(1, NINTH, List.of());
     b.does(new Stop());
     b.does(new StartDetached());
     assertThat(history.exists(2)).isFalse();
@@ -117,8 +117,8 @@ class StandbyPromoterIT {
   @Test
   void aPromotionThatWasKilledBeforeItsHistoryLeavesTheParentsTimeline() throws Exception {
     b.does(new Detach());
-    HistoryFiles history = b.config.directory().history();
-    history.prepare(1, NINTH, List.of());
+    HistoryFiles history = b.config.directory().historyFiles();
+    history.prepareForPromotion(1, NINTH, List.of());
     copyNewestSegmentTo(NINTH);
     assertThat(b.standby().end().timeline()).isEqualTo(Timeline.FIRST);
     assertThat(b.standby().lineage()).isEqualTo(Lineage.FIRST);
@@ -148,7 +148,7 @@ class StandbyPromoterIT {
   private Path segment(Timeline timeline) {
     long segment = (b.standby().end().lsn().value() - 1) / (16 << 20);
     String name = "%08X%016X".formatted(timeline.number(), segment); // in the first 4 GB of WAL
-    return b.config.directory().wal().resolve(name);
+    return b.config.directory().walDirectory().resolve(name);
   }
 
   @Test
@@ -211,7 +211,7 @@ class StandbyPromoterIT {
       held.readWhatIsDropped(b, a);
       b.does(new Detach());
       b.does(promotion(NINTH));
-      int answer = idle.one("select 1", row -> row.getInt(1));
+      int answer = idle.queryOne("select 1", row -> row.getInt(1));
       assertThat(answer).as("who is not in the way is left alone").isEqualTo(1);
     }
     assertThat(b.sql("select to_regclass('public.held') is null")).isEqualTo("t");
@@ -353,7 +353,7 @@ class StandbyPromoterIT {
     Future<Boolean> promoted = THREADS.submit(() -> b.local.perform(promotion(NINTH)));
     TestCluster.await().until(() -> Files.exists(b.config.dataDir().resolve("promote")));
     b.config.directory().removeStandbySignal(); // as PostgreSQL does at the end of recovery
-    b.local.giveUp();
+    b.local.cancelEffect();
     assertThat(promoted.get()).isFalse();
     assertThat(signal(b)).exists();
     assertThat(b.facts().server()).isInstanceOf(ObservedServer.Down.class);
@@ -361,7 +361,7 @@ class StandbyPromoterIT {
     b.does(new StartDetached());
     TestCluster.await().until(() -> b.standby().settled());
     assertThat(b.standby().end().timeline()).isEqualTo(Timeline.FIRST);
-    assertThat(b.config.directory().history().exists(8)).isFalse();
+    assertThat(b.config.directory().historyFiles().exists(8)).isFalse();
   }
 
   @Test
@@ -378,7 +378,7 @@ class StandbyPromoterIT {
     b.restartAgent();
     TestCluster.await().until(() -> b.facts().server() instanceof ObservedServer.Down);
     assertThat(signal(b)).exists();
-    assertThat(b.config.directory().autoConf().value(OwnedSettings.STANDBY_NAMES))
+    assertThat(b.config.directory().readAutoConf().getValue(OwnedSettings.STANDBY_NAMES))
         .hasValue(DurabilityRule.SENTINEL);
   }
 
@@ -397,8 +397,8 @@ class StandbyPromoterIT {
 
   private static void holdUpReplay(TestServer server, int signal) throws Exception {
     int startup =
-        Postmaster.of(server.config.dataDir()).orElseThrow().children().stream()
-            .filter(child -> RunningProcesses.title(child.pid()).contains("startup"))
+        Postmaster.of(server.config.dataDir()).orElseThrow().listChildren().stream()
+            .filter(child -> RunningProcesses.readTitle(child.pid()).contains("startup"))
             .findFirst()
             .orElseThrow()
             .pid();
@@ -406,6 +406,7 @@ class StandbyPromoterIT {
   }
 
   private Promote promotion(Timeline timeline) {
-    return new Promote(timeline, cluster.number(), DurabilityRule.any(1, List.of(a.admission(77))));
+    return new Promote(
+        timeline, cluster.number(), DurabilityRule.anyOf(1, List.of(a.admission(77))));
   }
 }

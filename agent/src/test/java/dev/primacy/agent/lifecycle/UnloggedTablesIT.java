@@ -54,7 +54,7 @@ class UnloggedTablesIT {
     a.restartAgent();
     crashAndStart();
     a.does(promotion(a, 2));
-    await().until(() -> a.isPrimary() && !new UnloggedFiles(a.config.directory()).exist());
+    await().until(() -> a.isPrimary() && !new UnloggedFiles(a.config.directory()).hasLinks());
 
     assertThat(rows()).isEqualTo(6000);
     a.execute(INSERT, "alter database postgres set enable_seqscan = off");
@@ -81,11 +81,11 @@ class UnloggedTablesIT {
   void rowsNeverReturnAfterACrashThatWroteNoWal() throws Exception {
     a.stopCleanly();
     UnloggedFiles files = new UnloggedFiles(a.config.directory());
-    files.keep(a.config.directory().cleanEnd().orElseThrow().lsn());
+    files.preserveWithHardLinks(a.config.directory().findCleanWalEnd().orElseThrow().lsn());
     a.config.directory().removeStandbySignal();
     a.restartByHand();
     crashAndStart();
-    assertThat(files.exist()).isFalse();
+    assertThat(files.hasLinks()).isFalse();
   }
 
   @Test
@@ -105,7 +105,7 @@ class UnloggedTablesIT {
     a.execute(
         "create tablespace space location '" + space + "'",
         "alter index public.u_pkey set tablespace space");
-    return space.resolve(DurableFiles.names(space).getFirst());
+    return space.resolve(DurableFiles.listNames(space).getFirst());
   }
 
   private void crashAndStart() {

@@ -38,7 +38,7 @@ class UpstreamIpAddressIT {
 
       TestCluster.await()
           .until(() ->
-              standby.standby().receiving() && primary.primary().walsender("b_11").isPresent());
+              standby.standby().receiving() && primary.primary().findWalsender("b_11").isPresent());
       assertThat(standby.standby().upstream()).contains(upstream);
     }
   }

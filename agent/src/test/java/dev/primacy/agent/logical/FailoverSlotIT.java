@@ -112,6 +112,6 @@ class FailoverSlotIT extends LogicalServers {
   }
 
   private static DurabilityRule rule(TestServer... standbys) {
-    return DurabilityRule.any(1, Stream.of(standbys).map(s -> s.admission(1)).toList());
+    return DurabilityRule.anyOf(1, Stream.of(standbys).map(s -> s.admission(1)).toList());
   }
 }

@@ -66,7 +66,7 @@ abstract class LogicalServers {
   void attach(TestServer standby, TestServer primary) {
     String slots =
         "select count(*) from pg_replication_slots where slot_name = '%s'"
-            .formatted(SlotNames.of(standby.node.name()));
+            .formatted(SlotNames.forNode(standby.node.name()));
     until(() -> primary.sql(slots).equals("1"));
     TestCluster.attach(standby, primary, 1);
   }
@@ -75,7 +75,7 @@ abstract class LogicalServers {
     consumers.add(
         new ProgramRunner(
                 List.of(
-                    server.config.program("pg_recvlogical").toString(),
+                    server.config.programPath("pg_recvlogical").toString(),
                     "-h" + server.config.admin().socketDir(),
                     "-p" + server.config.listen().port(),
                     "-dpostgres",

@@ -77,7 +77,7 @@ final class OtherToolsTest {
   @Test
   void pacemakerCountsOnlyForItsResources() throws IOException {
     try (var _ = IdleProgram.start(root, "pacemakerd")) {
-      assertThat(ours.doubt()).isPresent();
+      assertThat(ours.describeManualCheck()).isPresent();
       write(
           "var/lib/pacemaker/cib/cib.xml",
           "<nvpair id=\"p\" name=\"pgdata\" value=\"ROOT/a/postgres\"/>");
@@ -109,10 +109,10 @@ final class OtherToolsTest {
     AtomicBoolean isManaged = new AtomicBoolean();
     try (var _ = IdleProgram.start(root, "patroni conf/a.yml");
         var watch = new OtherToolsWatch(root.resolve("a/postgres"), isManaged::get)) {
-      watch.look();
+      watch.scan();
       assertThat(watch.findings()).isEmpty();
       isManaged.set(true);
-      watch.look();
+      watch.scan();
       assertThat(watch.findings())
           .singleElement()
           .matches(found -> !found.getWarning() && found.getName().equals("Patroni"));

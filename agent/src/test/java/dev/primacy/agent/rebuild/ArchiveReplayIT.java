@@ -77,7 +77,7 @@ class ArchiveReplayIT extends ArchivingFixture {
 
     CompletableFuture<Boolean> cancelled = untilItWaits(b);
     assertThat(b.facts().server()).isInstanceOf(ObservedServer.Unresponsive.class);
-    b.local.giveUp();
+    b.local.cancelEffect();
     assertThat(cancelled.join()).isFalse();
     assertThat(b.facts().server()).isInstanceOf(ObservedServer.Down.class);
     b.does(new Stop());
@@ -138,10 +138,10 @@ class ArchiveReplayIT extends ArchivingFixture {
     String copy = "cp -a %s %s; rm %2$s/pg_wal/0*".formatted(a.config.dataDir(), backup);
     try (SuperuserSession session = a.session()) {
       session.execute("select pg_backup_start('test', true)");
-      assertThat(new ShellCommand(copy).run(Deadline.in(patience)).failure()).isEmpty();
+      assertThat(new ShellCommand(copy).run(Deadline.after(patience)).failure()).isEmpty();
       Files.writeString(
           backup.resolve("backup_label"),
-          session.<String>one(
+          session.<String>queryOne(
               "select labelfile from pg_backup_stop(false)", row -> row.getString(1)));
     }
     Files.writeString(
@@ -154,7 +154,7 @@ class ArchiveReplayIT extends ArchivingFixture {
     b.does(effect);
     assertThat(fallbacks(b)).isEmpty();
     assertThat(b.facts().token()).hasValue(effect.token());
-    assertThat(b.config.directory().wal().toRealPath())
+    assertThat(b.config.directory().walDirectory().toRealPath())
         .startsWith(b.config.dataDir().resolveSibling("wal"));
     follows(b, a, "1 2");
   }

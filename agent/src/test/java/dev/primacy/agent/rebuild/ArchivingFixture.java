@@ -66,7 +66,7 @@ abstract class ArchivingFixture {
 
   static void archiveWith(TestServer server, String command) throws SQLException {
     server.execute(
-        "alter system set archive_command = " + SqlText.literal(command),
+        "alter system set archive_command = " + SqlText.quoteLiteral(command),
         "select pg_reload_conf()");
   }
 
@@ -79,7 +79,7 @@ abstract class ArchivingFixture {
     TestCluster.await()
         .until(() -> {
           server.execute("checkpoint");
-          return Files.notExists(server.config.directory().wal().resolve(name));
+          return Files.notExists(server.config.directory().walDirectory().resolve(name));
         });
     return name;
   }
@@ -125,7 +125,7 @@ abstract class ArchivingFixture {
                 t.bootstrap(),
                 Duration.ofMinutes(1))));
     long order = cluster.number();
-    server.local.noteGoal(new Goal.Rebuild(order, primary.address(), 0, true, options));
+    server.local.setGoal(new Goal.Rebuild(order, primary.address(), 0, true, options));
     return new Clone(primary.address(), order);
   }
 

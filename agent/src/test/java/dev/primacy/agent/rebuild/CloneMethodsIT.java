@@ -32,7 +32,8 @@ class CloneMethodsIT extends ArchivingFixture {
     restoreCommand = tool.restoreCommand();
     Path linked = Files.createDirectory(cluster.root().resolve("linked"));
     Path link = Files.createSymbolicLink(a.config.dataDir().resolve("linked"), linked);
-    Files.createFile(Files.createDirectories(ReplacementPaths.of(a.config).work()).resolve("left"));
+    Files.createFile(
+        Files.createDirectories(ReplacementPaths.of(a.config).workDirectory()).resolve("left"));
     tool.backUp(a.forPgBackRest());
     assertThat(tool.repository().resolve("backup/main/latest/backup.manifest"))
         .content()
@@ -94,7 +95,7 @@ class CloneMethodsIT extends ArchivingFixture {
             a.sql(
                     "select count(*) from pg_stat_activity where wait_event ilike 'BaseBackupThrottle'")
                 .equals("1"));
-    b.local.giveUp();
+    b.local.cancelEffect();
     assertThat(done.join()).isFalse();
     assertThat(fallbacks(b))
         .singleElement()
@@ -107,11 +108,11 @@ class CloneMethodsIT extends ArchivingFixture {
   void refusesWhatIsNoBackupOfThisDatabase() throws Exception {
     TestServer b = cluster.detached("b");
     RestoreDirectory left = new RestoreDirectory(cluster.server("c").config, b.config.directory());
-    CopySource.Identity primary = new CopySource(b.config, a.config.listen()).identify();
-    assertThat(left.accept(primary).toString()).contains("must not start PostgreSQL");
+    CopySource.Identity primary = new CopySource(b.config, a.config.listen()).identifySystem();
+    assertThat(left.validateAndCleanUp(primary).toString()).contains("must not start PostgreSQL");
     b.does(new Stop());
-    assertThat(left.accept(primary).toString()).contains("without a backup_label");
-    assertThat(left.accept(new CopySource.Identity(1, 1, Lsn.ZERO)).toString())
+    assertThat(left.validateAndCleanUp(primary).toString()).contains("without a backup_label");
+    assertThat(left.validateAndCleanUp(new CopySource.Identity(1, 1, Lsn.ZERO)).toString())
         .contains("another database");
     Path tablespace = cluster.root().resolve("tablespace");
     Files.createDirectories(tablespace.resolve("PG_15_1"));

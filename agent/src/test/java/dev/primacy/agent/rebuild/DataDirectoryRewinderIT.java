@@ -63,10 +63,10 @@ class DataDirectoryRewinderIT extends RejoinFixture {
     assertThat(Files.readString(a.config.configFile())).contains("maintenance_work_mem = '9MB'");
     assertThat(Files.readString(a.config.dataDir().resolve("primacy.conf")))
         .contains("port = '" + a.config.listen().port() + "'");
-    AutoConf conf = a.config.directory().autoConf();
-    assertThat(conf.value("synchronous_standby_names")).hasValue(DurabilityRule.SENTINEL);
-    assertThat(conf.value("primary_conninfo")).hasValue("");
-    assertThat(conf.value("work_mem")).isEmpty();
+    AutoConf conf = a.config.directory().readAutoConf();
+    assertThat(conf.getValue("synchronous_standby_names")).hasValue(DurabilityRule.SENTINEL);
+    assertThat(conf.getValue("primary_conninfo")).hasValue("");
+    assertThat(conf.getValue("work_mem")).isEmpty();
     a.does(new StartDetached());
     assertThat(a.sql("show port")).isEqualTo(Integer.toString(a.config.listen().port()));
     assertThat(parted.besideData()).containsExactly("data", "data.primacy-quarantine", "state");
@@ -113,9 +113,9 @@ class DataDirectoryRewinderIT extends RejoinFixture {
   @Test
   void doesNotWaitForAnIdleSourceToWriteByItself() throws Exception {
     int writer =
-        Postmaster.of(b.config.dataDir()).orElseThrow().children().stream()
+        Postmaster.of(b.config.dataDir()).orElseThrow().listChildren().stream()
             .map(RunningProcesses.ProcessInfo::pid)
-            .filter(pid -> RunningProcesses.title(pid).contains("background writer"))
+            .filter(pid -> RunningProcesses.readTitle(pid).contains("background writer"))
             .findFirst()
             .orElseThrow();
     Libc.kill(writer, Libc.SIGSTOP);

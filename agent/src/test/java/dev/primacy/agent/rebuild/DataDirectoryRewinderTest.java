@@ -14,10 +14,11 @@ final class DataDirectoryRewinderTest {
   @Test
   void readsWhereTheTwoParted() {
     assertThat(
-            DataDirectoryRewinder.divergence(
+            DataDirectoryRewinder.parseDivergence(
                 "pg_rewind: servers diverged at WAL location 1/3000140 on timeline 12"))
         .hasValue(new HistoryFiles.Fork(12, Lsn.parse("1/3000140")));
-    assertThat(DataDirectoryRewinder.divergence("pg_rewind: reading source file list")).isEmpty();
+    assertThat(DataDirectoryRewinder.parseDivergence("pg_rewind: reading source file list"))
+        .isEmpty();
   }
 
   @Test

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class EffectCancellationIT extends RejoinFixture {
 
   private static final ExecutorService THREADS = Executors.newVirtualThreadPerTaskExecutor();
-  private static final Deadline OVER = Deadline.in(TestServer.PATIENCE, () -> true);
+  private static final Deadline OVER = Deadline.after(TestServer.PATIENCE, () -> true);
   private static final long SOON_SECONDS = 5;
 
   @Test
@@ -50,7 +50,7 @@ class EffectCancellationIT extends RejoinFixture {
           .until(() ->
               b.sql("select count(*) from pg_stat_activity where wait_event = 'CheckpointStart'")
                   .equals("1"));
-      a.local.giveUp();
+      a.local.cancelEffect();
       assertThat(rewound.get(SOON_SECONDS, TimeUnit.SECONDS)).isFalse();
     } finally {
       Libc.kill(checkpointer, Libc.SIGCONT);
@@ -66,7 +66,7 @@ class EffectCancellationIT extends RejoinFixture {
     a.restartAgent(parted.withProgram("pg_verifybackup", script));
     Future<Boolean> cloned = begin(new Clone(b.address(), 41));
     TestCluster.await().until(() -> Files.exists(verifies));
-    a.local.giveUp();
+    a.local.cancelEffect();
     assertThat(cloned.get(SOON_SECONDS, TimeUnit.SECONDS)).isFalse();
     assertThat(a.facts().token()).as("of what is in place").hasValue(1);
   }
@@ -103,11 +103,11 @@ class EffectCancellationIT extends RejoinFixture {
     assertThat(rewinding.moveAside(OVER)).isInstanceOf(EffectOutcome.Failed.class);
     DataDirectoryCloner cloning =
         new DataDirectoryCloner(instance, new CloneSlots(a.config), source, 41, _ -> {});
-    Deadline inTime = Deadline.in(TestServer.PATIENCE);
-    assertThat(cloning.copy(inTime)).isEqualTo(EffectOutcome.DONE);
-    assertThat(cloning.swap(OVER)).isInstanceOf(EffectOutcome.Failed.class);
-    assertThat(new DataDirectory(data).token()).hasValue(1);
-    assertThat(instance.replacementPaths().copy()).isNotEmptyDirectory();
+    Deadline inTime = Deadline.after(TestServer.PATIENCE);
+    assertThat(cloning.copyFromPrimary(inTime)).isEqualTo(EffectOutcome.DONE);
+    assertThat(cloning.swapCopyIntoPlace(OVER)).isInstanceOf(EffectOutcome.Failed.class);
+    assertThat(new DataDirectory(data).readToken()).hasValue(1);
+    assertThat(instance.replacementPaths().cloneDirectory()).isNotEmptyDirectory();
     instance.close();
   }
 
@@ -116,9 +116,9 @@ class EffectCancellationIT extends RejoinFixture {
   }
 
   private int checkpointer() throws IOException {
-    return Postmaster.of(b.config.dataDir()).orElseThrow().children().stream()
+    return Postmaster.of(b.config.dataDir()).orElseThrow().listChildren().stream()
         .map(RunningProcesses.ProcessInfo::pid)
-        .filter(pid -> RunningProcesses.title(pid).contains("checkpointer"))
+        .filter(pid -> RunningProcesses.readTitle(pid).contains("checkpointer"))
         .findFirst()
         .orElseThrow();
   }

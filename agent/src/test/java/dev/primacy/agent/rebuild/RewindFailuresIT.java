@@ -42,9 +42,10 @@ class RewindFailuresIT extends RejoinFixture {
   void dataWithoutChecksumsAreLeftToAClone() throws Exception {
     a.does(new StartDetached());
     a.stopCleanly();
-    String program = a.config.program("pg_checksums").toString();
+    String program = a.config.programPath("pg_checksums").toString();
     List<String> disable = List.of(program, "--disable", "-D", a.config.dataDir().toString());
-    assertThat(EffectOutcome.of(new ProgramRunner(disable).run(Deadline.in(TestServer.PATIENCE))))
+    assertThat(
+            EffectOutcome.of(new ProgramRunner(disable).run(Deadline.after(TestServer.PATIENCE))))
         .isEqualTo(EffectOutcome.DONE);
     long logged = Files.size(a.config.serverLog());
     a.refuses(new Rewind(b.address(), 41));
@@ -98,10 +99,11 @@ class RewindFailuresIT extends RejoinFixture {
     server.stopCleanly();
     List<String> command =
         List.of(
-            server.config.program("pg_checksums").toString(),
+            server.config.programPath("pg_checksums").toString(),
             option,
             server.config.dataDir().toString());
-    assertThat(EffectOutcome.of(new ProgramRunner(command).run(Deadline.in(TestServer.PATIENCE))))
+    assertThat(
+            EffectOutcome.of(new ProgramRunner(command).run(Deadline.after(TestServer.PATIENCE))))
         .isEqualTo(EffectOutcome.DONE);
     server.does(new StartDetached());
     TestCluster.await().until(() -> server.standby().settled());
@@ -143,12 +145,12 @@ class RewindFailuresIT extends RejoinFixture {
     Address source = Address.parse(b.address()).orElseThrow();
     DataDirectoryRewinder rewinding =
         new DataDirectoryRewinder(instance, new CloneSlots(instance.config()), source, 41, _ -> {});
-    Deadline inTime = Deadline.in(TestServer.PATIENCE);
+    Deadline inTime = Deadline.after(TestServer.PATIENCE);
     a.does(new StartDetached());
     assertThat(rewinding.moveAside(inTime)).isInstanceOf(EffectOutcome.Failed.class);
     a.signalAll(Libc.SIGSTOP);
     Libc.kill(a.postmaster(), Libc.SIGKILL);
-    TestCluster.await().until(() -> instance.postmaster().isEmpty());
+    TestCluster.await().until(() -> instance.findPostmaster().isEmpty());
     assertThat(rewinding.moveAside(inTime))
         .as("left behind")
         .isInstanceOf(EffectOutcome.Failed.class);
@@ -257,7 +259,7 @@ class RewindFailuresIT extends RejoinFixture {
       Files.delete(
           b.config
               .directory()
-              .wal()
+              .walDirectory()
               .resolve("%08X%016X".formatted(timeline, fork.lsn().value() >> 24)));
     }
     a.refuses(new Rewind(b.address(), 41));

@@ -33,7 +33,7 @@ class WalQuarantineIT extends RejoinFixture {
     Path kept = parted.quarantine().resolve("41-timeline-1");
     assertThat(records(kept)).anyMatch(r -> r.contains("COMMIT") && r.contains(lost));
     assertThat(Files.readString(kept.resolve("README"))).contains("pg_waldump -p . -t 1 -s ");
-    assertThat(records(a.config.directory().wal())).noneMatch(r -> r.contains(lost));
+    assertThat(records(a.config.directory().walDirectory())).noneMatch(r -> r.contains(lost));
   }
 
   @Test
@@ -50,11 +50,11 @@ class WalQuarantineIT extends RejoinFixture {
     for (long order = 8; order <= 11; order++) {
       EffectOutcome kept =
           new WalQuarantine(a.config, order)
-              .keep(
+              .saveDivergedWal(
                   a.config.directory(),
-                  b.config.directory().history().forks(2).getFirst(),
+                  b.config.directory().historyFiles().readForks(2).getFirst(),
                   WalQuarantine.TransferMode.COPY,
-                  Deadline.in(TestServer.PATIENCE));
+                  Deadline.after(TestServer.PATIENCE));
       assertThat(kept).isEqualTo(EffectOutcome.DONE);
     }
     assertThat(DivergedServers.names(parted.quarantine()))
@@ -72,11 +72,12 @@ class WalQuarantineIT extends RejoinFixture {
 
   private List<String> records(Path wal) throws IOException {
     List<String> records = new ArrayList<>();
-    List<String> command = new ArrayList<>(List.of(a.config.program("pg_waldump").toString()));
+    List<String> command = new ArrayList<>(List.of(a.config.programPath("pg_waldump").toString()));
     command.addAll(List.of("-p", wal.toString(), "-t", "1", "-r", "Transaction"));
     command.addAll(List.of("-s", b.primary().lineage().branches().getFirst().lsn().toString()));
     // pg_waldump fails at the end of the records, as at the end of any WAL.
-    var _ = new ProgramRunner(command).onLine(records::add).run(Deadline.in(TestServer.PATIENCE));
+    var _ =
+        new ProgramRunner(command).onLine(records::add).run(Deadline.after(TestServer.PATIENCE));
     return records;
   }
 }

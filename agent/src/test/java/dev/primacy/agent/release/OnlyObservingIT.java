@@ -62,7 +62,7 @@ class OnlyObservingIT {
                   .equals("15/mainstreaming"));
       for (TestServer server : List.of(a, b)) {
         server.config.directory().writeToken(7);
-        new StandbyNote(server.config.directory()).put();
+        new StandbyNote(server.config.directory()).write();
         server.local.setNodes(Map.of("a", a.address(), "b", b.address()));
       }
       List<Object> before = List.of(traces(a), traces(b));
@@ -71,7 +71,7 @@ class OnlyObservingIT {
 
       try (LocalPostgres withoutOrder = new LocalPostgres(a.config, () -> {}, true, _ -> {});
           LocalPostgres observing = b.local) {
-        observing.noteGoal(new Goal.Observe(false, true));
+        observing.setGoal(new Goal.Observe(false, true));
         observeForAWhile(withoutOrder, observing);
         assertThat(log(a).size() + log(b).size() - logged)
             .as("new lines in the logs")
@@ -88,7 +88,7 @@ class OnlyObservingIT {
         ObservedServer.Standby standby = awaitRole(observing, ObservedServer.Standby.class);
         assertThat(standby.upstream())
             .hasValue(new ObservedServer.Upstream(a.address(), "15/main"));
-        assertThat(primary.walsender("15/main")).isPresent();
+        assertThat(primary.findWalsender("15/main")).isPresent();
         assertThat(standby.lineage())
             .as("only a has the timeline's first record")
             .isEqualTo(primary.lineage());
@@ -99,8 +99,9 @@ class OnlyObservingIT {
         await().until(() -> awaitRole(observing, ObservedServer.Standby.class).lacksWal());
         assertThat(observing.observeAndMaintain().toString()).doesNotContain("secret");
 
-        a.config.directory().history().saveObservedIds();
-        assertThat(a.config.directory().history().newest()).isEqualTo(primary.lineage());
+        a.config.directory().historyFiles().saveObservedIds();
+        assertThat(a.config.directory().historyFiles().readNewestLineage())
+            .isEqualTo(primary.lineage());
       }
     }
   }
@@ -153,10 +154,16 @@ class OnlyObservingIT {
   }
 
   private static List<String> walSince(TestServer server, String position) {
-    String wal = server.config.directory().wal().toString();
+    String wal = server.config.directory().walDirectory().toString();
     List<String> dump =
         List.of(
-            server.config.program("pg_waldump").toString(), "-p", wal, "-t", "2", "-s", position);
+            server.config.programPath("pg_waldump").toString(),
+            "-p",
+            wal,
+            "-t",
+            "2",
+            "-s",
+            position);
     return ProgramRunner.run(dump, "", TestServer.PATIENCE)
         .output()
         .lines()

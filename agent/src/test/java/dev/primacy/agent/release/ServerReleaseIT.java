@@ -66,7 +66,7 @@ class ServerReleaseIT {
         DurableFiles.deleteTree(server.config.stateDir());
         server.restartByHand();
         assertThat(server.sql("show restart_after_crash")).isEqualTo("on");
-        assertThat(DurableFiles.names(server.config.dataDir()))
+        assertThat(DurableFiles.listNames(server.config.dataDir()))
             .filteredOn(name -> name.startsWith("primacy"))
             .containsExactly("primacy.conf");
       }
@@ -79,7 +79,7 @@ class ServerReleaseIT {
       a.kill();
       b.execute("select pg_promote()");
       commit(b);
-      assertThat(b.config.directory().autoConf().text())
+      assertThat(b.config.directory().readAutoConf().format())
           .doesNotContain("synchronized_standby_slots");
     }
   }
@@ -123,14 +123,14 @@ class ServerReleaseIT {
       server.parameter("wal_level", "logical");
       server.parameter("archive_mode", "on");
       server.restartByHand();
-      server.config.tlsDirectory().require(true);
+      server.config.tlsDirectory().setRequired(true);
       server.restartAgent(server.config.withTls(tls));
       server.local.prepareTls();
       server.local.setNodes(Map.of("a", a.address(), "b", b.address()));
     }
     observeUntil(a, b, () -> a.sql("show ssl").equals("on") && a.sql(SLOTS).contains("primacy_b"));
     TestCluster.attach(b, a, 11);
-    a.does(new LocalEffect.LoadRule(12, DurabilityRule.any(1, List.of(b.admission(11)))));
+    a.does(new LocalEffect.LoadRule(12, DurabilityRule.anyOf(1, List.of(b.admission(11)))));
     a.execute(
         "select pg_create_physical_replication_slot('barman', true)", "select pg_switch_wal()");
     commit(a);
@@ -150,13 +150,13 @@ class ServerReleaseIT {
         letGo(server, server.equals(a));
         server.restartAgent(server.config.withTls(server.local.settings().tls()));
       }
-      List.of(a, b).forEach(server -> server.local.noteGoal(new Goal.Observe(false, true)));
+      List.of(a, b).forEach(server -> server.local.setGoal(new Goal.Observe(false, true)));
       a.does(new LocalEffect.TakeOver(20, Optional.empty()));
       b.does(new LocalEffect.TakeOver(20, Optional.of(a.address())));
       List.of(a, b).forEach(TestServer::manage);
       TestCluster.attach(b, a, 21);
       for (TestServer server : List.of(a, b)) {
-        assertThat(ConfigurationFiles.inForce(server.config).toString())
+        assertThat(ConfigurationFiles.readEffectiveValues(server.config).toString())
             .contains("server.pem")
             .doesNotContain(".secrets");
       }
@@ -171,8 +171,9 @@ class ServerReleaseIT {
       var paths = new ReplacementPaths(Files.createDirectories(parent.resolve("data")));
       assertThat(parent.toFile().setWritable(false)).isTrue();
       try {
-        assertThat(ReleasedSecrets.directory(paths, home)).hasParentRaw(home);
-        assertThat(ReleasedSecrets.directory(paths, paths.dataDir())).hasParentRaw(paths.work());
+        assertThat(ReleasedSecrets.chooseDirectory(paths, home)).hasParentRaw(home);
+        assertThat(ReleasedSecrets.chooseDirectory(paths, paths.dataDir()))
+            .hasParentRaw(paths.workDirectory());
       } finally {
         assertThat(parent.toFile().setWritable(true)).isTrue();
       }
@@ -185,9 +186,9 @@ class ServerReleaseIT {
       TestServer a = cluster.primary("a");
       a.does(
           new LocalEffect.LoadRule(
-              12, DurabilityRule.any(1, List.of(new SyncStandbyGrant(new NodeId("b"), 11)))));
+              12, DurabilityRule.anyOf(1, List.of(new SyncStandbyGrant(new NodeId("b"), 11)))));
       letGo(a, false);
-      assertThat(a.config.directory().autoConf().text()).contains("b_11");
+      assertThat(a.config.directory().readAutoConf().format()).contains("b_11");
       a.restartByHand();
       assertThat(a.sql("select pg_is_in_recovery()")).isEqualTo("t");
     }
@@ -233,7 +234,7 @@ class ServerReleaseIT {
   }
 
   private static void stopInAPause(TestServer primary) throws Exception {
-    primary.local.noteGoal(new Goal.Paused(Goal.Paused.Serving.WRITES));
+    primary.local.setGoal(new Goal.Paused(Goal.Paused.Serving.WRITES));
     await()
         .until(() ->
             primary.facts().server() instanceof ObservedServer.Primary
@@ -250,7 +251,7 @@ class ServerReleaseIT {
           "alter system set synchronous_standby_names = 'b'",
           "select pg_reload_conf()");
       TestServer b = HandMadeServers.standby(cluster.server("b"), a);
-      List.of(a, b).forEach(server -> server.local.noteGoal(new Goal.Observe(false, true)));
+      List.of(a, b).forEach(server -> server.local.setGoal(new Goal.Observe(false, true)));
       a.does(new LocalEffect.TakeOver(5, Optional.empty()));
       b.does(new LocalEffect.TakeOver(5, Optional.of(a.address())));
       for (TestServer server : List.of(a, b)) {
@@ -270,8 +271,8 @@ class ServerReleaseIT {
   }
 
   private static void letGo(TestServer server, LocalEffect.LetGo step) {
-    server.local.noteGoal(new Goal.Observe(step.asPrimary(), true));
-    await().until(() -> server.local.gate().unfinishedChange().isEmpty());
+    server.local.setGoal(new Goal.Observe(step.asPrimary(), true));
+    await().until(() -> server.local.gate().findUnfinishedChange().isEmpty());
     server.does(step);
     server.does(step);
     assertThat(server.facts().token()).isEmpty();
@@ -283,7 +284,9 @@ class ServerReleaseIT {
   }
 
   private static boolean waitsForArchive(TestServer server) throws IOException {
-    return DurableFiles.names(server.config.directory().wal().resolve("archive_status")).stream()
+    return DurableFiles.listNames(
+            server.config.directory().walDirectory().resolve("archive_status"))
+        .stream()
         .anyMatch(mark -> mark.endsWith(".ready"));
   }
 

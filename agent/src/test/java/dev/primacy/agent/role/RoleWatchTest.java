@@ -87,7 +87,7 @@ final class RoleWatchTest {
     command("", SOON);
     sees(new ObservedServer.Absent(), MemoryBuilder.aMemory().unenrolled());
     sees(new ObservedServer.Down(false));
-    watch.hostShutsDown(); // waits for all runs
+    watch.onHostShutdown(); // waits for all runs
     assertThat(home.resolve("calls")).doesNotExist();
   }
 
@@ -144,10 +144,10 @@ final class RoleWatchTest {
   }
 
   private void sees(ObservedServer server, MemoryBuilder memory) {
-    watch.reported(
+    watch.onReport(
         new AgentReport(
             NODE,
-            NodeSettings.at("a"),
+            NodeSettings.forAddress("a"),
             new Incarnation(1, 1),
             memory.accepted(2, 1, 1).build(),
             FactsBuilder.facts(server).build(),
@@ -155,7 +155,7 @@ final class RoleWatchTest {
   }
 
   private void confirm(String primary, long epoch) {
-    watch.heard(
+    watch.onConfirmation(
         NodeStanding.newBuilder()
             .setEpoch(epoch)
             .setPrimary(primary)

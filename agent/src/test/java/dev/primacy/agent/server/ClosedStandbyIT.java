@@ -62,11 +62,11 @@ class ClosedStandbyIT {
       // The end of its WAL is then in a later file than the checkpoint.
       a.sql("select pg_switch_wal()");
       a.sql("select pg_logical_emit_message(true, '', '')");
-      TestCluster.await().until(() -> b.standby().end().equals(a.primary().end()));
+      TestCluster.await().until(() -> b.standby().end().equals(a.primary().walEnd()));
       Standby before = b.standby();
       restart(b);
       assertThat(b.standby().isDetached()).isTrue();
-      assertThat(b.standby().end()).isBetween(before.end(), a.primary().end());
+      assertThat(b.standby().end()).isBetween(before.end(), a.primary().walEnd());
       b.does(new Attach(upstream, 102, Lineage.FIRST));
       assertThat(b.facts().server())
           .isInstanceOfSatisfying(
@@ -103,7 +103,8 @@ class ClosedStandbyIT {
     try (SuperuserSession open = a.session()) {
       open.execute("begin");
       open.execute("lock table pg_authid");
-      locked = open.one("select pg_current_wal_insert_lsn()", row -> Lsn.parse(row.getString(1)));
+      locked =
+          open.queryOne("select pg_current_wal_insert_lsn()", row -> Lsn.parse(row.getString(1)));
       open.execute("select pg_switch_wal()"); // sends the lock to the standbys
       for (TestServer standby : List.of(b, c)) {
         TestCluster.await()

@@ -82,7 +82,8 @@ class ClusterConfigurationIT {
             Map.entry("ident=map app", "missing entry"));
     assertThat(mistakes.entrySet())
         .allSatisfy(mistake ->
-            assertThat(server.local.check(version(2, mistake.getKey())).getProblemsList())
+            assertThat(
+                    server.local.checkConfiguration(version(2, mistake.getKey())).getProblemsList())
                 .singleElement()
                 .asString()
                 .contains(mistake.getValue()));
@@ -113,7 +114,7 @@ class ClusterConfigurationIT {
             "ident=map /( app");
     server.local.reconfigure(server.config.with(Map.of(), List.of()));
 
-    List<String> problems = server.local.check(version(2, pasted)).getProblemsList();
+    List<String> problems = server.local.checkConfiguration(version(2, pasted)).getProblemsList();
 
     assertThat(problems)
         .map(problem -> problem.replace("parameters.", "").split("[: ]", 2)[0])
@@ -144,22 +145,27 @@ class ClusterConfigurationIT {
     server.does(new CreateDatabaseCluster(1));
     server.does(new LocalEffect.LoadRule(2, DurabilityRule.NONE_REQUIRED));
     server.execute("select pg_create_physical_replication_slot('backup')");
-    assertThat(server.local.check(version(3, "work_mem=5MB")).getProblemsList()).isEmpty();
+    assertThat(server.local.checkConfiguration(version(3, "work_mem=5MB")).getProblemsList())
+        .isEmpty();
 
     server.execute("select pg_create_logical_replication_slot('changes', 'pgoutput')");
-    assertThat(server.local.check(version(3, "work_mem=5MB")).getProblemsList())
+    assertThat(server.local.checkConfiguration(version(3, "work_mem=5MB")).getProblemsList())
         .singleElement()
         .asString()
         .contains("changes needs wal_level=logical");
     assertThat(
             server
                 .local
-                .check(version(3, "wal_level=logical;max_replication_slots=1"))
+                .checkConfiguration(version(3, "wal_level=logical;max_replication_slots=1"))
                 .getProblemsList())
         .singleElement()
         .asString()
         .contains("there are 2 slots");
-    assertThat(server.local.check(version(3, "wal_level=logical;huge_pages=try")).getProblemsList())
+    assertThat(
+            server
+                .local
+                .checkConfiguration(version(3, "wal_level=logical;huge_pages=try"))
+                .getProblemsList())
         .isEmpty();
   }
 
@@ -169,7 +175,7 @@ class ClusterConfigurationIT {
     server.execute("alter system set work_mem = '5MB'");
 
     ConfigurationChecked checked =
-        server.local.check(
+        server.local.checkConfiguration(
             version(
                 2,
                 "work_mem=6MB;shared_buffers=20MB;wal_level=hot_standby;fsync=true;hot_standby=on;password_encryption=scram-sha-256;listen_addresses=localhost;include_dir=conf.d;logging_collector=on;max_files_per_process=1000;track_commit_timestamp=false;wal_buffers=-1;track_activity_query_size=1024;port=%d;data_directory=%s/"
@@ -276,7 +282,8 @@ class ClusterConfigurationIT {
     standby.does(new LocalEffect.Detach());
     primary.does(new StartDetached());
     primary.restartAgent(
-        primary.config.in(version(2, "max_wal_senders=8;max_prepared_transactions=3")));
+        primary.config.withClusterConfiguration(
+            version(2, "max_wal_senders=8;max_prepared_transactions=3")));
     TestCluster.await().until(() -> primary.facts().server() instanceof ObservedServer.Standby);
     primary.does(new LocalEffect.Promote(new Timeline(2, 21), 21, DurabilityRule.NONE_REQUIRED));
     assertThat(primary.sql("show max_wal_senders")).isEqualTo("8");

@@ -45,10 +45,10 @@ class ConnectionProbeIT {
 
   @Test
   void aPrimaryAnswers() {
-    assertThat(probe.of(address())).contains(Answer.ANSWERED);
+    assertThat(probe.probe(address())).contains(Answer.ANSWERED);
     for (int i = 0; i < 20; i++) {
       long began = System.nanoTime();
-      assertThat(probe.of(address())).contains(Answer.ANSWERED);
+      assertThat(probe.probe(address())).contains(Answer.ANSWERED);
       if (i == 19) {
         a.print("probe", began);
       }
@@ -58,20 +58,20 @@ class ConnectionProbeIT {
   @Test
   void aStandbyAnswersToo() throws IOException {
     TestServer b = cluster.standby("b", a, 11);
-    assertThat(probe.of(Address.parse(b.address()).orElseThrow())).contains(Answer.ANSWERED);
+    assertThat(probe.probe(Address.parse(b.address()).orElseThrow())).contains(Answer.ANSWERED);
   }
 
   @Test
   void aServerThatIsDownRefuses() {
     a.does(new Stop());
-    assertThat(probe.of(address())).contains(Answer.REFUSED);
+    assertThat(probe.probe(address())).contains(Answer.REFUSED);
   }
 
   @Test
   void aFrozenServerIsSilentAndTheProbeEndsInTime() throws IOException {
     a.signalAll(Libc.SIGSTOP);
     long began = System.nanoTime();
-    assertThat(probe.of(address())).contains(Answer.MUTE);
+    assertThat(probe.probe(address())).contains(Answer.MUTE);
     assertThat(System.nanoTime() - began)
         .isBetween(Duration.ofMillis(500).toNanos(), Duration.ofMillis(1500).toNanos());
   }
@@ -80,7 +80,7 @@ class ConnectionProbeIT {
   void aServerWhoseRulesLackTheProbeRejectsItAndIsAlive() throws Exception {
     Files.writeString(a.config.hbaFile(), "local all all peer\n");
     assertThat(a.sql("select pg_reload_conf()")).isEqualTo("t");
-    TestCluster.await().until(() -> probe.of(address()).equals(Optional.of(Answer.REJECTED)));
+    TestCluster.await().until(() -> probe.probe(address()).equals(Optional.of(Answer.REJECTED)));
     assertThat(a.log()).contains("no pg_hba.conf entry for host");
   }
 
@@ -92,7 +92,7 @@ class ConnectionProbeIT {
       TestCluster.await()
           .until(() -> {
             fill(sessions);
-            return probe.of(address()).equals(Optional.of(Answer.REJECTED));
+            return probe.probe(address()).equals(Optional.of(Answer.REJECTED));
           });
     } finally {
       sessions.forEach(SuperuserSession::close);
@@ -113,14 +113,14 @@ class ConnectionProbeIT {
   void aListenerThatHangsUpIsAReset() throws IOException {
     try (ServerSocket listener = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
       Thread.ofVirtual().start(() -> hangUp(listener));
-      assertThat(probe.of(new Address("127.0.0.1", listener.getLocalPort())))
+      assertThat(probe.probe(new Address("127.0.0.1", listener.getLocalPort())))
           .contains(Answer.RESET);
     }
   }
 
   @Test
   void aNameThatNobodyKnowsSaysNothingAboutAServer() {
-    assertThat(probe.of(new Address("no-such-host.invalid", 5432))).isEmpty();
+    assertThat(probe.probe(new Address("no-such-host.invalid", 5432))).isEmpty();
   }
 
   private Address address() {

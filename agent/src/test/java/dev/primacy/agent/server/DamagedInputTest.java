@@ -32,7 +32,7 @@ class DamagedInputTest {
         input -> {
           Files.write(wal.resolve("000000010000000000000001"), input);
           new WholeRecords(wal, SEGMENT)
-              .endBefore(1, end)
+              .findEndBefore(1, end)
               .ifPresent(found -> assertThat(found.isAfter(highest)).isFalse());
           var _ = new WholeRecords(wal, SEGMENT).continuesInNextSegment(1, new Lsn(SEGMENT + 40));
         },
@@ -60,9 +60,9 @@ class DamagedInputTest {
         input -> {
           Files.write(wal.resolve("00000003.history"), input);
           try {
-            var _ = files.newest();
+            var _ = files.readNewestLineage();
           } finally {
-            var _ = files.lineage(3);
+            var _ = files.readLineage(3);
           }
         },
         """
@@ -79,7 +79,7 @@ class DamagedInputTest {
   void connectionStrings() throws IOException {
     DamagedInput.feed(
         input -> {
-          var _ = ConnInfo.upstream(new String(input, ISO_8859_1));
+          var _ = ConnInfo.parseUpstream(new String(input, ISO_8859_1));
         },
         "host='a b' port=5432 application_name='n1_2' passfile='/a\\'b\\\\c'".getBytes(ISO_8859_1),
         "host=::1 user = x".getBytes(ISO_8859_1));

@@ -73,13 +73,16 @@ class DamagedWalIT {
         "insert into public.t select generate_series(1, 2000)",
         "select pg_switch_wal()",
         "insert into public.t values (0)");
-    TestCluster.await().until(() -> b.standby().end().equals(a.primary().end()));
+    TestCluster.await().until(() -> b.standby().end().equals(a.primary().walEnd()));
     b.does(new Detach());
     return between;
   }
 
   private Path segmentOf(Lsn lsn) throws SQLException {
-    return b.config.directory().wal().resolve(a.sql("select pg_walfile_name('" + lsn + "')"));
+    return b.config
+        .directory()
+        .walDirectory()
+        .resolve(a.sql("select pg_walfile_name('" + lsn + "')"));
   }
 
   private void refusesAndThenTellsItsTrueEnd() {

@@ -76,7 +76,8 @@ public final class DivergedServers implements AutoCloseable {
     }
     Path script = programs.resolve(program);
     Files.delete(script);
-    Files.writeString(script, "#!/bin/sh\nREAL=%s\n%s\n".formatted(c.program(program), command));
+    Files.writeString(
+        script, "#!/bin/sh\nREAL=%s\n%s\n".formatted(c.programPath(program), command));
     assertThat(script.toFile().setExecutable(true)).isTrue();
     return with(programs, c.times());
   }
@@ -97,7 +98,7 @@ public final class DivergedServers implements AutoCloseable {
   }
 
   public Path quarantine() throws IOException {
-    return ReplacementPaths.of(a.config).quarantine();
+    return ReplacementPaths.of(a.config).quarantineDirectory();
   }
 
   public List<String> besideData() throws IOException {

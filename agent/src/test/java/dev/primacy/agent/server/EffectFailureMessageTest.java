@@ -13,12 +13,12 @@ final class EffectFailureMessageTest {
 
   @Test
   void tellsWhatCouldNotBeDoneAndWhy() {
-    assertThat(EffectFailureMessage.failure(new StartDetached(), "no room"))
+    assertThat(EffectFailureMessage.describeFailure(new StartDetached(), "no room"))
         .isEqualTo("cannot start PostgreSQL as a standby: no room");
-    assertThat(EffectFailureMessage.failure(new Clone("b:5432", 50), "nobody answers"))
+    assertThat(EffectFailureMessage.describeFailure(new Clone("b:5432", 50), "nobody answers"))
         .isEqualTo("cannot clone b:5432: nobody answers");
     assertThat(
-            EffectFailureMessage.failure(
+            EffectFailureMessage.describeFailure(
                 new Promote(new Timeline(9, 4711), 4, DurabilityRule.NONE_REQUIRED), "no"))
         .isEqualTo("cannot promote to timeline 9: no");
   }

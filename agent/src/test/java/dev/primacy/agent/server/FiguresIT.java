@@ -70,7 +70,7 @@ class FiguresIT {
         new Promote(
             new Timeline(round, 4711),
             cluster.number(),
-            DurabilityRule.any(1, List.of(old.admission(1000 + round))));
+            DurabilityRule.anyOf(1, List.of(old.admission(1000 + round))));
     timed("Promote", () -> next.does(promote));
     timed("StartDetached", () -> old.does(new StartDetached()));
     TestCluster.await().until(() -> old.standby().settled());
@@ -96,9 +96,9 @@ class FiguresIT {
   private void rule(TestCluster cluster, TestServer primary, TestServer standby) {
     String name = primary.primary().walsenders().getFirst().applicationName();
     long number = Long.parseLong(name.substring(name.indexOf('_') + 1));
-    DurabilityRule one = DurabilityRule.any(1, List.of(standby.admission(number)));
+    DurabilityRule one = DurabilityRule.anyOf(1, List.of(standby.admission(number)));
     DurabilityRule two =
-        DurabilityRule.any(1, List.of(standby.admission(number), primary.admission(9999)));
+        DurabilityRule.anyOf(1, List.of(standby.admission(number), primary.admission(9999)));
     primary.does(new LoadRule(cluster.number(), one));
     timed("LoadRule, names", () -> primary.does(new LoadRule(cluster.number(), two)));
     timed("LoadRule, names", () -> primary.does(new LoadRule(cluster.number(), one)));
@@ -106,13 +106,13 @@ class FiguresIT {
         "LoadRule, number",
         () ->
             primary.does(
-                new LoadRule(cluster.number(), DurabilityRule.any(2, two.syncStandbys()))));
+                new LoadRule(cluster.number(), DurabilityRule.anyOf(2, two.syncStandbys()))));
     primary.does(new LoadRule(cluster.number(), one));
     TestCluster.await()
         .until(() ->
             primary
                 .primary()
-                .walsender(name)
+                .findWalsender(name)
                 .filter(ObservedServer.Walsender::streaming)
                 .isPresent());
     timed(

@@ -53,7 +53,7 @@ public final class HandMadeServers {
   private static void configure(TestServer server, Path from, String... settings)
       throws IOException {
     LocalServerSettings config = server.config;
-    if (!config.configFileIsInside()) {
+    if (!config.isConfigFileInDataDir()) {
       for (String name : List.of("postgresql.conf", "pg_hba.conf", "pg_ident.conf")) {
         String text = Files.readString(from.resolve(name)).replaceAll("(?m)^data_directory.*", "");
         Files.writeString(config.configFile().resolveSibling(name), text);

@@ -38,7 +38,7 @@ public final class HeldReplay implements AutoCloseable {
   /** Removes rows on the primary that a snapshot on the standby still needs. */
   void readWhatIsVacuumed(TestServer standby, TestServer primary) throws SQLException {
     SuperuserSession reader = reader(standby, primary);
-    reader.one("select count(*) from public.held", row -> row.getLong(1));
+    reader.queryOne("select count(*) from public.held", row -> row.getLong(1));
     try (SuperuserSession writer = primary.session()) {
       writer.execute("delete from public.held");
       // A snapshot of the agent's own checks can keep one vacuum from removing the rows.

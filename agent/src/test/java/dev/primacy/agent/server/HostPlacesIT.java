@@ -110,10 +110,10 @@ class HostPlacesIT {
   @Test
   void aNewNodeWhosePortIsTakenIsReportedAtOnce() throws Exception {
     TestServer b = cluster.server("b");
-    assertThat(PostgresPrerequisites.missing(b.config)).isEmpty();
+    assertThat(PostgresPrerequisites.listMissing(b.config)).isEmpty();
     try (ServerSocket _ =
         new ServerSocket(b.config.listen().port(), 1, InetAddress.getLoopbackAddress())) {
-      List<String> missing = PostgresPrerequisites.missing(b.config);
+      List<String> missing = PostgresPrerequisites.listMissing(b.config);
       assertThat(missing).hasSize(1);
       assertThat(missing.getFirst()).contains("cannot listen on " + b.address(), "pg_lsclusters");
     }

@@ -149,7 +149,7 @@ class HostSettingsIT {
     primary.restartAgent();
     assertThat(await(primary, SERVER_FINDING_KIND_PREVENTS_START).getCause())
         .contains("postgresql.auto.conf:");
-    assertThat(primary.config.directory().autoConf().value("port")).hasValue("1");
+    assertThat(primary.config.directory().readAutoConf().getValue("port")).hasValue("1");
   }
 
   @Test
@@ -207,7 +207,7 @@ class HostSettingsIT {
     primary.does(new Stop());
     primary.refuses(new StartDetached());
     assertThat(primary.facts().trouble().orElseThrow()).contains("nosuch");
-    assertThat(primary.config.directory().autoConf().value("shared_preload_libraries"))
+    assertThat(primary.config.directory().readAutoConf().getValue("shared_preload_libraries"))
         .hasValue("nosuch");
   }
 

@@ -35,7 +35,7 @@ class LocalFactsCollectorIT {
         // On a busy machine, the server may answer too late for an observation.
         if (a.facts().server() instanceof ObservedServer.Primary seen) {
           observations++;
-          ahead += seen.walsender(name).orElseThrow().flushed().isAfter(seen.flushed()) ? 1 : 0;
+          ahead += seen.findWalsender(name).orElseThrow().flushed().isAfter(seen.flushed()) ? 1 : 0;
         }
       }
       writing.set(false);

@@ -99,7 +99,7 @@ class MountPointsIT {
       awaitObserving(both, () -> reports(d, "slot primacy_gone keeps"));
 
       // Another program takes most of the remaining space, first on the standby.
-      e.local.noteGoal(new Goal.Paused(Goal.Paused.Serving.READS));
+      e.local.setGoal(new Goal.Paused(Goal.Paused.Serving.READS));
       String replayed =
           "select pg_last_wal_replay_lsn() >= '%s'"
               .formatted(d.sql("select pg_current_wal_flush_lsn()"));
@@ -122,10 +122,10 @@ class MountPointsIT {
       source.execute("select pg_logical_emit_message(false, '', '')", "select pg_switch_wal()");
     }
     // Otherwise pg_rewind would make room by deleting them.
-    String oldest = DivergedServers.names(source.config.directory().wal()).getFirst();
-    for (String name : DivergedServers.names(a.config.directory().wal())) {
+    String oldest = DivergedServers.names(source.config.directory().walDirectory()).getFirst();
+    for (String name : DivergedServers.names(a.config.directory().walDirectory())) {
       if (name.compareTo(oldest) < 0) {
-        Files.delete(a.config.directory().wal().resolve(name));
+        Files.delete(a.config.directory().walDirectory().resolve(name));
       }
     }
     leaveLittleSpace("a/data/pg_wal");
@@ -181,20 +181,22 @@ class MountPointsIT {
       b.does(new Clone(a.address(), 10));
       TestCluster.attach(TablespacesIT.startedDetached(b), a, 11);
       List<Path> ofHost = new ArrayList<>();
-      for (Path place : a.config.directory().places()) {
+      for (Path place : a.config.directory().listStorageDirectories()) {
         ofHost.add(Files.writeString(place.resolve("notes"), "of a"));
       }
       Files.writeString(b.config.dataDir().resolve("notes"), "of b");
 
       TablespacesIT.diverge(a, b);
       aRewindWaitsForSpace(a, b);
-      Path unused = Files.createFile(a.config.deleteOldDataSignal());
+      Path unused = Files.createFile(a.config.deleteOldDataSignalFile());
       a.does(new Rewind(b.address(), 20));
       assertThat(unused).as("a permission that a much later clone would use").doesNotExist();
       TestCluster.attach(TablespacesIT.startedDetached(a), b, 21);
-      assertThat(a.config.volumeNote()).content().contains("/a/data\n", "/pg_wal\n", "/space\n");
+      assertThat(a.config.volumeNoteFile())
+          .content()
+          .contains("/a/data\n", "/pg_wal\n", "/space\n");
       Path precious =
-          Files.createFile(ReplacementPaths.of(a.config).quarantine().resolve("precious"));
+          Files.createFile(ReplacementPaths.of(a.config).quarantineDirectory().resolve("precious"));
       TablespacesIT.diverge(b, a);
       b.does(new Rewind(a.address(), 30));
       TestCluster.attach(TablespacesIT.startedDetached(b), a, 31);
@@ -206,24 +208,24 @@ class MountPointsIT {
       a.does(new Clone(b.address(), 40));
 
       assertThat(DivergedServers.rows(TablespacesIT.startedDetached(a))).isEqualTo("1 3 3 3");
-      assertThat(new Tablespaces(a.config.directory()).links().values()).containsExactly(space);
+      assertThat(new Tablespaces(a.config.directory()).readLinks().values()).containsExactly(space);
       assertThat(ofHost)
           .allSatisfy(file -> {
             assertThat(file).hasContent("of a");
             assertThat(file.resolveSibling("lost+found")).isEmptyDirectory();
           });
       assertThat(precious).exists();
-      assertThat(DivergedServers.names(ReplacementPaths.of(a.config).work()))
+      assertThat(DivergedServers.names(ReplacementPaths.of(a.config).workDirectory()))
           .containsExactly("data.primacy-quarantine");
     }
   }
 
   private static void aSmallDiskIsEmptiedOnlyOnRequest(TestServer c, TestServer source)
       throws IOException {
-    Files.writeString(c.config.volumeNote(), ROOT + "/c\n");
+    Files.writeString(c.config.volumeNoteFile(), ROOT + "/c\n");
     c.refuses(new Clone(source.address(), 3));
     assertThat(DivergedServers.names(c.config.dataDir())).containsExactly("lost+found");
-    Files.delete(c.config.volumeNote());
+    Files.delete(c.config.volumeNoteFile());
 
     c.does(new Clone(source.address(), 3));
     assertThat(LostAndFound.review(c.config.directory()))
@@ -239,17 +241,17 @@ class MountPointsIT {
         .contains("no room for a second copy", "lost+found");
     c.refuses(new Clone(source.address(), 4));
     assertThat(c.facts().trouble().orElseThrow())
-        .contains("touch " + c.config.deleteOldDataSignal());
+        .contains("touch " + c.config.deleteOldDataSignalFile());
     assertThat(c.facts().token()).hasValue(3);
-    Files.createFile(c.config.deleteOldDataSignal());
+    Files.createFile(c.config.deleteOldDataSignalFile());
     c.does(new Clone(source.address(), 4));
-    assertThat(c.config.deleteOldDataSignal()).doesNotExist();
+    assertThat(c.config.deleteOldDataSignalFile()).doesNotExist();
     assertThat(c.config.configFile()).content().contains("work_mem = '9MB'");
   }
 
   private static void run(String script) {
     ShellCommand.Ended ended =
-        new ShellCommand("set -e\n" + script).run(Deadline.in(TestServer.PATIENCE));
+        new ShellCommand("set -e\n" + script).run(Deadline.after(TestServer.PATIENCE));
     assertThat(ended.failure()).as(ended.output()).isEmpty();
   }
 }

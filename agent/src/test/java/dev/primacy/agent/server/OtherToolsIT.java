@@ -49,7 +49,7 @@ class OtherToolsIT {
   /** A new agent ends the walsenders that may use a lower W. A backup is none of them. */
   @Test
   void aBackupToolKeepsItsConnectionWhenTheAgentRestarts() throws Exception {
-    LoadRule rule = new LoadRule(12, DurabilityRule.any(1, List.of(b.admission(101))));
+    LoadRule rule = new LoadRule(12, DurabilityRule.anyOf(1, List.of(b.admission(101))));
     a.does(rule);
     a.sql("select pg_create_physical_replication_slot('backup', true)");
     String backup =
@@ -62,7 +62,7 @@ class OtherToolsIT {
       String before = a.sql(backup);
       String replaced = a.sql(standby);
       a.restartAgent();
-      a.does(new LoadRule(13, DurabilityRule.any(2, rule.rule().syncStandbys())));
+      a.does(new LoadRule(13, DurabilityRule.anyOf(2, rule.rule().syncStandbys())));
       TestCluster.await().until(() -> !List.of(replaced, "null").contains(a.sql(standby)));
       assertThat(a.sql(backup)).isEqualTo(before);
     } finally {
@@ -75,7 +75,7 @@ class OtherToolsIT {
     ProgramRunner command =
         new ProgramRunner(
             List.of(
-                a.config.program("pg_receivewal").toString(),
+                a.config.programPath("pg_receivewal").toString(),
                 "--host=127.0.0.1",
                 "--port=" + a.config.listen().port(),
                 "--username=" + a.config.replication().user(),
@@ -83,7 +83,7 @@ class OtherToolsIT {
                 "--slot=backup",
                 "--status-interval=1"));
     return command
-        .with(Map.of("PGPASSFILE", a.config.passFile().toString()))
+        .withEnvironment(Map.of("PGPASSFILE", a.config.passFile().toString()))
         .start(cluster.root().resolve("log"));
   }
 
@@ -95,11 +95,11 @@ class OtherToolsIT {
     try (HeldReplay replay = new HeldReplay()) {
       replay.begin(Hold.DELAYED, b, a);
       b.signalAll(Libc.SIGSTOP);
-      TestCluster.await().until(() -> a.primary().walsender("b_101").isEmpty());
+      TestCluster.await().until(() -> a.primary().findWalsender("b_101").isEmpty());
       b.signalAll(Libc.SIGCONT);
 
       assertThat(a.sql(walsender)).isEqualTo(before);
-      TestCluster.await().until(() -> a.primary().walsender("b_101").isPresent());
+      TestCluster.await().until(() -> a.primary().findWalsender("b_101").isPresent());
     }
   }
 

@@ -21,21 +21,21 @@ class ParameterCheckIT {
             "max_connections", "0",
             "shared_buffers", "4GB",
             "pg_stat_statements.max", "1000");
-    assertThat(ParameterCheck.refusals(TestServer.programs(), parameters))
+    assertThat(ParameterCheck.findRefusals(TestServer.programs(), parameters))
         .extracting(Refusal::parameter)
         .containsExactlyInAnyOrder("wrok_mem", "work_mem", "log_statement", "max_connections");
   }
 
   @Test
   void keepsReasonAndHint() throws IOException {
-    assertThat(ParameterCheck.refusals(TestServer.programs(), Map.of("work_mem", "64Mb")))
+    assertThat(ParameterCheck.findRefusals(TestServer.programs(), Map.of("work_mem", "64Mb")))
         .singleElement()
         .satisfies(refusal -> {
           assertThat(refusal.reason())
               .isEqualTo("invalid value for parameter \"work_mem\": \"64Mb\"");
           assertThat(refusal.hint()).contains("\"MB\"");
         });
-    assertThat(ParameterCheck.refusals(TestServer.programs(), Map.of("wrok_mem", "1")))
+    assertThat(ParameterCheck.findRefusals(TestServer.programs(), Map.of("wrok_mem", "1")))
         .containsExactly(
             new Refusal(
                 "wrok_mem",

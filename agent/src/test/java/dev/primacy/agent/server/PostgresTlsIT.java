@@ -85,7 +85,8 @@ class PostgresTlsIT {
         await(() -> refusesClearText(a, target));
       }
       assertThat(
-              new ConnectionProbe(TestServer.PATIENCE, TestServer.PATIENCE).of(a.config.listen()))
+              new ConnectionProbe(TestServer.PATIENCE, TestServer.PATIENCE)
+                  .probe(a.config.listen()))
           .hasValue(ProbeResult.Answer.ANSWERED);
 
       a.local.reconfigure(a.config);
@@ -110,8 +111,8 @@ class PostgresTlsIT {
       TestServer fresh = parted.cluster.server("c");
       fresh.restartAgent(alsoListening(fresh.config, "127.0.0.7"));
       TestServer standby = parted.cluster.detached("d");
-      parted.a.config.tlsDirectory().require(true);
-      standby.config.tlsDirectory().require(true);
+      parted.a.config.tlsDirectory().setRequired(true);
+      standby.config.tlsDirectory().setRequired(true);
       for (TestServer server : List.of(parted.a, fresh, standby)) {
         give(server, ca, ca.issueForHost(HOST, VALID, id_kp_serverAuth));
       }
@@ -143,14 +144,15 @@ class PostgresTlsIT {
         var program =
             new ProgramRunner(
                     List.of(
-                        fresh.config.program("pg_basebackup").toString(),
+                        fresh.config.programPath("pg_basebackup").toString(),
                         "-D",
                         fresh.config.dataDir().toString(),
                         "-d",
                         "postgresql://" + source.address()))
-                .with(SessionOptions.environment(fresh.config, source.config.listen()))
-                .inEnglish();
-        assertThat(program.run(Deadline.in(TestServer.PATIENCE)).failure().orElseThrow())
+                .withEnvironment(
+                    SessionOptions.buildEnvironment(fresh.config, source.config.listen()))
+                .withEnglishOutput();
+        assertThat(program.run(Deadline.after(TestServer.PATIENCE)).failure().orElseThrow())
             .contains(wrong.libpq());
       }
 
@@ -168,7 +170,7 @@ class PostgresTlsIT {
       assertThat(fresh.sql("show ssl_cert_file")).startsWith(fresh.config.stateDir().toString());
       // It answers at its second address too, but its certificate does not name that one.
       Address second = new Address("127.0.0.7", fresh.config.listen().port());
-      assertThatThrownBy(new CopySource(standby.config, second)::tablespaces)
+      assertThatThrownBy(new CopySource(standby.config, second)::readTablespaces)
           .hasMessageContaining("127.0.0.7 could not be verified");
     }
   }
@@ -208,7 +210,7 @@ class PostgresTlsIT {
       TestCa ca = TestCa.create(cluster.root().resolve("ca"));
       TestCa other = TestCa.create(cluster.root().resolve("other"));
       TestServer a = cluster.primary("a");
-      a.config.tlsDirectory().require(true);
+      a.config.tlsDirectory().setRequired(true);
       give(a, ca, ca.issueForHost(HOST, VALID, id_kp_serverAuth));
       a.local.prepareTls();
       Path file = a.config.stateDir().resolve("own.pem");
@@ -216,11 +218,15 @@ class PostgresTlsIT {
       String own = "ssl=on;ssl_cert_file=%1$s;ssl_key_file=%1$s".formatted(file);
       String withCa = own + ";ssl_ca_file=" + other.directory().resolve(TlsFiles.ROOTS);
 
-      assertThat(a.local.check(ClusterConfigurationIT.version(2, own)).getProblemsList())
+      assertThat(
+              a.local.checkConfiguration(ClusterConfigurationIT.version(2, own)).getProblemsList())
           .singleElement()
           .asString()
           .contains("standbys would refuse", "does not trust");
-      assertThat(a.local.check(ClusterConfigurationIT.version(2, withCa)).getProblemsList())
+      assertThat(
+              a.local
+                  .checkConfiguration(ClusterConfigurationIT.version(2, withCa))
+                  .getProblemsList())
           .isEmpty();
     }
   }

@@ -205,7 +205,7 @@ final class RealWorld implements ContractWorld {
 
   @Override
   public void pass(Duration time) {
-    Deadline deadline = Deadline.in(time);
+    Deadline deadline = Deadline.after(time);
     while (!deadline.hasPassed()) {
       LockSupport.parkNanos(deadline.remaining().toNanos());
     }

@@ -64,7 +64,7 @@ class ServerStopperIT {
   void aRequestedRestartIsReportedAsPlannedUntilTheStandbyAnswersAgain() throws Exception {
     TestServer b = cluster.standby("b", a, 101);
 
-    assertThat(b.local.endCleanly(b.facts().incarnation())).isTrue();
+    assertThat(b.local.requestFastShutdown(b.facts().incarnation())).isTrue();
     TestCluster.await().until(() -> b.facts().server().equals(new ObservedServer.Down(false)));
     assertThat(b.facts().isStopPlanned()).isTrue();
 
@@ -94,7 +94,7 @@ class ServerStopperIT {
   void aServerThatDoesNotTakeTheImmediateStopIsKilledProcessByProcess() throws Exception {
     keepBusy();
     Postmaster running = Postmaster.of(a.config.dataDir()).orElseThrow();
-    for (RunningProcesses.ProcessInfo child : running.children()) {
+    for (RunningProcesses.ProcessInfo child : running.listChildren()) {
       Libc.kill(child.pid(), Libc.SIGSTOP); // a stopped child takes no SIGQUIT, only SIGKILL
     }
     a.does(new Stop());
@@ -107,7 +107,7 @@ class ServerStopperIT {
     long began = System.nanoTime();
     Libc.kill(a.postmaster(), Libc.SIGKILL);
     boolean reported =
-        Deadline.in(Duration.ofSeconds(2)).await(Duration.ofMillis(1), () -> a.ends.get() > 0);
+        Deadline.after(Duration.ofSeconds(2)).await(Duration.ofMillis(1), () -> a.ends.get() > 0);
     a.print("exit told", began);
     assertThat(reported).isTrue();
     assertThat(System.nanoTime() - began).isLessThan(Duration.ofMillis(500).toNanos());
@@ -139,7 +139,7 @@ class ServerStopperIT {
 
   @Test
   void theServerIsNoChildThatEndsWithTheAgent() throws Exception {
-    String stat = RunningProcesses.text(a.postmaster(), "stat").orElseThrow();
+    String stat = RunningProcesses.readProcFile(a.postmaster(), "stat").orElseThrow();
     List<String> words = List.of(stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1));
     assertThat(words.get(3)).as("session").isEqualTo(Integer.toString(a.postmaster()));
   }
@@ -148,7 +148,7 @@ class ServerStopperIT {
   void aFrozenServerCollectsNoSessions() throws Exception {
     a.facts();
     a.signalAll(Libc.SIGSTOP);
-    Deadline end = Deadline.in(Duration.ofSeconds(3));
+    Deadline end = Deadline.after(Duration.ofSeconds(3));
     int observations = 0;
     while (!end.hasPassed()) {
       assertThat(a.facts().server()).isInstanceOf(ObservedServer.Unresponsive.class);

@@ -26,7 +26,7 @@ final class StallingArchive {
   void takeAllOf(TestServer primary) throws IOException, SQLException {
     primary.sql("select pg_switch_wal()");
     String current = primary.sql("select pg_walfile_name(pg_current_wal_insert_lsn())");
-    try (Stream<Path> files = Files.list(primary.config.directory().wal())) {
+    try (Stream<Path> files = Files.list(primary.config.directory().walDirectory())) {
       for (Path file : files.toList()) {
         String name = file.getFileName().toString();
         if (name.matches("[0-9A-F]{24}") && name.compareTo(current) < 0) {

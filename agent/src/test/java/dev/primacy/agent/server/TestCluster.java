@@ -129,7 +129,7 @@ public final class TestCluster implements AutoCloseable {
         .until(() ->
             primary
                 .primary()
-                .walsender(name)
+                .findWalsender(name)
                 .filter(ObservedServer.Walsender::streaming)
                 .isPresent());
     standby.print("streams", began);

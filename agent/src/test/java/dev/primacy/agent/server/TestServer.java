@@ -125,7 +125,7 @@ public final class TestServer implements AutoCloseable {
 
   /** Lets the agent manage its server, as it does under any ordinary goal. */
   public void manage() {
-    local.noteGoal(new Goal.Detached());
+    local.setGoal(new Goal.Detached());
   }
 
   public void refuses(LocalEffect effect) {
@@ -214,7 +214,7 @@ public final class TestServer implements AutoCloseable {
 
   public String sql(String query) throws SQLException {
     try (SuperuserSession session = session()) {
-      return session.one(query, row -> String.valueOf(row.getString(1)));
+      return session.queryOne(query, row -> String.valueOf(row.getString(1)));
     }
   }
 
@@ -240,7 +240,7 @@ public final class TestServer implements AutoCloseable {
   public void stopCleanly() throws IOException, SQLException {
     Postmaster running = Postmaster.of(config.dataDir()).orElseThrow();
     running.signal(Libc.SIGINT);
-    if (!Deadline.in(PATIENCE).await(Duration.ofMillis(5), () -> !running.isAlive())) {
+    if (!Deadline.after(PATIENCE).await(Duration.ofMillis(5), () -> !running.isAlive())) {
       throw new AssertionError(node + " does not stop");
     }
   }
@@ -266,7 +266,7 @@ public final class TestServer implements AutoCloseable {
     Optional<Postmaster> running = Postmaster.of(config.dataDir()).filter(Postmaster::isAlive);
     if (running.isPresent()) {
       // Listed first, because the children of a dead postmaster can no longer be found.
-      List<RunningProcesses.ProcessInfo> children = running.get().children();
+      List<RunningProcesses.ProcessInfo> children = running.get().listChildren();
       sharedMemory.note(running.get().pid());
       children.forEach(child -> sharedMemory.note(child.pid()));
       running.get().signal(signal);

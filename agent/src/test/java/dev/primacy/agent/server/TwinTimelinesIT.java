@@ -82,13 +82,14 @@ class TwinTimelinesIT {
       TestServer chosen = promoteByHand(cluster.detached("a"));
       TestServer standby = cluster.detached("c");
       String archived =
-          Files.readString(chosen.config.directory().history().file(2)).replaceAll("#.*\n", "");
+          Files.readString(chosen.config.directory().historyFiles().file(2))
+              .replaceAll("#.*\n", "");
       chosen.stopCleanly();
       startOnTimeline3(chosen);
       TestCluster.attach(standby, chosen, 22);
       TestCluster.await().until(() -> standby.standby().end().timeline().number() == 3);
 
-      DurableFiles.write(standby.config.directory().history().file(2), archived);
+      DurableFiles.write(standby.config.directory().historyFiles().file(2), archived);
       standby.restartAgent();
 
       assertThat(standby.standby().lineage()).isEqualTo(chosen.primary().lineage());
@@ -156,7 +157,8 @@ class TwinTimelinesIT {
       throws IOException, SQLException {
     TestServer standby = cluster.detached("c");
     Files.copy(
-        twin.config.directory().history().file(2), standby.config.directory().history().file(2));
+        twin.config.directory().historyFiles().file(2),
+        standby.config.directory().historyFiles().file(2));
     TestCluster.await()
         .until(() ->
             standby.log().contains("new target timeline is 2") && standby.standby().settled());
@@ -195,7 +197,8 @@ class TwinTimelinesIT {
       TestServer primary = promote(cluster.detached("a"), 2);
       primary.stopCleanly();
       startOnTimeline3(primary);
-      DurableFiles.write(primary.config.directory().history().file(2), "1\t0/1000028\tby hand\n");
+      DurableFiles.write(
+          primary.config.directory().historyFiles().file(2), "1\t0/1000028\tby hand\n");
       primary.restartAgent();
       Lineage lineage = primary.primary().lineage();
 

@@ -83,7 +83,7 @@ class WalEndAtFollowIT {
   }
 
   private Path original(String kind, String name) throws IOException {
-    return ReplacementPaths.of(follower.config).quarantine().resolve(kind, "1", name);
+    return ReplacementPaths.of(follower.config).quarantineDirectory().resolve(kind, "1", name);
   }
 
   private void cutOff() throws IOException {
@@ -107,7 +107,7 @@ class WalEndAtFollowIT {
     return follower
         .config
         .directory()
-        .wal()
+        .walDirectory()
         .resolve("%08X%016X".formatted(timeline.number(), number));
   }
 }

@@ -18,12 +18,13 @@ final class WalOriginalsIT {
         LocalInstance instance = new LocalInstance(cluster.server("a").config)) {
       for (String name : new String[] {SEGMENT, "00000002.history"}) {
         for (int i = 1; i <= 11; i++) {
-          new WalOriginals(instance).keep(Files.writeString(cluster.root().resolve(name), "v" + i));
+          new WalOriginals(instance)
+              .saveCopy(Files.writeString(cluster.root().resolve(name), "v" + i));
         }
       }
 
-      Path kept = instance.replacementPaths().quarantine().resolve("changed-segments");
-      assertThat(DurableFiles.names(kept)).containsExactlyInAnyOrder("7", "8", "9", "10", "11");
+      Path kept = instance.replacementPaths().quarantineDirectory().resolve("changed-segments");
+      assertThat(DurableFiles.listNames(kept)).containsExactlyInAnyOrder("7", "8", "9", "10", "11");
       assertThat(kept.resolve("7").resolve(SEGMENT)).hasContent("v7");
     }
   }
@@ -32,9 +33,10 @@ final class WalOriginalsIT {
   void aCopyThatFailsStopsNothingAndLeavesNoFinding() throws Exception {
     try (TestCluster cluster = new TestCluster();
         LocalInstance instance = new LocalInstance(cluster.server("a").config)) {
-      Files.createFile(instance.replacementPaths().quarantine());
+      Files.createFile(instance.replacementPaths().quarantineDirectory());
 
-      new WalOriginals(instance).keep(Files.writeString(cluster.root().resolve(SEGMENT), "WAL"));
+      new WalOriginals(instance)
+          .saveCopy(Files.writeString(cluster.root().resolve(SEGMENT), "WAL"));
 
       assertThat(instance.findings().all()).isEmpty();
     }

@@ -99,16 +99,16 @@ class WholeRecordsIT {
     Lsn until = Lsn.parse(primary.sql("select pg_switch_wal()"));
     TreeSet<Long> starts = new TreeSet<>(starts(from, until));
     assertThat(starts).hasSizeGreaterThan(800);
-    WholeRecords records = new WholeRecords(primary.config.directory().wal(), SEGMENT);
+    WholeRecords records = new WholeRecords(primary.config.directory().walDirectory(), SEGMENT);
     long step = (until.value() - from.value()) / 20_000;
     for (long upTo = starts.first() + 1; upTo < starts.last(); upTo += step) {
-      requireLast(records.endBefore(1, new Lsn(upTo)).orElseThrow().value(), upTo, starts);
+      requireLast(records.findEndBefore(1, new Lsn(upTo)).orElseThrow().value(), upTo, starts);
     }
     // The first page of a segment has no record yet, and the last segment may end with empty pages.
     for (long upTo = starts.first() / SEGMENT * SEGMENT + SEGMENT + 1;
         upTo < starts.last();
         upTo += SEGMENT) {
-      requireLast(records.endBefore(1, new Lsn(upTo)).orElseThrow().value(), upTo, starts);
+      requireLast(records.findEndBefore(1, new Lsn(upTo)).orElseThrow().value(), upTo, starts);
     }
   }
 
@@ -127,8 +127,8 @@ class WholeRecordsIT {
     List<Long> starts = new ArrayList<>();
     List<String> command =
         List.of(
-            primary.config.program("pg_waldump").toString(),
-            "--path=" + primary.config.directory().wal(),
+            primary.config.programPath("pg_waldump").toString(),
+            "--path=" + primary.config.directory().walDirectory(),
             "--start=" + from,
             "--end=" + until);
     EffectOutcome read =
@@ -140,7 +140,7 @@ class WholeRecordsIT {
                     starts.add(Lsn.parse(start.group(1)).value());
                   }
                 })
-                .run(Deadline.in(TestServer.PATIENCE)));
+                .run(Deadline.after(TestServer.PATIENCE)));
     assertThat(read).isEqualTo(EffectOutcome.DONE);
     return starts;
   }
@@ -193,7 +193,10 @@ class WholeRecordsIT {
     follow(follower, next);
     TestCluster.await().until(() -> follower.standby().end().compareTo(end) > 0);
     if (then != Then.REPLAY_IS_BEHIND) {
-      assertThat(ReplacementPaths.of(follower.config).quarantine().resolve("changed-segments/1"))
+      assertThat(
+              ReplacementPaths.of(follower.config)
+                  .quarantineDirectory()
+                  .resolve("changed-segments/1"))
           .isNotEmptyDirectory();
       // It never asks for a later segment before it has the one in which the timeline begins.
       long segment = end.lsn().value() / SEGMENT * SEGMENT;
@@ -232,7 +235,7 @@ class WholeRecordsIT {
           return follower.local.perform(attach)
               && follower.facts().server() instanceof ObservedServer.Standby
               && next.primary()
-                  .walsender(name)
+                  .findWalsender(name)
                   .filter(ObservedServer.Walsender::streaming)
                   .isPresent();
         });
@@ -253,11 +256,11 @@ class WholeRecordsIT {
     }
     for (TestServer server : servers) {
       server.does(new Stop());
-      for (String name : DivergedServers.names(primary.config.directory().wal())) {
+      for (String name : DivergedServers.names(primary.config.directory().walDirectory())) {
         if (name.length() == segment.length() && name.compareTo(segment) <= 0) {
           Files.copy(
-              primary.config.directory().wal().resolve(name),
-              server.config.directory().wal().resolve(name),
+              primary.config.directory().walDirectory().resolve(name),
+              server.config.directory().walDirectory().resolve(name),
               StandardCopyOption.REPLACE_EXISTING);
         }
       }

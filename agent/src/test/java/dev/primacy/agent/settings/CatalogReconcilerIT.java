@@ -65,7 +65,7 @@ public class CatalogReconcilerIT {
   void aReplicationPasswordThatSomebodyChangedStaysAndIsReported() throws Exception {
     primary.execute("alter role " + ROLE + " password 'of-elsewhere'");
     awaitTrouble("\\password");
-    assertThat(ScramSecret.fits(primary.sql(HASH), "of-elsewhere")).isTrue();
+    assertThat(ScramSecret.matches(primary.sql(HASH), "of-elsewhere")).isTrue();
     DurableFiles.write(primary.config.replication().passwordFile(), "of-elsewhere");
     awaitNoTrouble();
     standbyLogsInAgain();
@@ -131,7 +131,7 @@ public class CatalogReconcilerIT {
     assertThat(standby.standby().marker()).isEqualTo(Epoch.NONE);
     assertThat(
             new CopySource(standby.config, primary.config.listen())
-                .checkpoint(Deadline.in(TestServer.PATIENCE)))
+                .runCheckpoint(Deadline.after(TestServer.PATIENCE)))
         .isInstanceOf(EffectOutcome.Failed.class);
 
     primary.execute(remedy(awaitTrouble("the role app can change the database")));
@@ -145,7 +145,9 @@ public class CatalogReconcilerIT {
   void everyWayForAnotherRoleIntoTheAgentsStatementsIsFound() throws Exception {
     try (SuperuserSession own = sessionIn("primacy")) {
       own.execute("grant connect on database primacy to app; grant select on primacy.epoch to app");
-      assertThat(OwnDatabase.whyUntrusted(own.connection())).as("a role that only reads").isEmpty();
+      assertThat(OwnDatabase.explainIfUntrusted(own.connection()))
+          .as("a role that only reads")
+          .isEmpty();
       for (String change :
           List.of(
               "grant create on database primacy to app",
@@ -168,7 +170,7 @@ public class CatalogReconcilerIT {
                   + " alter function public.f owner to app;"
                   + " create event trigger e on sql_drop execute function public.f()")) {
         own.execute("begin;" + change);
-        assertThat(OwnDatabase.whyUntrusted(own.connection())).as(change).isPresent();
+        assertThat(OwnDatabase.explainIfUntrusted(own.connection())).as(change).isPresent();
         own.execute("rollback");
       }
     }
@@ -200,13 +202,13 @@ public class CatalogReconcilerIT {
     assertThat(primary.sql("select current_user")).isEqualTo(primary.config.admin().user());
     assertThat(primary.sql("select count(*) from pg_settings where source = 'global'"))
         .isEqualTo("0");
-    if (primary.config.directory().majorVersion() >= 17) {
+    if (primary.config.directory().readMajorVersion() >= 17) {
       primary.parameter("allow_alter_system", "off");
       primary.execute("select pg_reload_conf()");
       TestCluster.await().until(() -> primary.sql("show allow_alter_system").equals("off"));
     }
     primary.restartAgent();
-    primary.does(new LoadRule(14, DurabilityRule.any(1, List.of(standby.admission(11)))));
+    primary.does(new LoadRule(14, DurabilityRule.anyOf(1, List.of(standby.admission(11)))));
     primary.does(new WriteMarker(EPOCH, primary.node, 1));
     TestCluster.await().until(() -> primary.primary().marker().equals(EPOCH));
     new CopySource(standby.config, primary.config.listen()).advanceWal();
@@ -235,7 +237,7 @@ public class CatalogReconcilerIT {
     TestCluster.attach(standby, third, 14);
     TestCluster.await()
         .until(() -> third.facts().trouble().filter(t -> t.contains("\\password")).isPresent());
-    assertThat(ScramSecret.fits(third.sql(HASH), "pass:replication")).isTrue();
+    assertThat(ScramSecret.matches(third.sql(HASH), "pass:replication")).isTrue();
   }
 
   @Test
@@ -276,7 +278,7 @@ public class CatalogReconcilerIT {
       TestCluster.await().until(() -> standby.primary().marker().equals(EPOCH));
       // The proof of a rule needs a new session, too, and so does a new agent.
       standby.restartAgent();
-      standby.does(new LoadRule(14, DurabilityRule.any(1, List.of(primary.admission(15)))));
+      standby.does(new LoadRule(14, DurabilityRule.anyOf(1, List.of(primary.admission(15)))));
       assertThat(standby.primary().walsenders()).isEmpty();
     } finally {
       clients.forEach(SuperuserSession::close);
@@ -292,7 +294,7 @@ public class CatalogReconcilerIT {
       clients.add(client);
       // The session of an agent that finds no free connection is a walsender.
       isFull =
-          client.one(
+          client.queryOne(
               "select backend_type = 'walsender' from pg_stat_activity"
                   + " where pid = pg_backend_pid()",
               row -> row.getBoolean(1));
@@ -335,7 +337,7 @@ public class CatalogReconcilerIT {
     TestCluster.await()
         .until(() -> {
           assertThat(server.facts().server()).isInstanceOf(ObservedServer.Primary.class);
-          return ScramSecret.fits(server.sql(HASH), password);
+          return ScramSecret.matches(server.sql(HASH), password);
         });
   }
 

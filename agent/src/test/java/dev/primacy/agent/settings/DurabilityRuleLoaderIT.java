@@ -60,7 +60,8 @@ class DurabilityRuleLoaderIT {
     LoadRule without = load(1, c);
     a.refuses(without);
     a.refuses(without); // now without a known rule
-    assertThat(a.sql("show synchronous_standby_names")).isEqualTo(without.rule().standbyNames());
+    assertThat(a.sql("show synchronous_standby_names"))
+        .isEqualTo(without.rule().formatStandbyNames());
     assertThat(a.primary().loaded()).isEmpty();
     a.signalAll(Libc.SIGCONT);
     a.does(without);
@@ -129,7 +130,7 @@ class DurabilityRuleLoaderIT {
     }
     TestCluster.await().until(() -> a.primary().standbyNames().isEmpty());
     a.does(rule);
-    assertThat(a.primary().standbyNames()).isEqualTo(rule.rule().standbyNames());
+    assertThat(a.primary().standbyNames()).isEqualTo(rule.rule().formatStandbyNames());
   }
 
   @Test
@@ -186,14 +187,14 @@ class DurabilityRuleLoaderIT {
   private String marker() throws SQLException {
     try (SuperuserSession session =
         SuperuserSession.open(a.config, OwnDatabase.NAME, TestServer.PATIENCE)) {
-      return session.one("select max(epoch) from primacy.epoch", row -> row.getString(1));
+      return session.queryOne("select max(epoch) from primacy.epoch", row -> row.getString(1));
     }
   }
 
   private LoadRule load(int required, TestServer... acknowledgers) {
     List<SyncStandbyGrant> grants =
         Arrays.stream(acknowledgers).map(s -> s.admission(s == b ? B : C)).toList();
-    return new LoadRule(cluster.number(), DurabilityRule.any(required, grants));
+    return new LoadRule(cluster.number(), DurabilityRule.anyOf(required, grants));
   }
 
   private void freezeWalsender(TestServer standby) throws SQLException {

@@ -58,21 +58,23 @@ class OwnedSettingsWatchIT {
     try (SuperuserSession other = primary.session()) {
       other.execute("reset synchronous_commit");
       for (String setting : CONSTANTS) {
-        String inEffect = other.one("show " + setting, row -> row.getString(1));
+        String inEffect = other.queryOne("show " + setting, row -> row.getString(1));
         assertThat(inEffect).as(setting).isNotEqualTo("off");
       }
     }
     assertThat(primary.local.observe().server()).isInstanceOf(ObservedServer.Primary.class);
-    assertThat(primary.config.directory().autoConf().value("fsync"))
+    assertThat(primary.config.directory().readAutoConf().getValue("fsync"))
         .as("an observation only reads")
         .hasValue("off");
-    primary.local.noteGoal(new Goal.Paused(Goal.Paused.Serving.WRITES));
+    primary.local.setGoal(new Goal.Paused(Goal.Paused.Serving.WRITES));
     assertThat(primary.isPrimary()).isTrue();
-    assertThat(primary.config.directory().autoConf().value("fsync")).as("paused").hasValue("off");
+    assertThat(primary.config.directory().readAutoConf().getValue("fsync"))
+        .as("paused")
+        .hasValue("off");
     primary.manage();
     assertThat(primary.isPrimary()).isTrue();
     for (String setting : CONSTANTS) {
-      assertThat(primary.config.directory().autoConf().value(setting)).hasValue("on");
+      assertThat(primary.config.directory().readAutoConf().getValue(setting)).hasValue("on");
     }
   }
 
@@ -80,7 +82,7 @@ class OwnedSettingsWatchIT {
   @Test
   void eachWriterThatWaitsForNoStandbyIsReportedWithItsRemedy() throws Exception {
     TestServer standby = cluster.standby("b", primary, 11);
-    primary.does(new LoadRule(4, DurabilityRule.any(1, List.of(standby.admission(11)))));
+    primary.does(new LoadRule(4, DurabilityRule.anyOf(1, List.of(standby.admission(11)))));
     String subscribe =
         "create subscription %s connection '' publication p with (connect = false%s)";
     primary.execute(
@@ -105,7 +107,7 @@ class OwnedSettingsWatchIT {
       dropping.execute("begin; lock pg_subscription");
       assertThat(primary.isPrimary()).isTrue();
     }
-    primary.local.noteGoal(new Goal.Paused(Goal.Paused.Serving.WRITES));
+    primary.local.setGoal(new Goal.Paused(Goal.Paused.Serving.WRITES));
     for (ServerFinding writer : found) {
       execute(Findings.describe(writer).replaceFirst(".*: ", ""));
     }
@@ -121,14 +123,15 @@ class OwnedSettingsWatchIT {
   @Test
   void aReplacedRuleIsProvenAnewAndARestartedPrimaryGetsTheSentinel() throws Exception {
     TestServer standby = cluster.standby("b", primary, 11);
-    LoadRule rule = new LoadRule(4, DurabilityRule.any(1, List.of(standby.admission(11))));
+    LoadRule rule = new LoadRule(4, DurabilityRule.anyOf(1, List.of(standby.admission(11))));
     primary.does(rule);
     assertThat(primary.primary().loaded()).isPresent();
     change(primary, OwnedSettings.STANDBY_NAMES, "");
     TestCluster.await().until(() -> primary.primary().loaded().isEmpty());
     primary.does(rule);
     assertThat(primary.primary().loaded()).isPresent();
-    assertThat(primary.sql("show synchronous_standby_names")).isEqualTo(rule.rule().standbyNames());
+    assertThat(primary.sql("show synchronous_standby_names"))
+        .isEqualTo(rule.rule().formatStandbyNames());
 
     // Its agent need not notice that it was down.
 
@@ -155,11 +158,11 @@ class OwnedSettingsWatchIT {
   void aPauseAndAReleaseWaitForAChangeThatHangs() throws Exception {
     try (SuperuserSession blocker = primary.session()) {
       blocker.execute("begin; lock pg_db_role_setting in share mode");
-      primary.local.remoteApply(Optional.of(true));
+      primary.local.setRemoteApply(Optional.of(true));
       String waits =
           "select count(*) from pg_locks where not granted and relation = 'pg_db_role_setting'::regclass";
       TestCluster.await().until(() -> primary.isPrimary() && primary.sql(waits).equals("1"));
-      primary.local.noteGoal(new Goal.Paused(Goal.Paused.Serving.WRITES));
+      primary.local.setGoal(new Goal.Paused(Goal.Paused.Serving.WRITES));
       assertThat(primary.details().getUnfinishedChange()).isNotEmpty();
     }
     TestCluster.await().until(() -> primary.details().getUnfinishedChange().isEmpty());
@@ -174,7 +177,7 @@ class OwnedSettingsWatchIT {
         .run(
             ChangeKind.WAL_RETENTION,
             () -> {
-              primary.local.noteGoal(new Goal.Observe(true, true));
+              primary.local.setGoal(new Goal.Observe(true, true));
               primary.refuses(new LocalEffect.LetGo(true));
             });
     assertThat(primary.facts().trouble().orElseThrow()).contains("has not ended");

@@ -134,7 +134,7 @@ class SlotKeeperIT {
       await(() -> names(b).equals("barman mine primacy_a primacy_archive"));
     }
 
-    b.local.noteGoal(new Goal.Paused(Goal.Paused.Serving.READS));
+    b.local.setGoal(new Goal.Paused(Goal.Paused.Serving.READS));
     var _ = b.facts();
     a.execute(
         "checkpoint",
@@ -164,7 +164,7 @@ class SlotKeeperIT {
     try (OutputStream _ = opened.get()) {
       Files.delete(pipe);
       name("a");
-      a.local.noteGoal(new Goal.Paused(Goal.Paused.Serving.READS));
+      a.local.setGoal(new Goal.Paused(Goal.Paused.Serving.READS));
       var _ = a.facts();
     }
 
@@ -239,8 +239,8 @@ class SlotKeeperIT {
       do {
         clients.add(a.session());
       } while (clients.getLast().query(isWalsender, _ -> true).isEmpty());
-      SuperuserSession ofRound = kept.of(1, a.config.times().patience());
-      kept.endRound();
+      SuperuserSession ofRound = kept.getOrOpen(1, a.config.times().patience());
+      kept.finishRound();
       assertThat(ofRound.isOpen()).isFalse();
 
       attach();
@@ -253,7 +253,7 @@ class SlotKeeperIT {
   @Test
   void aDiscardedCopyIsNotNotedAsDropped() throws Exception {
     create(b, "barman");
-    new ForeignSlotsFile(b.config.dataDir()).keep("barman");
+    new ForeignSlotsFile(b.config.dataDir()).recordKept("barman");
     b.execute("select pg_create_physical_replication_slot('s' || i) from generate_series(1, 9) i");
     a.execute("select pg_create_physical_replication_slot('barman')");
     attach();
@@ -325,7 +325,7 @@ class SlotKeeperIT {
   private Process receive(TestServer server, Path archive) throws IOException {
     ProcessBuilder program =
         new ProcessBuilder(
-            server.config.program("pg_receivewal").toString(),
+            server.config.programPath("pg_receivewal").toString(),
             "--host=127.0.0.1",
             "--port=" + server.config.listen().port(),
             "--username=primacy_replication",

@@ -33,6 +33,6 @@ final class SystemdUnitTest {
             "ExecStart={ argv[]=%s ; start_time=[n/a] }\nEnvironment=%s"
                 .formatted(command, environment)
                 .replace("HERE", data.toString()));
-    assertThat(unit.startsPostgres() && unit.names(data)).isEqualTo(expected);
+    assertThat(unit.startsPostgres() && unit.mentionsPath(data)).isEqualTo(expected);
   }
 }

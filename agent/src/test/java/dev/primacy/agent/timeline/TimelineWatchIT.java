@@ -89,7 +89,9 @@ class TimelineWatchIT {
     Files.delete(down);
 
     promote(next, 6);
-    await(next, () -> Files.exists(archived(2)) && next.config.directory().history().isNeutral(2));
+    await(
+        next,
+        () -> Files.exists(archived(2)) && next.config.directory().historyFiles().isNeutral(2));
 
     assertRestoreReaches(next);
     assertThat(archived(2)).hasSameBinaryContentAs(file(lost, 2));
@@ -127,13 +129,13 @@ class TimelineWatchIT {
     Path streamed = Files.createDirectory(cluster.root().resolve("streamed"));
     ProcessBuilder receiver =
         new ProcessBuilder(
-            a.config.program("pg_receivewal").toString(),
+            a.config.programPath("pg_receivewal").toString(),
             "-D" + streamed,
             "-dpostgresql://primacy_replication@" + a.address());
     receiver.environment().put("PGPASSWORD", "pass:replication");
     Process running = receiver.start();
     try {
-      await(a, () -> Files.exists(streamed.resolve(HistoryFiles.name(4))));
+      await(a, () -> Files.exists(streamed.resolve(HistoryFiles.fileName(4))));
       copiedUpTo = 2;
       configure(a);
       await(a, () -> reports(a, SERVER_FINDING_KIND_HISTORY_NOT_STREAMED));
@@ -172,7 +174,9 @@ class TimelineWatchIT {
             new TreeMap<>(),
             backup,
             CloneSettings.DEFAULT);
-    server.restartAgent(server.config.in(new ClusterConfiguration(1, Policy.QUORUM, postgres)));
+    server.restartAgent(
+        server.config.withClusterConfiguration(
+            new ClusterConfiguration(1, Policy.QUORUM, postgres)));
   }
 
   private static void restart(TestServer server) {
@@ -216,11 +220,11 @@ class TimelineWatchIT {
   }
 
   private Path archived(int number) {
-    return archive.resolve(HistoryFiles.name(number));
+    return archive.resolve(HistoryFiles.fileName(number));
   }
 
   private static Path file(TestServer server, int number) {
-    return server.config.directory().history().file(number);
+    return server.config.directory().historyFiles().file(number);
   }
 
   private static boolean reports(TestServer server, ServerFindingKind kind) {

@@ -62,7 +62,7 @@ class BackupVerifierIT {
     systemId = Long.parseLong(a.sql("select system_identifier from pg_control_system()"));
     verifyCommand = "cp -a " + root + "/backup/. %d";
     restoreCommand = "cp " + root + "/archive/%f %p";
-    copy = BackupVerifier.directoryIn(root, new ClusterId("main"), a.node);
+    copy = BackupVerifier.resolveCopyDirectory(root, new ClusterId("main"), a.node);
     verifier = newAgent();
   }
 
@@ -93,7 +93,7 @@ class BackupVerifierIT {
     var postgres =
         new PostgresConfiguration(
             none.parameters(), none.hba(), none.ident(), none.initdb(), backup, none.cloning());
-    return a.config.in(
+    return a.config.withClusterConfiguration(
         new ClusterConfiguration(1, ClusterConfiguration.DEFAULT.policy(), postgres));
   }
 
@@ -101,7 +101,7 @@ class BackupVerifierIT {
   void followsAChangeOfPrimaryAndIgnoresAllRestoredSettings() throws Exception {
     verifier.close();
     // As on a mount point.
-    copy = ReplacementPaths.of(a.config).work().resolve(copy.getFileName());
+    copy = ReplacementPaths.of(a.config).workDirectory().resolve(copy.getFileName());
     verifier = newAgent();
     TestServer b = cluster.detached("b");
     archive(b);
@@ -269,7 +269,7 @@ class BackupVerifierIT {
         "PGPASSFILE=%s %s -h 127.0.0.1 -p %d -U %s -D backup -c fast --no-sync --no-manifest %s"
             .formatted(
                 a.config.passFile(),
-                a.config.program("pg_basebackup"),
+                a.config.programPath("pg_basebackup"),
                 a.config.listen().port(),
                 a.config.replication().user(),
                 options));

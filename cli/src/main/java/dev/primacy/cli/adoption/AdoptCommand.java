@@ -73,7 +73,7 @@ public final class AdoptCommand extends FormattedCommand {
   public void run(ManagerClient managers) {
     AdoptRequest request =
         AdoptRequest.newBuilder()
-            .setCluster(cluster.nameFrom(managers))
+            .setCluster(cluster.resolveName(managers))
             .addAllDiscard(discard)
             .setRequestedBy(System.getProperty("user.name", "unknown"))
             .build();
@@ -84,21 +84,22 @@ public final class AdoptCommand extends FormattedCommand {
     if (!dryRun && answer.getOutcome() == AdoptionOutcome.ADOPTION_OUTCOME_POSSIBLE) {
       confirm(answer);
       AdoptRequest confirmed = request.toBuilder().setPrimary(answer.getPrimary()).build();
-      answer = managers.change(o -> o.adopt(confirmed));
+      answer = managers.sendChange(o -> o.adopt(confirmed));
     }
     if (!dryRun && answer.getOutcome() == AdoptionOutcome.ADOPTION_OUTCOME_UNDER_WAY) {
-      follow(managers, answer);
+      awaitAdoption(managers, answer);
     } else {
-      report(answer);
+      printAnswer(answer);
     }
   }
 
   private void confirm(AdoptResponse plan) {
     if (format == Format.TABLE || !yes) {
-      PlanText.of(plan).stream()
-          .map(remote.style()::plain)
+      PlanText.format(plan).stream()
+          .map(remote.terminalCapabilities()::replaceUnsupportedCharacters)
           .forEach((format == Format.TABLE ? context.out() : context.err())::println);
-      risk(plan).ifPresent((format == Format.TABLE ? context.out() : context.err())::println);
+      describeRisk(plan)
+          .ifPresent((format == Format.TABLE ? context.out() : context.err())::println);
       context.out().flush();
     }
     ConfirmationPrompt.ask(
@@ -111,16 +112,17 @@ public final class AdoptCommand extends FormattedCommand {
                 discard.isEmpty() ? "" : ", and DELETE the data of " + String.join(", ", discard)));
   }
 
-  private static Optional<String> risk(AdoptResponse plan) {
+  private static Optional<String> describeRisk(AdoptResponse plan) {
     return Optional.of(plan.getRisk()).filter(risk -> !risk.isEmpty()).map("Risk: %s."::formatted);
   }
 
-  private void report(AdoptResponse answer) {
+  private void printAnswer(AdoptResponse answer) {
     boolean isRefused = answer.getOutcome() == AdoptionOutcome.ADOPTION_OUTCOME_REFUSED;
     List<String> lines =
-        new ArrayList<>(isRefused && !dryRun ? PlanText.obstacles(answer) : PlanText.of(answer));
+        new ArrayList<>(
+            isRefused && !dryRun ? PlanText.formatObstacles(answer) : PlanText.format(answer));
     if (dryRun && answer.getGuarantees().isEmpty()) {
-      risk(answer).ifPresent(lines::add);
+      describeRisk(answer).ifPresent(lines::add);
     }
     String command =
         "primacy adopt "
@@ -141,22 +143,28 @@ public final class AdoptCommand extends FormattedCommand {
     if (!answer.getGuarantees().isEmpty()) {
       lines.add("At present, " + answer.getGuarantees() + ".");
     }
-    print(answer, () -> lines.stream().map(remote.style()::plain).toList());
+    print(
+        answer,
+        () ->
+            lines.stream()
+                .map(remote.terminalCapabilities()::replaceUnsupportedCharacters)
+                .toList());
     if (isRefused) {
       throw new CommandFailure(
           Exit.FAILED, "nothing was changed; remove the obstacles, and repeat the command");
     }
   }
 
-  private void follow(ManagerClient managers, AdoptResponse begun) {
+  private void awaitAdoption(ManagerClient managers, AdoptResponse begun) {
     String name = begun.getCluster();
-    context.say("the adoption is under way, and goes on even if you interrupt this command");
+    context.printMessage(
+        "the adoption is under way, and goes on even if you interrupt this command");
     Optional<ClusterStatus> end =
         new RequestProgress(
                 context,
                 new AwaitedStatus(managers, name, Duration.ofSeconds(wait)),
                 begun.getRevision())
-            .await(AdoptCommand::missing);
+            .await(AdoptCommand::listPendingSteps);
     if (end.isEmpty()) {
       print(
           begun, () -> List.of("The adoption is not complete, so do not rely on a failover yet."));
@@ -172,10 +180,10 @@ public final class AdoptCommand extends FormattedCommand {
             .setPrimary(status.getPrimary())
             .setGuarantees(status.getAdoption().getGuarantees())
             .build(),
-        () -> result(status));
+        () -> formatResult(status));
   }
 
-  private static List<String> missing(ClusterStatus status) {
+  private static List<String> listPendingSteps(ClusterStatus status) {
     if (status.getPhase() == Phase.PHASE_OBSERVING) {
       throw new CommandFailure(
           Exit.FAILED,
@@ -191,7 +199,7 @@ public final class AdoptCommand extends FormattedCommand {
         : List.of("the primary is being replaced");
   }
 
-  private static List<String> result(ClusterStatus status) {
+  private static List<String> formatResult(ClusterStatus status) {
     List<String> lines = new ArrayList<>();
     lines.add(
         "%s is adopted: %s is primary in epoch %d."

@@ -16,19 +16,19 @@ final class PlanText {
   private PlanText() {}
 
   /** The obstacles come last, where they stay on the screen. */
-  static List<String> of(AdoptResponse answer) {
+  static List<String> format(AdoptResponse answer) {
     return Stream.of(
-            section("Changes", answer, plan -> plan.getChangesList().stream()),
-            section(
+            formatSection("Changes", answer, plan -> plan.getChangesList().stream()),
+            formatSection(
                 "Only after a later restart", answer, plan -> plan.getAfterRestartList().stream()),
-            section("Notes", answer, plan -> plan.getNotesList().stream()),
-            obstacles(answer))
+            formatSection("Notes", answer, plan -> plan.getNotesList().stream()),
+            formatObstacles(answer))
         .flatMap(List::stream)
         .toList();
   }
 
-  static List<String> obstacles(AdoptResponse answer) {
-    return section(
+  static List<String> formatObstacles(AdoptResponse answer) {
+    return formatSection(
         "Obstacles",
         answer,
         plan ->
@@ -37,7 +37,7 @@ final class PlanText {
                     obstacle -> obstacle.getProblem() + "\n      remedy: " + obstacle.getRemedy()));
   }
 
-  private static List<String> section(
+  private static List<String> formatSection(
       String title, AdoptResponse answer, Function<NodeAdoptionPlan, Stream<String>> sentences) {
     Map<String, StringJoiner> nodesBySentence = new LinkedHashMap<>();
     for (NodeAdoptionPlan plan : answer.getPlansList()) {

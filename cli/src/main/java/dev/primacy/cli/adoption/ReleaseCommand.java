@@ -59,15 +59,16 @@ public final class ReleaseCommand extends FormattedCommand {
 
   @Override
   public void run(ManagerClient managers) {
-    String name = cluster.nameFrom(managers);
+    String name = cluster.resolveName(managers);
     ReleaseResponse answer =
-        request(managers, ReleaseRequest.newBuilder().setCluster(name).setForce(force).build());
+        requestRelease(
+            managers, ReleaseRequest.newBuilder().setCluster(name).setForce(force).build());
     ClusterStatus end =
         new RequestProgress(
                 context,
                 new AwaitedStatus(managers, name, Duration.ofSeconds(wait)),
                 answer.getRevision())
-            .await(this::missing)
+            .await(this::listPendingSteps)
             .orElseThrow(() ->
                 new CommandFailure(
                     Exit.STILL_RUNNING,
@@ -75,7 +76,7 @@ public final class ReleaseCommand extends FormattedCommand {
     end.getNodesList().stream()
         .filter(node -> OUT_OF_REACH.contains(node.getState()))
         .forEach(node ->
-            context.say(
+            context.printMessage(
                 "warning: %s is released only once its agent has heard a manager"
                     .formatted(node.getName())));
     print(
@@ -94,21 +95,21 @@ public final class ReleaseCommand extends FormattedCommand {
                 : List.of(name + " is only observed already; nothing was done"));
   }
 
-  private ReleaseResponse request(ManagerClient managers, ReleaseRequest request) {
+  private ReleaseResponse requestRelease(ManagerClient managers, ReleaseRequest request) {
     ReleaseResponse plan =
         managers.query(o -> o.release(request.toBuilder().setDryRun(true).build()));
     if (!plan.getChanged()) {
       return plan;
     }
-    plan.getNotesList().forEach(note -> context.say("warning: " + note));
+    plan.getNotesList().forEach(note -> context.printMessage("warning: " + note));
     ConfirmationPrompt.ask(
         context,
         yes,
         "Release %s? PostgreSQL runs on, but without failover.".formatted(plan.getCluster()));
-    return managers.change(o -> o.release(request));
+    return managers.sendChange(o -> o.release(request));
   }
 
-  private List<String> missing(ClusterStatus status) {
+  private List<String> listPendingSteps(ClusterStatus status) {
     if (status.getPhase() != Phase.PHASE_OBSERVING) {
       throw new CommandFailure(
           Exit.FAILED, "the cluster was adopted again meanwhile; see: primacy history");
@@ -116,11 +117,11 @@ public final class ReleaseCommand extends FormattedCommand {
     return status.getNodesList().stream()
         .filter(node -> node.getLettingGo() || !node.hasReportedMillisAgo())
         .filter(node -> !force || !OUT_OF_REACH.contains(node.getState()))
-        .map(node -> node.getName() + ": " + activity(node))
+        .map(node -> node.getName() + ": " + describeActivity(node))
         .toList();
   }
 
-  private static String activity(NodeStatus node) {
+  private static String describeActivity(NodeStatus node) {
     if (OUT_OF_REACH.contains(node.getState())) {
       return "its agent does not answer; --force does not wait for it";
     }

@@ -23,18 +23,20 @@ record RequestProgress(CommandContext context, AwaitedStatus status, long revisi
   Optional<ClusterStatus> await(Function<ClusterStatus, List<String>> missing) {
     Set<String> said = new TreeSet<>();
     return new Poller(status.limit())
-        .until(() ->
-            current()
+        .pollUntil(() ->
+            fetchStatus()
                 .filter(now -> {
                   List<String> lines = missing.apply(now);
-                  lines.stream().filter(said::add).forEach(line -> context.say("waiting: " + line));
+                  lines.stream()
+                      .filter(said::add)
+                      .forEach(line -> context.printMessage("waiting: " + line));
                   return lines.isEmpty();
                 }));
   }
 
-  private Optional<ClusterStatus> current() {
+  private Optional<ClusterStatus> fetchStatus() {
     try {
-      return Optional.of(status.now()).filter(now -> now.getRevision() >= revision);
+      return Optional.of(status.fetch()).filter(now -> now.getRevision() >= revision);
     } catch (CommandFailure e) {
       throw new CommandFailure(
           Exit.STILL_RUNNING,

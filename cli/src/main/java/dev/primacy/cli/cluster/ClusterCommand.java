@@ -112,10 +112,10 @@ public final class ClusterCommand implements Runnable {
       }
     }
 
-    private List<Setting> settings() {
-      List<Setting> given = DocumentReader.arguments(assignments);
+    private List<Setting> readSettings() {
+      List<Setting> given = DocumentReader.parseArguments(assignments);
       List<Setting> all =
-          new ArrayList<>(file == null ? List.of() : DocumentReader.file(file).settings());
+          new ArrayList<>(file == null ? List.of() : DocumentReader.readFile(file).settings());
       given.forEach(setting -> all.removeIf(other -> other.key().equals(setting.key())));
       all.addAll(given);
       return all;
@@ -127,12 +127,12 @@ public final class ClusterCommand implements Runnable {
           CreateClusterRequest.newBuilder()
               .setCluster(name)
               .setAdopt(adopt)
-              .addAllSettings(DocumentReader.forRequest(settings()));
-      CreateClusterResponse created = managers.change(o -> o.createCluster(request.build()));
-      print(created, () -> List.of(sentence(created)));
+              .addAllSettings(DocumentReader.toRequestSettings(readSettings()));
+      CreateClusterResponse created = managers.sendChange(o -> o.createCluster(request.build()));
+      print(created, () -> List.of(describeResult(created)));
     }
 
-    private String sentence(CreateClusterResponse created) {
+    private String describeResult(CreateClusterResponse created) {
       if (adopt) {
         return "cluster %1$s is created; its agents will only observe, and change nothing. Start them (systemctl enable --now primacy-agent), then type: primacy adopt %1$s --dry-run"
             .formatted(name);
@@ -142,25 +142,25 @@ public final class ClusterCommand implements Runnable {
           policy.getRequired() == 0
               ? "commits wait for no standby, and an automatic failover may lose "
                   + ValueMapper.readLossInForce(policy).describe()
-                  + lease(policy)
+                  + describeLease(policy)
               : "each commit waits for %d synchronous standby%s"
                       .formatted(policy.getRequired(), policy.getRequired() == 1 ? "" : "s")
-                  + degrade(policy);
+                  + describeAsyncFallback(policy);
       return "cluster %s is created: %s. Now start its agents: systemctl enable --now primacy-agent"
           .formatted(created.getCluster(), rule);
     }
 
-    private static String lease(Policy policy) {
+    private static String describeLease(Policy policy) {
       var length = policy.getLease().getLength();
       return !policy.hasLease()
           ? "; while the primary's agent is silent, an automatic failover needs a fence command"
           : "; without an answer from any manager, the primary stops after %s"
               .formatted(
-                  Amounts.millis(
+                  Amounts.formatMillis(
                       Duration.ofSeconds(length.getSeconds(), length.getNanos()).toMillis()));
     }
 
-    private static String degrade(Policy policy) {
+    private static String describeAsyncFallback(Policy policy) {
       AsyncFallbackMode mode = policy.getAsyncFallback().getMode();
       return mode == AsyncFallbackMode.ASYNC_FALLBACK_MODE_BY_SIZE && !policy.getOtherZone()
           ? "; in a cluster with only one standby, commits continue without it after 10 s or a longer failover.delay"
@@ -195,11 +195,11 @@ public final class ClusterCommand implements Runnable {
           "Delete cluster %s? Its data stay. If PostgreSQL is to run on without Primacy, release it first."
               .formatted(name));
       DeleteClusterRequest request = DeleteClusterRequest.newBuilder().setCluster(name).build();
-      DeleteClusterResponse deleted = managers.change(o -> o.deleteCluster(request));
-      print(deleted, () -> List.of(sentence(deleted)));
+      DeleteClusterResponse deleted = managers.sendChange(o -> o.deleteCluster(request));
+      print(deleted, () -> List.of(describeResult(deleted)));
     }
 
-    private String sentence(DeleteClusterResponse deleted) {
+    private String describeResult(DeleteClusterResponse deleted) {
       return deleted.getNodesCount() == 0
           ? "cluster %s is deleted; it had no nodes".formatted(name)
           : "cluster %s is deleted. The data on %s are untouched; PostgreSQL may still run there, without failover"

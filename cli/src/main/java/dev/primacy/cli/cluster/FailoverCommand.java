@@ -87,18 +87,18 @@ public final class FailoverCommand extends FormattedCommand {
 
   @Override
   public void run(ManagerClient managers) {
-    String name = cluster.nameFrom(managers);
+    String name = cluster.resolveName(managers);
     FailoverResponse plan = send(managers, name, true);
     if (plan.getFrom().equals(plan.getTo()) && plan.getFindingsCount() == 0) {
       context.out().println(plan.getTo() + " is already primary; nothing was done");
       return;
     }
-    boolean ready = isPossible(plan) && isStated(plan);
+    boolean ready = isPossible(plan) && hasNeededConfirmations(plan);
     if (dryRun || !ready) {
-      print(plan, () -> ForcedFailoverText.of(name, plan));
+      print(plan, () -> ForcedFailoverText.format(name, plan));
     }
     if (!ready) {
-      throw new CommandFailure(Exit.FAILED, refusal(name, plan));
+      throw new CommandFailure(Exit.FAILED, describeRefusal(name, plan));
     }
     if (!dryRun) {
       execute(managers, name, plan);
@@ -118,7 +118,7 @@ public final class FailoverCommand extends FormattedCommand {
     }
     return only
         ? managers.query(operator -> operator.failover(request.build()))
-        : managers.change(operator -> operator.failover(request.build()));
+        : managers.sendChange(operator -> operator.failover(request.build()));
   }
 
   private static boolean isPossible(FailoverResponse plan) {
@@ -126,16 +126,16 @@ public final class FailoverCommand extends FormattedCommand {
         && plan.getFindingsList().stream().allMatch(FailoverFinding::getPassed);
   }
 
-  private boolean isStated(FailoverResponse plan) {
+  private boolean hasNeededConfirmations(FailoverResponse plan) {
     return new OperatorStatement(primaryIsDown, Optional.ofNullable(acceptedBytes))
-        .suffice(
+        .isSufficient(
             plan.getFencing() == Fencing.FENCING_PROVABLE,
             plan.getGapsCount() == 0,
             plan.hasLacksBytes() ? Optional.of(plan.getLacksBytes()) : Optional.empty());
   }
 
   /** Returns the reason for a refusal, with the complete command that would be accepted. */
-  private static String refusal(String name, FailoverResponse plan) {
+  private static String describeRefusal(String name, FailoverResponse plan) {
     if (!isPossible(plan)) {
       return "%s cannot become primary now; nothing was done".formatted(plan.getTo());
     }
@@ -156,17 +156,17 @@ public final class FailoverCommand extends FormattedCommand {
         context, yes, "Make %s primary instead of %s?".formatted(plan.getTo(), plan.getFrom()));
     FailoverResponse response = send(managers, name, false);
     if (response.getOperation() == 0) {
-      print(response, () -> ForcedFailoverText.of(name, response));
+      print(response, () -> ForcedFailoverText.format(name, response));
       throw new CommandFailure(
           Exit.FAILED,
-          "the cluster's state has changed since the check: " + refusal(name, response));
+          "the cluster's state has changed since the check: " + describeRefusal(name, response));
     }
-    context.say(
+    context.printMessage(
         "operation %d has started: failover %s -> %s"
             .formatted(response.getOperation(), response.getFrom(), response.getTo()));
     OperationRecord ended =
-        new RequestedOperation(managers, name, response.getOperation()).outcome(wait);
-    print(ended, () -> List.of(ForcedFailoverText.outcome(ended)));
+        new RequestedOperation(managers, name, response.getOperation()).awaitOutcome(wait);
+    print(ended, () -> List.of(ForcedFailoverText.describeOutcome(ended)));
     if (ended.getOutcome() != Outcome.OUTCOME_CONFIRMED
         || !ended.getChoice().getCandidate().equals(response.getTo())) {
       throw new CommandFailure(

@@ -14,7 +14,7 @@ final class ManagedClusterCheck {
   static void requireManaged(ClusterStatus cluster) {
     if (ObservedClusterDiagnostics.isObserved(cluster)) {
       throw new CommandFailure(
-          Exit.FAILED, Refusal.onlyObserved(cluster.getName(), cluster.getName()).message());
+          Exit.FAILED, Refusal.forObservedCluster(cluster.getName(), cluster.getName()).message());
     }
   }
 }

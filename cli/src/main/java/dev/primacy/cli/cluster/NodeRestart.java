@@ -38,18 +38,18 @@ record NodeRestart(ManagerClient managers, String cluster, int seconds, boolean 
    * Restarts a node. Unless that is done in place, a switchover restarts a primary and makes it a
    * standby.
    */
-  void of(String name) {
+  void restart(String name) {
     NodeStatus before =
         await(
             name,
             "the cluster is not steady",
-            status -> isSteady(status) ? node(status, name) : Optional.empty());
+            status -> isSteady(status) ? findNode(status, name) : Optional.empty());
     if (before.getRole() == Role.ROLE_PRIMARY && inPlace) {
       restartPrimary(before);
       return;
     }
     if (before.getRole() == Role.ROLE_PRIMARY) {
-      moveAway(name);
+      movePrimaryAway(name);
     }
     AtomicLong nextRequest = new AtomicLong(System.nanoTime());
     var _ =
@@ -57,7 +57,7 @@ record NodeRestart(ManagerClient managers, String cluster, int seconds, boolean 
             name,
             "it does not stream again yet",
             status -> {
-              Optional<NodeStatus> now = node(status, name);
+              Optional<NodeStatus> now = findNode(status, name);
               boolean isDue = System.nanoTime() - nextRequest.get() >= 0;
               if (isDue && isSame(before, now) && before.getRole() != Role.ROLE_PRIMARY) {
                 var _ = requestRestart(before);
@@ -94,12 +94,13 @@ record NodeRestart(ManagerClient managers, String cluster, int seconds, boolean 
             .toList();
     long operation = beginRestart(before);
     if (operation != 0) {
-      OperationRecord ended = new RequestedOperation(managers, cluster, operation).outcome(seconds);
+      OperationRecord ended =
+          new RequestedOperation(managers, cluster, operation).awaitOutcome(seconds);
       if (ended.getOutcome() == Outcome.OUTCOME_ABORTED) {
         throw new CommandFailure(
             Exit.FAILED,
             "%s was not restarted, and still takes writes: %s"
-                .formatted(name, OperationProblemText.of(ended)));
+                .formatted(name, OperationProblemText.describe(ended)));
       }
     }
     NodeStatus after =
@@ -107,12 +108,12 @@ record NodeRestart(ManagerClient managers, String cluster, int seconds, boolean 
             name,
             "the cluster is not steady again",
             status ->
-                node(status, name)
+                findNode(status, name)
                     .filter(_ ->
                         isSteady(status)
                             && standbys.stream()
                                 .allMatch(s ->
-                                    node(status, s.getName())
+                                    findNode(status, s.getName())
                                         .filter(now -> isBack(s, now))
                                         .isPresent())));
     if (after.getRole() != Role.ROLE_PRIMARY) {
@@ -130,14 +131,15 @@ record NodeRestart(ManagerClient managers, String cluster, int seconds, boolean 
     AtomicReference<String> obstacle =
         new AtomicReference<>("its agent or the managers do not answer");
     return new Poller(Duration.ofSeconds(seconds), REPEAT)
-        .until(() -> {
+        .pollUntil(() -> {
           RestartServerResponse answer =
               requestRestart(primary).orElse(RestartServerResponse.getDefaultInstance());
           answer.getObstaclesList().stream().findFirst().ifPresent(obstacle::set);
           return Optional.of(answer.getOperation())
               .filter(operation ->
                   operation != 0
-                      || !isSame(primary, status().flatMap(now -> node(now, primary.getName()))));
+                      || !isSame(
+                          primary, fetchStatus().flatMap(now -> findNode(now, primary.getName()))));
         })
         .orElseThrow(() ->
             new CommandFailure(
@@ -156,15 +158,15 @@ record NodeRestart(ManagerClient managers, String cluster, int seconds, boolean 
             .setRequestedBy(System.getProperty("user.name", "unknown"))
             .build();
     // It may be repeated, because it names the start of the server that has to end.
-    return answered(() -> managers.query(o -> o.restartServer(request)));
+    return tryQuery(() -> managers.query(o -> o.restartServer(request)));
   }
 
-  private Optional<ClusterStatus> status() {
+  private Optional<ClusterStatus> fetchStatus() {
     StatusRequest request = StatusRequest.newBuilder().setCluster(cluster).build();
-    return answered(() -> managers.leader(o -> o.status(request)).getClusters(0));
+    return tryQuery(() -> managers.queryLeader(o -> o.status(request)).getClusters(0));
   }
 
-  private void moveAway(String primary) {
+  private void movePrimaryAway(String primary) {
     SwitchoverResponse response =
         new SwitchoverRequests(managers, cluster, primary, "").send(Duration.ofSeconds(seconds));
     if (response.getOperation() == 0) {
@@ -175,7 +177,7 @@ record NodeRestart(ManagerClient managers, String cluster, int seconds, boolean 
     }
     Outcome outcome =
         new RequestedOperation(managers, cluster, response.getOperation())
-            .outcome(seconds)
+            .awaitOutcome(seconds)
             .getOutcome();
     if (outcome != Outcome.OUTCOME_CONFIRMED) {
       throw new CommandFailure(
@@ -188,7 +190,7 @@ record NodeRestart(ManagerClient managers, String cluster, int seconds, boolean 
   /** Reads the status until {@code wanted} finds something in it. */
   private <T> T await(String name, String otherwise, Function<ClusterStatus, Optional<T>> wanted) {
     return new Poller(Duration.ofSeconds(seconds))
-        .until(() -> status().flatMap(wanted))
+        .pollUntil(() -> fetchStatus().flatMap(wanted))
         .orElseThrow(() ->
             new CommandFailure(
                 Exit.STILL_RUNNING,
@@ -197,7 +199,7 @@ record NodeRestart(ManagerClient managers, String cluster, int seconds, boolean 
   }
 
   /** Returns nothing if no manager answers: half-way, that is no reason to give up. */
-  private static <T> Optional<T> answered(Supplier<T> question) {
+  private static <T> Optional<T> tryQuery(Supplier<T> question) {
     try {
       return Optional.of(question.get());
     } catch (CommandFailure e) {
@@ -208,7 +210,7 @@ record NodeRestart(ManagerClient managers, String cluster, int seconds, boolean 
     }
   }
 
-  private static Optional<NodeStatus> node(ClusterStatus status, String name) {
+  private static Optional<NodeStatus> findNode(ClusterStatus status, String name) {
     List<NodeStatus> nodes = status.getNodesList();
     return nodes.stream().filter(n -> n.getName().equals(name)).findFirst();
   }

@@ -76,7 +76,7 @@ public final class PauseCommand extends FormattedCommand {
 
   @Override
   public void checkArguments() {
-    if (length != null && millis() == 0) {
+    if (length != null && parseDurationMillis() == 0) {
       throw new CommandFailure(Exit.USAGE, "--for needs a time above 0, such as 30min or 2h");
     }
     if (node != null && (node.isEmpty() || now)) {
@@ -84,45 +84,46 @@ public final class PauseCommand extends FormattedCommand {
     }
   }
 
-  private long millis() {
+  private long parseDurationMillis() {
     return Optional.ofNullable(length).flatMap(Units::parseTime).orElse(Duration.ZERO).toMillis();
   }
 
   @Override
   public void run(ManagerClient managers) {
-    String name = cluster.nameOrNodeHint(managers);
+    String name = cluster.resolveNameWithNodeHint(managers);
     PauseRequest request =
         PauseRequest.newBuilder()
             .setCluster(name)
             .setNode(node == null ? "" : node)
-            .setForMillis(millis())
+            .setForMillis(parseDurationMillis())
             .setReason(reason)
             .setNow(now)
             .setRequestedBy(System.getProperty("user.name", "unknown"))
             .build();
     AwaitedStatus status = new AwaitedStatus(managers, name, Duration.ofSeconds(wait));
-    ClusterStatus before = status.now();
+    ClusterStatus before = status.fetch();
     ManagedClusterCheck.requireManaged(before);
     if (!isReady(before)) {
-      context.say("waiting for up to %d s until the running operation has ended".formatted(wait));
-      before = status.until(this::isReady);
+      context.printMessage(
+          "waiting for up to %d s until the running operation has ended".formatted(wait));
+      before = status.pollUntil(this::isReady);
     }
     if (before.getPrimary().equals(node)) {
       var _ = managers.query(o -> o.pause(request.toBuilder().setDryRun(true).build()));
       movePrimaryAway(status, before.getPrimary());
     }
-    PauseResponse answer = managers.change(o -> o.pause(request));
+    PauseResponse answer = managers.sendChange(o -> o.pause(request));
     ClusterStatus after = awaitAgents(status, answer.getPause());
     print(answer, () -> PauseDiagnostics.describe(name, answer.getPause()));
     if (answer.getLowersDurability()) {
-      context.say(
+      context.printMessage(
           "warning: commits now wait for fewer standbys, as synchronous.fallback allows"
               + (after.getPolicy().getOtherZone()
                   ? "; if none is left in another zone, synchronous.other_zone is not in force"
                   : ""));
     }
     if (node != null && !after.getFailoverPossible()) {
-      context.say(
+      context.printMessage(
           "warning: if the host of %s fails now, writes stop until it is back or %s is resumed"
               .formatted(after.getPrimary(), node));
     }
@@ -133,35 +134,37 @@ public final class PauseCommand extends FormattedCommand {
   }
 
   private void movePrimaryAway(AwaitedStatus status, String primary) {
-    context.say(primary + " is the primary, so a switchover comes first");
+    context.printMessage(primary + " is the primary, so a switchover comes first");
     SwitchoverResponse begun =
         new SwitchoverRequests(status.managers(), status.cluster(), primary, "")
             .send(status.limit());
     if (begun.getOperation() != 0) {
       var _ =
           new RequestedOperation(status.managers(), status.cluster(), begun.getOperation())
-              .outcome(Math.max(wait, SECONDS_FOR_SWITCHOVER));
+              .awaitOutcome(Math.max(wait, SECONDS_FOR_SWITCHOVER));
     }
-    String next = status.now().getPrimary();
+    String next = status.fetch().getPrimary();
     if (next.equals(primary)) {
-      SwitchoverRequests.obstacles(begun).forEach(obstacle -> context.say(obstacle.getFound()));
+      SwitchoverRequests.listObstacles(begun)
+          .forEach(obstacle -> context.printMessage(obstacle.getFound()));
       throw new CommandFailure(
           Exit.FAILED,
           "nothing was paused, because the switchover from %s failed; see: primacy history"
               .formatted(primary));
     }
-    context.say(next + " is primary now");
+    context.printMessage(next + " is primary now");
     // The pause would leave the old primary stopped, and it would fall behind.
     var _ =
-        status.until(s ->
+        status.pollUntil(s ->
             s.getNodesList().stream()
                 .anyMatch(n -> n.getName().equals(primary) && n.getState().equals("streaming")));
   }
 
   private static ClusterStatus awaitAgents(AwaitedStatus status, Pause pause) {
     ClusterStatus last =
-        status.until(s ->
-            s.getPausesList().contains(pause) && PauseDiagnostics.unconfirmed(s, pause).isEmpty());
+        status.pollUntil(s ->
+            s.getPausesList().contains(pause)
+                && PauseDiagnostics.listUnconfirmedNodes(s, pause).isEmpty());
     if (last.getPausesList().stream().noneMatch(p -> p.getNode().equals(pause.getNode()))) {
       throw new CommandFailure(
           Exit.FAILED, "the pause has ended already; to see why: primacy history");
@@ -170,18 +173,20 @@ public final class PauseCommand extends FormattedCommand {
       throw new CommandFailure(
           Exit.STILL_RUNNING,
           "do not stop %s yet: commits still need it, so its pause begins only when another standby has caught up. To cancel it: %s"
-              .formatted(pause.getNode(), PauseDiagnostics.resume(status.cluster(), pause)));
+              .formatted(
+                  pause.getNode(), PauseDiagnostics.formatResumeCommand(status.cluster(), pause)));
     }
     for (NodeStatus busy : last.getNodesList()) {
       String change = busy.getDetails().getUnfinishedChange();
-      if (!change.isEmpty() && PauseDiagnostics.unconfirmed(last, pause).contains(busy.getName())) {
+      if (!change.isEmpty()
+          && PauseDiagnostics.listUnconfirmedNodes(last, pause).contains(busy.getName())) {
         throw new CommandFailure(
             Exit.STILL_RUNNING,
             "the pause is recorded, but do not work on %s yet: its agent still %s. It begins no other change; to wait longer, repeat the command"
                 .formatted(busy.getName(), change));
       }
     }
-    List<String> missing = PauseDiagnostics.unconfirmed(last, pause);
+    List<String> missing = PauseDiagnostics.listUnconfirmedNodes(last, pause);
     if (!missing.isEmpty()) {
       throw new CommandFailure(
           Exit.STILL_RUNNING,

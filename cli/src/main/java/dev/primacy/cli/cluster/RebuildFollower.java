@@ -18,7 +18,7 @@ import java.util.Optional;
 /** Prints the progress of a standby's rebuild, until the standby streams again. */
 final class RebuildFollower {
 
-  private static final Duration PAUSE = Duration.ofMillis(500);
+  private static final Duration INTERVAL = Duration.ofMillis(500);
   private static final Duration BETWEEN_LINES = Duration.ofSeconds(2);
 
   /** A copy may take a day, but a script must not wait for ever for one that has failed. */
@@ -29,8 +29,8 @@ final class RebuildFollower {
   private final String node;
   private final CommandContext context;
   private String said = "";
-  private Deadline nextLine = Deadline.in(Duration.ZERO);
-  private Deadline patience = Deadline.in(PATIENCE);
+  private Deadline nextLine = Deadline.after(Duration.ZERO);
+  private Deadline patience = Deadline.after(PATIENCE);
 
   RebuildFollower(ManagerClient managers, String cluster, String node, CommandContext context) {
     this.managers = managers;
@@ -39,10 +39,10 @@ final class RebuildFollower {
     this.context = context;
   }
 
-  NodeStatus status() {
+  NodeStatus fetchStatus() {
     StatusRequest request = StatusRequest.newBuilder().setCluster(cluster).build();
     List<NodeStatus> nodes =
-        managers.leader(operator -> operator.status(request)).getClustersList().stream()
+        managers.queryLeader(operator -> operator.status(request)).getClustersList().stream()
             .flatMap(each -> each.getNodesList().stream())
             .toList();
     return nodes.stream()
@@ -59,15 +59,15 @@ final class RebuildFollower {
    * @param before the node before the request. The first answers may still show that server
    */
   void follow(NodeStatus before, Duration limit) {
-    patience = Deadline.in(PATIENCE);
-    if (new Poller(limit, PAUSE).until(() -> look(before)).isEmpty()) {
-      throw unfinished();
+    patience = Deadline.after(PATIENCE);
+    if (new Poller(limit, INTERVAL).pollUntil(() -> checkWhetherStreaming(before)).isEmpty()) {
+      throw buildTimeoutFailure();
     }
   }
 
-  private Optional<NodeStatus> look(NodeStatus before) {
+  private Optional<NodeStatus> checkWhetherStreaming(NodeStatus before) {
     try {
-      NodeStatus now = status();
+      NodeStatus now = fetchStatus();
       if (!isBeingRebuilt(now)
           && now.getState().equals("streaming")
           && (isBeingRebuilt(before) || now.getIncarnation() != before.getIncarnation())) {
@@ -75,14 +75,14 @@ final class RebuildFollower {
       }
       if (!now.getState().equals("silent")
           && (now.getTrouble().isEmpty() || now.getDetails().hasCopying())) {
-        patience = Deadline.in(PATIENCE);
+        patience = Deadline.after(PATIENCE);
       }
-      say(sentence(now));
+      printProgress(describeProgress(now));
     } catch (CommandFailure e) {
-      say("the progress is unknown: " + e.getMessage());
+      printProgress("the progress is unknown: " + e.getMessage());
     }
     if (patience.hasPassed()) {
-      throw unfinished();
+      throw buildTimeoutFailure();
     }
     return Optional.empty();
   }
@@ -91,29 +91,29 @@ final class RebuildFollower {
     return status.getRebuild() != RebuildReason.REBUILD_REASON_UNSPECIFIED;
   }
 
-  private static String sentence(NodeStatus now) {
+  private static String describeProgress(NodeStatus now) {
     String state =
         switch (now.getState()) {
           case "silent" -> "its agent is silent; on its host: systemctl status primacy-agent";
           case "catching_up" ->
-              "catching up, %s behind".formatted(Amounts.bytes(now.getLagBytes()));
+              "catching up, %s behind".formatted(Amounts.formatBytes(now.getLagBytes()));
           default ->
               isBeingRebuilt(now)
-                  ? "being rebuilt" + StatusText.copied(now)
+                  ? "being rebuilt" + StatusText.describeCopyProgress(now)
                   : "waiting for its PostgreSQL";
         };
     return now.getTrouble().isEmpty() ? state : state + "; " + now.getTrouble();
   }
 
-  private void say(String sentence) {
+  private void printProgress(String sentence) {
     if (!sentence.equals(said) && nextLine.hasPassed()) {
-      context.say(node + ": " + sentence);
+      context.printMessage(node + ": " + sentence);
       said = sentence;
-      nextLine = Deadline.in(BETWEEN_LINES);
+      nextLine = Deadline.after(BETWEEN_LINES);
     }
   }
 
-  private CommandFailure unfinished() {
+  private CommandFailure buildTimeoutFailure() {
     return new CommandFailure(
         Exit.STILL_RUNNING,
         "%s does not stream yet, and the request stands; to follow it: primacy status %s --watch"

@@ -48,19 +48,19 @@ public final class ReinitCommand extends FormattedCommand {
     String node = target.node();
     ReinitNodeRequest request =
         ReinitNodeRequest.newBuilder()
-            .setCluster(target.clusterFrom(managers))
+            .setCluster(target.resolveCluster(managers))
             .setNode(node)
             .build();
     ManagedClusterCheck.requireManaged(
-        new AwaitedStatus(managers, request.getCluster(), Duration.ZERO).now());
+        new AwaitedStatus(managers, request.getCluster(), Duration.ZERO).fetch());
     RebuildFollower rebuild = new RebuildFollower(managers, request.getCluster(), node, context);
-    var _ = rebuild.status(); // refuses a wrong name before the question
+    var _ = rebuild.fetchStatus(); // refuses a wrong name before the question
     ConfirmationPrompt.ask(
         context,
         yes,
         "Replace all data of %s in %s by a copy?".formatted(node, request.getCluster()));
-    NodeStatus before = rebuild.status();
-    ReinitNodeResponse answer = managers.change(operator -> operator.reinitNode(request));
+    NodeStatus before = rebuild.fetchStatus();
+    ReinitNodeResponse answer = managers.sendChange(operator -> operator.reinitNode(request));
     String begun =
         node
             + (answer.getUnderWay()
@@ -70,7 +70,7 @@ public final class ReinitCommand extends FormattedCommand {
       print(answer, () -> List.of(begun + "; to see the progress: primacy status"));
       return;
     }
-    context.say(begun + "; Ctrl-C does not stop that");
+    context.printMessage(begun + "; Ctrl-C does not stop that");
     rebuild.follow(before, Duration.ofSeconds(wait));
     print(answer, () -> List.of(node + " has a new copy, and streams again"));
   }

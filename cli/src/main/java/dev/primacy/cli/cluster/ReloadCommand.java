@@ -51,11 +51,12 @@ public final class ReloadCommand extends FormattedCommand {
 
   @Override
   public void run(ManagerClient managers) {
-    String name = cluster.nameOrNodeHint(managers);
+    String name = cluster.resolveNameWithNodeHint(managers);
     ReloadResponse answer =
-        managers.change(
+        managers.sendChange(
             o -> o.reload(ReloadRequest.newBuilder().setCluster(name).setNode(node).build()));
-    print(answer, () -> answer.getNodesList().stream().flatMap(ReloadCommand::lines).toList());
+    print(
+        answer, () -> answer.getNodesList().stream().flatMap(ReloadCommand::formatResult).toList());
     List<String> failed =
         answer.getNodesList().stream()
             .filter(ReloadCommand::hasFailed)
@@ -75,7 +76,7 @@ public final class ReloadCommand extends FormattedCommand {
             .anyMatch(each -> ServerDiagnostics.hasKind(each, MISTAKES));
   }
 
-  private static Stream<String> lines(NodeReload result) {
+  private static Stream<String> formatResult(NodeReload result) {
     String outcome =
         result.getProblem().isEmpty()
             ? (hasFailed(result) ? "some changes do not apply" : "reloaded")

@@ -27,14 +27,14 @@ public final class RemoveNodeCommand extends RemoteCommand {
 
   @Override
   public void run(ManagerClient managers) {
-    String name = target.clusterFrom(managers);
+    String name = target.resolveCluster(managers);
     String node = target.node();
     RemoveNodeRequest request =
         RemoveNodeRequest.newBuilder().setCluster(name).setNode(node).build();
-    RemoveNodeResponse answer = managers.change(o -> o.removeNode(request));
+    RemoveNodeResponse answer = managers.sendChange(o -> o.removeNode(request));
     context.out().println(node + " was removed from " + name);
     if (answer.hasAsyncFallbackMillis()) {
-      context.say(
+      context.printMessage(
           "if no standby streams for %d s, %s now acknowledges commits without one; three nodes prevent that"
               .formatted(Duration.ofMillis(answer.getAsyncFallbackMillis()).toSeconds(), name));
     }

@@ -14,11 +14,11 @@ import java.util.Optional;
 record RequestedOperation(ManagerClient managers, String cluster, long operation) {
 
   /** Waits until the operation has ended. This works across changes of the leader. */
-  OperationRecord outcome(int seconds) {
+  OperationRecord awaitOutcome(int seconds) {
     ExplainRequest request =
         ExplainRequest.newBuilder().setCluster(cluster).setOperation(operation).build();
     return new Poller(Duration.ofSeconds(seconds))
-        .until(() -> {
+        .pollUntil(() -> {
           OperationRecord record = managers.query(o -> o.explain(request)).getOperation();
           boolean ended =
               record.getId() == operation && record.getOutcome() != Outcome.OUTCOME_UNDER_WAY;

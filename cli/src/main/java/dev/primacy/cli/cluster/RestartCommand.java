@@ -83,11 +83,11 @@ public final class RestartCommand extends RemoteCommand {
 
   @Override
   public void run(ManagerClient managers) {
-    String name = cluster.nameFrom(managers);
+    String name = cluster.resolveName(managers);
     StatusRequest request = StatusRequest.newBuilder().setCluster(name).build();
-    ClusterStatus status = managers.leader(o -> o.status(request)).getClusters(0);
+    ClusterStatus status = managers.queryLeader(o -> o.status(request)).getClusters(0);
     ManagedClusterCheck.requireManaged(status);
-    List<NodeStatus> nodes = inOrder(status);
+    List<NodeStatus> nodes = listInRestartOrder(status);
     requireNoPause(status);
     nodes.forEach(next -> requireStartable(status, next));
     NodeStatus last = nodes.getLast();
@@ -99,7 +99,7 @@ public final class RestartCommand extends RemoteCommand {
     boolean stays = inPlace || lowers || status.getNodesCount() == 1;
     List<String> steps = new ArrayList<>(nodes.stream().map(NodeStatus::getName).toList());
     if (lowers && nodes.size() > 1) {
-      context.say(
+      context.printMessage(
           "standbys raise limits such as max_connections before their primary, and lower them after it; so they are restarted twice");
       steps.addAll(List.copyOf(steps.subList(0, nodes.size() - 1)));
     }
@@ -108,9 +108,9 @@ public final class RestartCommand extends RemoteCommand {
             ? ", and stop writes while the primary " + last.getName() + " restarts"
             : ", and move the primary to another node";
     nodes.stream()
-        .filter(next -> commitsNeed(status, next.getName()))
+        .filter(next -> isNeededForCommits(status, next.getName()))
         .forEach(next ->
-            context.say(
+            context.printMessage(
                 "warning: commits wait while %s restarts, because too few other standbys acknowledge them"
                     .formatted(next.getName())));
     ConfirmationPrompt.ask(
@@ -119,19 +119,19 @@ public final class RestartCommand extends RemoteCommand {
         "Restart PostgreSQL on %s%s?"
             .formatted(String.join(", then ", steps), withPrimary ? primary : ""));
     restart(new NodeRestart(managers, name, wait, stays), steps);
-    ClusterStatus after = managers.leader(o -> o.status(request)).getClusters(0);
+    ClusterStatus after = managers.queryLeader(o -> o.status(request)).getClusters(0);
     after.getNodesList().stream()
         .flatMap(n ->
-            findings(
+            formatFindings(
                 after,
                 n,
                 Set.of(SERVER_FINDING_KIND_RESTART_PENDING, SERVER_FINDING_KIND_RAISED_TO_START))
                 .stream())
         .distinct()
-        .forEach(context::say);
+        .forEach(context::printMessage);
   }
 
-  private static boolean commitsNeed(ClusterStatus status, String standby) {
+  private static boolean isNeededForCommits(ClusterStatus status, String standby) {
     List<String> synchronous = status.getDurability().getSyncStandbysList();
     long others =
         status.getNodesList().stream()
@@ -148,11 +148,11 @@ public final class RestartCommand extends RemoteCommand {
       String left =
           done == 0
               ? ""
-              : ", about " + Amounts.millis(millis * (steps.size() - done) / done) + " left";
+              : ", about " + Amounts.formatMillis(millis * (steps.size() - done) / done) + " left";
       String progress =
           steps.size() == 1 ? "" : " (%d of %d%s)".formatted(done + 1, steps.size(), left);
-      context.say("restarting PostgreSQL on " + steps.get(done) + progress);
-      restart.of(steps.get(done));
+      context.printMessage("restarting PostgreSQL on " + steps.get(done) + progress);
+      restart.restart(steps.get(done));
       context.out().println(steps.get(done) + ": restarted");
     }
   }
@@ -173,7 +173,7 @@ public final class RestartCommand extends RemoteCommand {
         throw new CommandFailure(
             Exit.FAILED,
             "nothing was restarted, because of a pause; first: "
-                + PauseDiagnostics.resume(status.getName(), pause));
+                + PauseDiagnostics.formatResumeCommand(status.getName(), pause));
       }
     }
   }
@@ -181,7 +181,7 @@ public final class RestartCommand extends RemoteCommand {
   private static void requireStartable(ClusterStatus status, NodeStatus node) {
     if (node.getObserved()) {
       throw new CommandFailure(
-          Exit.FAILED, Refusal.onlyObserved(node.getName(), status.getName()).message());
+          Exit.FAILED, Refusal.forObservedCluster(node.getName(), status.getName()).message());
     }
     if (node.getAgentPaused()) {
       throw new CommandFailure(
@@ -190,7 +190,7 @@ public final class RestartCommand extends RemoteCommand {
               .formatted(node.getName()));
     }
     List<String> obstacles =
-        findings(
+        formatFindings(
             status,
             node,
             Set.of(SERVER_FINDING_KIND_PREVENTS_START, SERVER_FINDING_KIND_UNREADABLE_SETTING));
@@ -202,7 +202,7 @@ public final class RestartCommand extends RemoteCommand {
     }
   }
 
-  private static List<String> findings(
+  private static List<String> formatFindings(
       ClusterStatus status, NodeStatus node, Set<ServerFindingKind> kinds) {
     return status.getDiagnosticsList().stream()
         .filter(each ->
@@ -212,7 +212,7 @@ public final class RestartCommand extends RemoteCommand {
   }
 
   /** Returns the nodes to restart, the primary last. */
-  private List<NodeStatus> inOrder(ClusterStatus status) {
+  private List<NodeStatus> listInRestartOrder(ClusterStatus status) {
     List<NodeStatus> nodes = new ArrayList<>();
     for (Role role : List.of(Role.ROLE_STANDBY, Role.ROLE_UNKNOWN, Role.ROLE_PRIMARY)) {
       status.getNodesList().stream()

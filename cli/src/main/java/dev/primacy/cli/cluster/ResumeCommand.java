@@ -79,7 +79,7 @@ public final class ResumeCommand extends FormattedCommand {
 
   @Override
   public void run(ManagerClient managers) {
-    String name = cluster.nameOrNodeHint(managers);
+    String name = cluster.resolveNameWithNodeHint(managers);
     ResumeRequest request =
         ResumeRequest.newBuilder()
             .setCluster(name)
@@ -88,8 +88,8 @@ public final class ResumeCommand extends FormattedCommand {
             .addAllGiveUp(giveUp)
             .setDryRun(dryRun)
             .build();
-    ResumeResponse answer = managers.change(o -> o.resume(request));
-    print(answer, () -> lines(answer));
+    ResumeResponse answer = managers.sendChange(o -> o.resume(request));
+    print(answer, () -> formatAnswer(answer));
     if (answer.getRefused()) {
       throw new CommandFailure(
           Exit.FAILED,
@@ -100,7 +100,7 @@ public final class ResumeCommand extends FormattedCommand {
     }
     answer
         .getOtherPausesList()
-        .forEach(pause -> PauseDiagnostics.describe(name, pause).forEach(context::say));
+        .forEach(pause -> PauseDiagnostics.describe(name, pause).forEach(context::printMessage));
   }
 
   private void awaitAgents(AwaitedStatus status, ResumeResponse answer) {
@@ -118,24 +118,25 @@ public final class ResumeCommand extends FormattedCommand {
         s ->
             PauseDiagnostics.isPaused(s)
                 || s.getWaiting() == NoActionReason.NO_ACTION_REASON_NOBODY_COULD_REPLACE_IT;
-    if (!works.test(status.until(works.or(needsOperator)))) {
-      context.say("not all nodes are back in service yet; see: primacy status " + status.cluster());
+    if (!works.test(status.pollUntil(works.or(needsOperator)))) {
+      context.printMessage(
+          "not all nodes are back in service yet; see: primacy status " + status.cluster());
     }
   }
 
-  private List<String> lines(ResumeResponse answer) {
+  private List<String> formatAnswer(ResumeResponse answer) {
     List<String> lines = new ArrayList<>();
     for (ResumeFinding f : answer.getFindingsList()) {
       lines.add(
           (f.getPassed() ? "ok  %s: %s" : "NO  %s%n    %s").formatted(f.getFound(), f.getNext()));
     }
     if (!answer.getRefused()) {
-      lines.add((node == null ? answer.getCluster() : node) + ": " + result(answer));
+      lines.add((node == null ? answer.getCluster() : node) + ": " + describeResult(answer));
     }
     return lines;
   }
 
-  private String result(ResumeResponse answer) {
+  private String describeResult(ResumeResponse answer) {
     if (answer.getFindingsCount() > 0) {
       return dryRun ? "the pause can end; nothing was changed" : "the pause has ended";
     }

@@ -82,8 +82,8 @@ public final class SwitchoverCommand extends FormattedCommand {
 
   @Override
   public void run(ManagerClient managers) {
-    String name = cluster.nameFrom(managers);
-    SwitchoverResponse plan = plan(managers, name);
+    String name = cluster.resolveName(managers);
+    SwitchoverResponse plan = fetchPlan(managers, name);
     if (!from.isEmpty() && !from.equals(plan.getFrom())) {
       throw new CommandFailure(
           Exit.FAILED,
@@ -95,37 +95,39 @@ public final class SwitchoverCommand extends FormattedCommand {
     }
     boolean clear = plan.getFindingsList().stream().allMatch(SwitchoverFinding::getPassed);
     if (!clear && !SwitchoverRequests.isWorthWaiting(plan)) {
-      print(plan, () -> findings(plan));
-      throw refusal(plan);
+      print(plan, () -> formatFindings(plan));
+      throw buildRefusal(plan);
     }
     if (!dryRun) {
       confirm(plan);
     }
     Duration limit = Duration.ofSeconds(Math.min(wait, SECONDS_FOR_OBSTACLES));
-    SwitchoverRequests.obstacles(plan)
+    SwitchoverRequests.listObstacles(plan)
         .forEach(f ->
-            context.say("waiting for up to %d s: %s".formatted(limit.toSeconds(), f.getFound())));
+            context.printMessage(
+                "waiting for up to %d s: %s".formatted(limit.toSeconds(), f.getFound())));
     SwitchoverRequests requests =
         new SwitchoverRequests(managers, name, plan.getFrom(), to, loseSlots);
     if (dryRun) {
-      reportDryRun(clear ? plan : requests.dryRun(limit));
+      reportDryRun(clear ? plan : requests.sendDryRun(limit));
     } else {
-      report(managers, name, requests.send(limit));
+      awaitAndPrintResult(managers, name, requests.send(limit));
     }
   }
 
   private void reportDryRun(SwitchoverResponse plan) {
-    print(plan, () -> findings(plan));
-    if (!SwitchoverRequests.obstacles(plan).isEmpty() || plan.getFrom().equals(plan.getTo())) {
-      throw refusal(plan);
+    print(plan, () -> formatFindings(plan));
+    if (!SwitchoverRequests.listObstacles(plan).isEmpty() || plan.getFrom().equals(plan.getTo())) {
+      throw buildRefusal(plan);
     }
-    context.say(
+    context.printMessage(
         "a switchover would move the primary from %s to %s; nothing was changed"
             .formatted(plan.getFrom(), plan.getTo()));
   }
 
   private void confirm(SwitchoverResponse plan) {
-    plan.getWarningsList().forEach(w -> context.say("warning: " + Diagnostics.describe(w)));
+    plan.getWarningsList()
+        .forEach(w -> context.printMessage("warning: " + Diagnostics.describe(w)));
     ConfirmationPrompt.ask(
         context,
         yes,
@@ -134,46 +136,46 @@ public final class SwitchoverCommand extends FormattedCommand {
                     plan.getFrom(),
                     plan.getTo(),
                     plan.hasWriteGap()
-                        ? WriteGapDiagnostics.time(plan.getWriteGap())
+                        ? WriteGapDiagnostics.formatDuration(plan.getWriteGap())
                         : "an unknown time")
             + " cancelled.");
   }
 
   /** Returns what a switchover would do, once any other change of the primary has ended. */
-  private SwitchoverResponse plan(ManagerClient managers, String name) {
+  private SwitchoverResponse fetchPlan(ManagerClient managers, String name) {
     SwitchoverRequests requests = new SwitchoverRequests(managers, name, "", to, loseSlots);
     boolean isEarly = !isSteady(managers, name);
-    SwitchoverResponse first = requests.dryRun();
+    SwitchoverResponse first = requests.sendDryRun();
     if (!isEarly
         || first.getOperation() != 0
         || first.getFindingsList().stream().anyMatch(SwitchoverFinding::getNeedsOperator)) {
       return first;
     }
     int seconds = Math.min(wait, SECONDS_FOR_OBSTACLES);
-    context.say(
+    context.printMessage(
         "waiting for up to %d s: another failover or switchover is under way".formatted(seconds));
     if (new Poller(Duration.ofSeconds(seconds))
-        .until(() -> Optional.of(name).filter(_ -> isSteady(managers, name)))
+        .pollUntil(() -> Optional.of(name).filter(_ -> isSteady(managers, name)))
         .isEmpty()) {
       throw new CommandFailure(
           Exit.FAILED,
           "the other operation has not ended, so nothing was done; to see why: primacy status");
     }
-    SwitchoverResponse now = requests.dryRun();
+    SwitchoverResponse now = requests.sendDryRun();
     if (to.isEmpty() && !now.getFrom().equals(first.getFrom())) {
       // The operator wanted the primary off its old node, and not a second pause of the writes.
-      throw refusal(now.toBuilder().setTo(now.getFrom()).build());
+      throw buildRefusal(now.toBuilder().setTo(now.getFrom()).build());
     }
     return now;
   }
 
   private static boolean isSteady(ManagerClient managers, String name) {
     StatusRequest request = StatusRequest.newBuilder().setCluster(name).build();
-    return managers.leader(operator -> operator.status(request)).getClustersList().stream()
+    return managers.queryLeader(operator -> operator.status(request)).getClustersList().stream()
         .allMatch(status -> status.getPhase() == Phase.PHASE_STEADY);
   }
 
-  private static CommandFailure refusal(SwitchoverResponse answer) {
+  private static CommandFailure buildRefusal(SwitchoverResponse answer) {
     return new CommandFailure(
         Exit.FAILED,
         answer.getFrom().equals(answer.getTo())
@@ -183,23 +185,24 @@ public final class SwitchoverCommand extends FormattedCommand {
                 .formatted(answer.getTo(), answer.getFrom()));
   }
 
-  private void report(ManagerClient managers, String name, SwitchoverResponse response) {
+  private void awaitAndPrintResult(
+      ManagerClient managers, String name, SwitchoverResponse response) {
     if (response.getOperation() == 0) {
-      print(response, () -> findings(response));
-      throw refusal(response);
+      print(response, () -> formatFindings(response));
+      throw buildRefusal(response);
     }
-    context.say(
+    context.printMessage(
         "operation %d has started: switchover %s -> %s"
             .formatted(response.getOperation(), response.getFrom(), response.getTo()));
     OperationRecord ended =
-        new RequestedOperation(managers, name, response.getOperation()).outcome(wait);
-    print(ended, () -> List.of(sentence(ended)));
+        new RequestedOperation(managers, name, response.getOperation()).awaitOutcome(wait);
+    print(ended, () -> List.of(describeOutcome(ended)));
     if (ended.getOutcome() != Outcome.OUTCOME_CONFIRMED) {
       throw new CommandFailure(Exit.FAILED, "the switchover failed; to see why: primacy explain");
     }
   }
 
-  private static String sentence(OperationRecord ended) {
+  private static String describeOutcome(OperationRecord ended) {
     String move = "%s -> %s".formatted(ended.getPlanned().getFrom(), ended.getPlanned().getTo());
     return switch (ended.getOutcome()) {
       case OUTCOME_CONFIRMED ->
@@ -210,30 +213,31 @@ public final class SwitchoverCommand extends FormattedCommand {
                       ? 0
                       : ended.getPhaseTimesList().getLast().getMillis(),
                   ended.getEpoch());
-      case OUTCOME_ABORTED -> "%s: aborted: %s".formatted(move, OperationProblemText.of(ended));
+      case OUTCOME_ABORTED ->
+          "%s: aborted: %s".formatted(move, OperationProblemText.describe(ended));
       case OUTCOME_SUPERSEDED -> "%s: interrupted by a failover".formatted(move);
       case OUTCOME_UNDER_WAY, OUTCOME_UNSPECIFIED, UNRECOGNIZED -> move;
     };
   }
 
-  private static List<String> findings(SwitchoverResponse plan) {
+  private static List<String> formatFindings(SwitchoverResponse plan) {
     return Stream.concat(
             plan.getFindingsList().stream()
                 .map(f -> "%s  %s".formatted(f.getPassed() ? "ok" : "NO", f.getFound())),
             Stream.concat(
-                writeGap(plan),
+                describeWriteGap(plan),
                 plan.getWarningsList().stream().map(w -> "!!  " + Diagnostics.describe(w))))
         .toList();
   }
 
-  private static Stream<String> writeGap(SwitchoverResponse plan) {
+  private static Stream<String> describeWriteGap(SwitchoverResponse plan) {
     return Stream.of(plan.getWriteGap())
         .filter(_ -> plan.hasWriteGap())
         .map(gap ->
             "%s  writes would stop for %s%s"
                 .formatted(
                     WriteGapDiagnostics.isShort(gap) ? "ok" : "!!",
-                    WriteGapDiagnostics.time(gap),
+                    WriteGapDiagnostics.formatDuration(gap),
                     gap.getSlowest().isEmpty()
                         ? ""
                         : ", until %s has caught up".formatted(gap.getSlowest())));

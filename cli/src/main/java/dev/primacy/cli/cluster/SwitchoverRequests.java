@@ -18,7 +18,7 @@ import java.util.Optional;
  */
 final class SwitchoverRequests {
 
-  private static final Duration PAUSE = Duration.ofMillis(250);
+  private static final Duration INTERVAL = Duration.ofMillis(250);
 
   private final ManagerClient managers;
   private final SwitchoverRequest request;
@@ -46,12 +46,12 @@ final class SwitchoverRequests {
             .build();
   }
 
-  static List<SwitchoverFinding> obstacles(SwitchoverResponse answer) {
+  static List<SwitchoverFinding> listObstacles(SwitchoverResponse answer) {
     return answer.getFindingsList().stream().filter(f -> !f.getPassed()).toList();
   }
 
   static boolean isWorthWaiting(SwitchoverResponse answer) {
-    List<SwitchoverFinding> obstacles = obstacles(answer);
+    List<SwitchoverFinding> obstacles = listObstacles(answer);
     return !obstacles.isEmpty()
         && obstacles.stream()
             .noneMatch(f ->
@@ -59,20 +59,20 @@ final class SwitchoverRequests {
                     || f.getCheck() == SwitchoverCheck.SWITCHOVER_CHECK_NOTHING_ELSE_UNDER_WAY);
   }
 
-  SwitchoverResponse dryRun() {
+  SwitchoverResponse sendDryRun() {
     return managers.query(o -> o.switchover(request.toBuilder().setDryRun(true).build()));
   }
 
   /** Like {@link #send}, but begins nothing. */
-  SwitchoverResponse dryRun(Duration limit) {
-    return new Poller(limit, PAUSE)
-        .until(() -> Optional.of(dryRun()).filter(a -> !isWorthWaiting(a)))
-        .orElseGet(this::dryRun);
+  SwitchoverResponse sendDryRun(Duration limit) {
+    return new Poller(limit, INTERVAL)
+        .pollUntil(() -> Optional.of(sendDryRun()).filter(a -> !isWorthWaiting(a)))
+        .orElseGet(this::sendDryRun);
   }
 
   /** Returns the last answer. Its operation is 0 if no switchover was begun within the limit. */
   SwitchoverResponse send(Duration limit) {
-    var _ = new Poller(limit, PAUSE).until(() -> sendOnce().filter(a -> !isWorthWaiting(a)));
+    var _ = new Poller(limit, INTERVAL).pollUntil(() -> sendOnce().filter(a -> !isWorthWaiting(a)));
     if (last.getOperation() == 0 && unanswered.isPresent()) {
       throw unanswered.get(); // that request may have begun one
     }
@@ -81,7 +81,7 @@ final class SwitchoverRequests {
 
   private Optional<SwitchoverResponse> sendOnce() {
     try {
-      last = managers.change(o -> o.switchover(request));
+      last = managers.sendChange(o -> o.switchover(request));
       return Optional.of(last);
     } catch (CommandFailure e) {
       if (e.exit() != Exit.STILL_RUNNING) {

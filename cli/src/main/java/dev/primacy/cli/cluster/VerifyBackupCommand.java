@@ -63,8 +63,8 @@ final class VerifyBackupCommand extends FormattedCommand {
   private String cluster = "";
   private Verification latest = Verification.getDefaultInstance();
   private String said = "";
-  private Deadline nextLine = Deadline.in(Duration.ZERO);
-  private Deadline silence = Deadline.in(LONGEST_SILENCE);
+  private Deadline nextLine = Deadline.after(Duration.ZERO);
+  private Deadline silence = Deadline.after(LONGEST_SILENCE);
 
   VerifyBackupCommand(CommandContext context) {
     super(context);
@@ -80,29 +80,29 @@ final class VerifyBackupCommand extends FormattedCommand {
 
   @Override
   public void run(ManagerClient managers) {
-    cluster = target.nameOrNodeHint(managers);
+    cluster = target.resolveNameWithNodeHint(managers);
     if (cancel) {
       cancelRunning(managers);
       return;
     }
     VerifyBackupRequest request =
         VerifyBackupRequest.newBuilder().setCluster(cluster).setNode(node).build();
-    VerifyBackupResponse begun = managers.change(operator -> operator.verifyBackup(request));
+    VerifyBackupResponse begun = managers.sendChange(operator -> operator.verifyBackup(request));
     Thread onSignal = Thread.ofPlatform().unstarted(() -> cancelAtExit(begun.getId()));
     if (begun.getUnderWay()) {
-      context.say(
+      context.printMessage(
           begun.getNode()
               + " is verifying a backup already; following that run, which Ctrl-C does not stop");
     } else {
       Runtime.getRuntime().addShutdownHook(onSignal);
     }
     try {
-      follow(managers, begun.getId(), begun.getNode());
+      followProgress(managers, begun.getId(), begun.getNode());
     } finally {
-      forget(onSignal);
+      removeShutdownHook(onSignal);
     }
     if (latest.getPhase() != VERIFICATION_PHASE_SUCCEEDED) {
-      throw failure(
+      throw buildFailure(
           Exit.FAILED,
           "the backup of %s was not verified on %s: %s%s"
               .formatted(
@@ -114,7 +114,7 @@ final class VerifyBackupCommand extends FormattedCommand {
     print(latest, () -> describeSuccess(cluster, latest));
   }
 
-  private static void forget(Thread hook) {
+  private static void removeShutdownHook(Thread hook) {
     try {
       Runtime.getRuntime().removeShutdownHook(hook);
     } catch (IllegalStateException e) {
@@ -125,7 +125,7 @@ final class VerifyBackupCommand extends FormattedCommand {
   private void cancelRunning(ManagerClient managers) {
     CancelVerificationResponse answer = requestCancel(managers, 0);
     if (answer.getId() != 0) {
-      follow(managers, answer.getId(), answer.getNode());
+      followProgress(managers, answer.getId(), answer.getNode());
     }
     print(
         answer,
@@ -140,10 +140,10 @@ final class VerifyBackupCommand extends FormattedCommand {
     try (ManagerClient managers = remote.connect()) {
       CancelVerificationResponse answer = requestCancel(managers, id);
       if (answer.getId() != 0) {
-        context.say("cancelled; %s removes the copy".formatted(answer.getNode()));
+        context.printMessage("cancelled; %s removes the copy".formatted(answer.getNode()));
       }
     } catch (CommandFailure e) {
-      context.say(
+      context.printMessage(
           "the verification may still run, and removes its copy at its end: " + e.getMessage());
     }
   }
@@ -151,38 +151,38 @@ final class VerifyBackupCommand extends FormattedCommand {
   private CancelVerificationResponse requestCancel(ManagerClient managers, long id) {
     CancelVerificationRequest request =
         CancelVerificationRequest.newBuilder().setCluster(cluster).setId(id).build();
-    return managers.change(operator -> operator.cancelVerification(request));
+    return managers.sendChange(operator -> operator.cancelVerification(request));
   }
 
-  private void follow(ManagerClient managers, long id, String worker) {
+  private void followProgress(ManagerClient managers, long id, String worker) {
     latest =
         Verification.newBuilder()
             .setId(id)
             .setNode(worker)
             .setPhase(VERIFICATION_PHASE_RUNNING)
             .build();
-    silence = Deadline.in(LONGEST_SILENCE);
+    silence = Deadline.after(LONGEST_SILENCE);
     if (new Poller(Duration.ofSeconds(wait), Duration.ofMillis(200))
-        .until(() -> look(managers))
+        .pollUntil(() -> pollVerification(managers))
         .isEmpty()) {
-      throw failure(
+      throw buildFailure(
           Exit.STILL_RUNNING,
           "the verification on %s continues; for its progress and result: primacy status %s"
               .formatted(worker, cluster));
     }
   }
 
-  private Optional<Verification> look(ManagerClient managers) {
+  private Optional<Verification> pollVerification(ManagerClient managers) {
     GetVerificationRequest request =
         GetVerificationRequest.newBuilder().setCluster(cluster).setId(latest.getId()).build();
     String progress = "its agent does not report the verification";
     try {
       GetVerificationResponse answer =
-          managers.leader(operator -> operator.getVerification(request));
+          managers.queryLeader(operator -> operator.getVerification(request));
       if (answer.hasVerification()) {
         latest = answer.getVerification();
         progress = latest.getMessage();
-        silence = Deadline.in(LONGEST_SILENCE);
+        silence = Deadline.after(LONGEST_SILENCE);
       }
     } catch (CommandFailure e) {
       progress = "the progress is unknown: " + e.getMessage();
@@ -190,9 +190,9 @@ final class VerifyBackupCommand extends FormattedCommand {
     if (latest.getPhase() != VERIFICATION_PHASE_RUNNING) {
       return Optional.of(latest);
     }
-    say(progress);
+    printProgress(progress);
     if (silence.hasPassed()) {
-      throw failure(
+      throw buildFailure(
           Exit.STILL_RUNNING,
           "nothing is heard of the verification on %s; its agent removes the copy at the end, or when it starts again; see: primacy status %s"
               .formatted(latest.getNode(), cluster));
@@ -201,17 +201,17 @@ final class VerifyBackupCommand extends FormattedCommand {
   }
 
   /** Prints each new step at once. The figures behind its colon change for hours. */
-  private void say(String progress) {
+  private void printProgress(String progress) {
     boolean isNewStep = !said.startsWith(progress.split(":", 2)[0]);
     if (isNewStep || (nextLine.hasPassed() && !progress.equals(said))) {
-      context.say(latest.getNode() + ": " + progress);
+      context.printMessage(latest.getNode() + ": " + progress);
       said = progress;
-      nextLine = Deadline.in(BETWEEN_LINES);
+      nextLine = Deadline.after(BETWEEN_LINES);
     }
   }
 
   /** Scripts get the run also if it was no success. */
-  private CommandFailure failure(Exit exit, String message) {
+  private CommandFailure buildFailure(Exit exit, String message) {
     if (format != Format.TABLE) {
       print(latest, List::of);
     }
@@ -223,6 +223,7 @@ final class VerifyBackupCommand extends FormattedCommand {
         "%s: a restore works; the copy on %s replayed the archive up to a new commit (transaction %d, WAL file %s)"
             .formatted(cluster, run.getNode(), run.getTransaction(), run.getWalFile()),
         "%s, %s in all; the copy is removed"
-            .formatted(BackupDiagnostics.describeTimes(run), Amounts.millis(run.getTotalMillis())));
+            .formatted(
+                BackupDiagnostics.describeTimes(run), Amounts.formatMillis(run.getTotalMillis())));
   }
 }

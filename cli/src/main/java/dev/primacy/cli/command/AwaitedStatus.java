@@ -10,15 +10,17 @@ import java.util.function.Predicate;
 /** Waits until the leader's status of a cluster meets a condition. */
 public record AwaitedStatus(ManagerClient managers, String cluster, Duration limit) {
 
-  public ClusterStatus now() {
+  public ClusterStatus fetch() {
     StatusRequest request = StatusRequest.newBuilder().setCluster(cluster).build();
-    return managers.leader(o -> o.status(request)).getClustersList().stream()
+    return managers.queryLeader(o -> o.status(request)).getClustersList().stream()
         .findFirst()
         .orElse(ClusterStatus.getDefaultInstance());
   }
 
   /** Returns the last status, also if the time is over. */
-  public ClusterStatus until(Predicate<ClusterStatus> condition) {
-    return new Poller(limit).until(() -> Optional.of(now()).filter(condition)).orElseGet(this::now);
+  public ClusterStatus pollUntil(Predicate<ClusterStatus> condition) {
+    return new Poller(limit)
+        .pollUntil(() -> Optional.of(fetch()).filter(condition))
+        .orElseGet(this::fetch);
   }
 }

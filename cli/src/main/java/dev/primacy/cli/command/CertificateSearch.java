@@ -18,20 +18,20 @@ record CertificateSearch(List<Path> directories, Consumer<String> warnings) {
    * @param arguments those of the command. If one names a cluster, an agent of that cluster is
    *     preferred, because an agent's certificate reads no other
    */
-  TlsFiles best(List<String> arguments) throws IOException {
-    if (!readable("operator-").isEmpty()) {
-      return of(CertificateRole.OPERATOR);
+  TlsFiles openBest(List<String> arguments) throws IOException {
+    if (!listReadable("operator-").isEmpty()) {
+      return openForRole(CertificateRole.OPERATOR);
     }
-    List<Path> found = new ArrayList<>(readable("manager-"));
-    arguments.forEach(word -> found.addAll(readable("agent-" + word + ".")));
-    List<Path> agents = readable("agent-");
+    List<Path> found = new ArrayList<>(listReadable("manager-"));
+    arguments.forEach(word -> found.addAll(listReadable("agent-" + word + ".")));
+    List<Path> agents = listReadable("agent-");
     if (found.isEmpty() && agents.size() > 1) {
       warnings.accept(
           "%s reads only its own cluster; to see another one, add its name to the command"
               .formatted(agents.getFirst()));
     }
     found.addAll(agents);
-    found.addAll(readable("client-"));
+    found.addAll(listReadable("client-"));
     if (found.isEmpty()) {
       throw new IOException(
           ("the managers need a certificate, and user %s can read none in %s. On a host of the cluster, use sudo."
@@ -46,20 +46,20 @@ record CertificateSearch(List<Path> directories, Consumer<String> warnings) {
   /**
    * Opens the only certificate of this role. Of several, a command might sign with the wrong name.
    */
-  TlsFiles of(CertificateRole role) throws IOException {
+  TlsFiles openForRole(CertificateRole role) throws IOException {
     Path directory =
         directories.stream()
-            .filter(each -> !readable(each, role.word() + "-").isEmpty())
+            .filter(each -> !listReadable(each, role.label() + "-").isEmpty())
             .findFirst()
             .orElse(directories.getLast());
     return TlsFiles.open(directory, role, warnings);
   }
 
-  private List<Path> readable(String prefix) {
-    return directories.stream().flatMap(each -> readable(each, prefix).stream()).toList();
+  private List<Path> listReadable(String prefix) {
+    return directories.stream().flatMap(each -> listReadable(each, prefix).stream()).toList();
   }
 
-  private static List<Path> readable(Path directory, String prefix) {
+  private static List<Path> listReadable(Path directory, String prefix) {
     try (Stream<Path> files = Files.list(directory)) {
       return files
           .filter(file -> file.getFileName().toString().startsWith(prefix))

@@ -55,7 +55,7 @@ public record CommandContext(
   }
 
   /** Prints a message to standard error, apart from the results. */
-  public void say(String sentence) {
+  public void printMessage(String sentence) {
     err.println("primacy: " + sentence);
     err.flush();
   }

@@ -24,6 +24,6 @@ public abstract class FormattedCommand extends RemoteCommand {
 
   /** Prints the lines for people, or the answer itself for scripts. */
   public final void print(Message answer, Supplier<List<String>> lines) {
-    context.out().println(format.text(answer, lines));
+    context.out().println(format.render(answer, lines));
   }
 }

@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
 record Installation(List<Address> managers, List<ClientFile> files) {
 
   /** Returns the installation of these managers. Files with a mistake are not needed for that. */
-  static Installation at(
+  static Installation forManagers(
       List<Address> managers, List<Path> places, Map<String, String> environment) {
     List<ClientFile> files = new ArrayList<>();
     for (Path place : places) {
@@ -36,10 +36,10 @@ record Installation(List<Address> managers, List<ClientFile> files) {
   }
 
   /** Returns the installation that the first of these files describes. */
-  static Installation describedBy(List<Path> places, Map<String, String> environment) {
+  static Installation fromFiles(List<Path> places, Map<String, String> environment) {
     return switch (ClientFile.read(places.getFirst(), environment)) {
       case HostConfiguration.Result.Good<ClientFile>(ClientFile file) ->
-          at(file.managers(), places, environment);
+          forManagers(file.managers(), places, environment);
       case HostConfiguration.Result.Bad<ClientFile>(var problems) ->
           throw new CommandFailure(
               Exit.CONFIGURATION,
@@ -48,11 +48,11 @@ record Installation(List<Address> managers, List<ClientFile> files) {
     };
   }
 
-  Optional<String> cluster() {
+  Optional<String> defaultCluster() {
     return files.stream().findFirst().flatMap(ClientFile::cluster);
   }
 
-  List<Path> certificates() {
+  List<Path> certificateDirectories() {
     return files.stream().flatMap(file -> file.certificates().stream()).distinct().toList();
   }
 }

@@ -8,18 +8,18 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
 /**
- * Repeats a query until it returns a result or the time limit is reached. The pauses grow to a
+ * Repeats a query until it returns a result or the time limit is reached. The intervals grow to a
  * second, so that the queries do not take the processor from the work that they wait for.
  */
-public record Poller(Duration limit, Duration pause) {
+public record Poller(Duration limit, Duration interval) {
 
-  private static final Duration LONGEST_PAUSE = Duration.ofSeconds(1);
+  private static final Duration LONGEST_INTERVAL = Duration.ofSeconds(1);
 
   public Poller(Duration limit) {
     this(limit, Duration.ofMillis(50));
   }
 
-  public <T> Optional<T> until(Supplier<Optional<T>> question) {
+  public <T> Optional<T> pollUntil(Supplier<Optional<T>> question) {
     long begun = System.nanoTime();
     long deadline = begun + limit.toNanos();
     while (true) {
@@ -27,8 +27,8 @@ public record Poller(Duration limit, Duration pause) {
       if (answer.isPresent() || deadline - System.nanoTime() <= 0) {
         return answer;
       }
-      long grown = Math.min((System.nanoTime() - begun) / 4, LONGEST_PAUSE.toNanos());
-      LockSupport.parkNanos(Math.max(pause.toNanos(), grown));
+      long grown = Math.min((System.nanoTime() - begun) / 4, LONGEST_INTERVAL.toNanos());
+      LockSupport.parkNanos(Math.max(interval.toNanos(), grown));
       if (Thread.interrupted()) {
         throw new CommandFailure(Exit.FAILED, "interrupted");
       }

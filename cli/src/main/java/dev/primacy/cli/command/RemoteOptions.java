@@ -71,11 +71,11 @@ public final class RemoteOptions {
 
   public RemoteOptions(CommandContext shell) {
     this.shell = shell;
-    warnings = shell::say;
+    warnings = shell::printMessage;
   }
 
   /** Sends warnings about certificates to the log of a daemon. */
-  public void warnWith(Consumer<String> log) {
+  public void setWarningHandler(Consumer<String> log) {
     warnings = log;
   }
 
@@ -84,56 +84,56 @@ public final class RemoteOptions {
     if (timeout < 1) {
       throw new CommandFailure(Exit.USAGE, "--timeout must be 1 or more seconds");
     }
-    return new ManagerClient(addresses(), Duration.ofSeconds(timeout), certificate())
-        .withProgress(shell::say)
-        .withDefaultCluster(installation().cluster());
+    return new ManagerClient(managerAddresses(), Duration.ofSeconds(timeout), openCertificate())
+        .withProgress(shell::printMessage)
+        .withDefaultCluster(installation().defaultCluster());
   }
 
   /** Returns this user's best certificate; empty for managers without TLS, as in a playground. */
-  public Optional<TlsFiles> certificate() {
+  public Optional<TlsFiles> openCertificate() {
     List<String> arguments =
         command == null
             ? List.of()
             : command.positionalParameters().stream()
                 .flatMap(each -> each.stringValues().stream())
                 .toList();
-    return open(search -> search.best(arguments));
+    return openChosenCertificate(search -> search.openBest(arguments));
   }
 
-  public Optional<TlsFiles> certificate(CertificateRole role) {
-    return open(search -> search.of(role));
+  public Optional<TlsFiles> openCertificate(CertificateRole role) {
+    return openChosenCertificate(search -> search.openForRole(role));
   }
 
   private interface CertificateChoice {
-    TlsFiles from(CertificateSearch search) throws IOException;
+    TlsFiles choose(CertificateSearch search) throws IOException;
   }
 
-  private Optional<TlsFiles> open(CertificateChoice choice) {
+  private Optional<TlsFiles> openChosenCertificate(CertificateChoice choice) {
     List<Path> directories =
         Optional.ofNullable(certificates)
             .or(() ->
-                variable("PRIMACY_CERTIFICATES")
-                    .filter(_ -> file == null && playground().isEmpty())
+                readEnvironmentVariable("PRIMACY_CERTIFICATES")
+                    .filter(_ -> file == null && findPlayground().isEmpty())
                     .map(Path::of))
             .map(directory -> List.of(directory))
-            .orElseGet(() -> installation().certificates());
+            .orElseGet(() -> installation().certificateDirectories());
     try {
       return directories.isEmpty()
           ? Optional.empty()
-          : Optional.of(choice.from(new CertificateSearch(directories, warnings)));
+          : Optional.of(choice.choose(new CertificateSearch(directories, warnings)));
     } catch (IOException e) {
       throw new CommandFailure(Exit.CONFIGURATION, String.valueOf(e.getMessage()));
     }
   }
 
-  private Optional<String> variable(String name) {
+  private Optional<String> readEnvironmentVariable(String name) {
     return Optional.ofNullable(shell.environment().get(name)).filter(value -> !value.isBlank());
   }
 
   /** Returns the playground to which the managers belong, if they belong to one. */
-  public Optional<PlaygroundDiscoveryFile> playground() {
-    List<Address> asked = addresses();
-    return playgrounds().stream()
+  public Optional<PlaygroundDiscoveryFile> findPlayground() {
+    List<Address> asked = managerAddresses();
+    return listPlaygrounds().stream()
         .filter(marker -> marker.managers().containsAll(asked))
         .findFirst();
   }
@@ -142,47 +142,49 @@ public final class RemoteOptions {
    * Returns the running playgrounds that the caller can find, newest first. A rehearsal names no
    * managers.
    */
-  List<PlaygroundDiscoveryFile> playgrounds() {
-    return PlaygroundDiscoveryDirectory.of(shell.environment()).running().stream()
+  List<PlaygroundDiscoveryFile> listPlaygrounds() {
+    return PlaygroundDiscoveryDirectory.of(shell.environment()).listRunning().stream()
         .filter(each -> !each.managers().isEmpty())
         .toList();
   }
 
-  public List<Address> addresses() {
+  public List<Address> managerAddresses() {
     return installation().managers();
   }
 
   /** Whether a variable or a file leads commands to other managers than those of a playground. */
   public boolean knowsOtherManagers() {
-    return variable("PRIMACY_MANAGERS")
+    return readEnvironmentVariable("PRIMACY_MANAGERS")
         .map(value -> !value.equals(PLAYGROUND))
-        .orElseGet(() -> !files().isEmpty());
+        .orElseGet(() -> !listClientFiles().isEmpty());
   }
 
   /** Searches only once, so that a command which connects again stays with the same managers. */
   private Installation installation() {
     if (installation == null) {
-      installation = search();
+      installation = findInstallation();
     }
     return installation;
   }
 
-  private Installation search() {
+  private Installation findInstallation() {
     if (managers != null) {
-      return named("--managers", managers);
+      return resolveManagers("--managers", managers);
     }
-    Optional<String> variable = variable("PRIMACY_MANAGERS");
+    Optional<String> variable = readEnvironmentVariable("PRIMACY_MANAGERS");
     if (file == null && variable.isPresent()) {
-      return named("PRIMACY_MANAGERS", variable.get());
+      return resolveManagers("PRIMACY_MANAGERS", variable.get());
     }
-    List<Path> files = files();
+    List<Path> files = listClientFiles();
     if (files.isEmpty()) {
-      return newestPlayground(
+      return findNewestPlayground(
           "the managers' addresses are missing: write `managers: [HOST:7400, ...]` into ~/.config/primacy/client.yaml,"
               + " use --managers, or set PRIMACY_MANAGERS; to try Primacy out: primacy playground");
     }
     // A guess could move the primary of a real cluster, or show a healthy playground in an outage.
-    if (file == null && variable("PRIMACY_CLIENT_FILE").isEmpty() && !playgrounds().isEmpty()) {
+    if (file == null
+        && readEnvironmentVariable("PRIMACY_CLIENT_FILE").isEmpty()
+        && !listPlaygrounds().isEmpty()) {
       throw new CommandFailure(
           Exit.USAGE,
           """
@@ -192,39 +194,39 @@ public final class RemoteOptions {
           """
               .formatted(files.getFirst()));
     }
-    return Installation.describedBy(files, shell.environment());
+    return Installation.fromFiles(files, shell.environment());
   }
 
-  private Installation named(String source, String text) {
+  private Installation resolveManagers(String source, String text) {
     if (text.equals(PLAYGROUND)) {
-      return newestPlayground(
+      return findNewestPlayground(
           source + " names the playground, but none is running; to start one: primacy playground");
     }
-    List<Address> addresses = parse(source, text);
+    List<Address> addresses = parseAddresses(source, text);
     if (managers == null
         && shell.isTerminal()
-        && playgrounds().stream().anyMatch(each -> !each.managers().containsAll(addresses))) {
-      shell.say(
+        && listPlaygrounds().stream().anyMatch(each -> !each.managers().containsAll(addresses))) {
+      shell.printMessage(
           "this command goes to %s (%s), not to the running playground".formatted(text, source));
     }
-    return Installation.at(addresses, files(), shell.environment());
+    return Installation.forManagers(addresses, listClientFiles(), shell.environment());
   }
 
-  private Installation newestPlayground(String otherwise) {
-    return playgrounds().stream()
+  private Installation findNewestPlayground(String otherwise) {
+    return listPlaygrounds().stream()
         .findFirst()
         .map(playground -> new Installation(playground.managers(), List.of()))
         .orElseThrow(() -> new CommandFailure(Exit.NO_MANAGER, otherwise));
   }
 
-  private List<Path> files() {
+  private List<Path> listClientFiles() {
     if (file != null) {
       return List.of(file);
     }
-    return variable("PRIMACY_CLIENT_FILE")
+    return readEnvironmentVariable("PRIMACY_CLIENT_FILE")
         .map(name -> name.equals("none") ? List.<Path>of() : List.of(Path.of(name)))
         .orElseGet(() ->
-            ClientFile.usualPlaces(shell.environment()).stream()
+            ClientFile.listSearchPaths(shell.environment()).stream()
                 .filter(RemoteOptions::isPresent)
                 .toList());
   }
@@ -236,7 +238,7 @@ public final class RemoteOptions {
         : Files.exists(place);
   }
 
-  private static List<Address> parse(String source, String text) {
+  private static List<Address> parseAddresses(String source, String text) {
     List<Address> addresses = new ArrayList<>();
     for (String part : text.split(",", -1)) {
       addresses.add(
@@ -251,7 +253,7 @@ public final class RemoteOptions {
     return List.copyOf(addresses);
   }
 
-  public TerminalCapabilities style() {
+  public TerminalCapabilities terminalCapabilities() {
     return new TerminalCapabilities(shell.hasColours(), shell.hasUnicode());
   }
 
@@ -269,14 +271,14 @@ public final class RemoteOptions {
     }
 
     /** Returns the name, or else that of the only cluster. */
-    public String nameFrom(ManagerClient managers) {
-      return managers.cluster(name()).getCluster();
+    public String resolveName(ManagerClient managers) {
+      return managers.resolveCluster(name()).getCluster();
     }
 
-    /** Like {@link #nameFrom}, but points to {@code --node} if the name is that of a node. */
-    public String nameOrNodeHint(ManagerClient managers) {
+    /** Like {@link #resolveName}, but points to {@code --node} if the name is that of a node. */
+    public String resolveNameWithNodeHint(ManagerClient managers) {
       try {
-        return nameFrom(managers);
+        return resolveName(managers);
       } catch (CommandFailure e) {
         if (cluster != null && e.exit() == Exit.FAILED && isNode(managers)) {
           throw new CommandFailure(
@@ -310,9 +312,9 @@ public final class RemoteOptions {
       return words.getLast();
     }
 
-    public String clusterFrom(ManagerClient managers) {
+    public String resolveCluster(ManagerClient managers) {
       return managers
-          .cluster(words.size() == 1 ? Optional.empty() : Optional.of(words.getFirst()))
+          .resolveCluster(words.size() == 1 ? Optional.empty() : Optional.of(words.getFirst()))
           .getCluster();
     }
   }

@@ -55,37 +55,38 @@ final class AgentSection {
   }
 
   AgentSettings read() {
-    ClusterId cluster = new ClusterId(section.required("cluster", SettingType.NAME));
-    NodeId node = new NodeId(section.required("node", SettingType.NAME));
-    List<Address> managers = section.list("managers", SettingType.ADDRESS);
+    ClusterId cluster = new ClusterId(section.readRequired("cluster", SettingType.NAME));
+    NodeId node = new NodeId(section.readRequired("node", SettingType.NAME));
+    List<Address> managers = section.readList("managers", SettingType.ADDRESS);
     if (managers.isEmpty()) {
       findings.add(
-          section.place("managers"),
-          section.key("managers"),
+          section.locate("managers"),
+          section.qualifyKey("managers"),
           "is missing",
           "list the gRPC address of every manager");
     }
-    Path stateDir = section.required("state_dir", SettingType.PATH);
-    Address http = section.optional("http", SettingType.ADDRESS, DEFAULT_HTTP);
-    network.requireBindable(http, section.place("http"), section.key("http"));
-    Optional<HealthAddress> health = health();
+    Path stateDir = section.readRequired("state_dir", SettingType.PATH);
+    Address http = section.readOptional("http", SettingType.ADDRESS, DEFAULT_HTTP);
+    network.requireBindable(http, section.locate("http"), section.qualifyKey("http"));
+    Optional<HealthAddress> health = readHealthAddress();
     CertificateHolder holder = new CertificateHolder(CertificateRole.AGENT, cluster + "/" + node);
     PostgresSection.Server server =
-        new PostgresSection(section.requiredSection("postgres"), role, findings)
-            .read(stateDir, network.file(holder));
+        new PostgresSection(section.requireSection("postgres"), role, findings)
+            .read(stateDir, network.certificateFile(holder));
     Path dataDir = server.config().dataDir();
-    checkApart("state_dir", stateDir, dataDir);
+    checkDirectoriesApart("state_dir", stateDir, dataDir);
     Optional<Path> scratchDir =
         section.has("scratch_dir")
-            ? Optional.of(section.required("scratch_dir", SettingType.PATH))
+            ? Optional.of(section.readRequired("scratch_dir", SettingType.PATH))
             : Optional.empty();
-    scratchDir.ifPresent(directory -> checkApart("scratch_dir", directory, dataDir));
-    NodeSettings settings = settings(server);
+    scratchDir.ifPresent(directory -> checkDirectoriesApart("scratch_dir", directory, dataDir));
+    NodeSettings settings = readNodeSettings(server);
     Optional<RoleChangeCommand> onRoleChange =
-        section.section("on_role_change").map(AgentSection::onRoleChange);
-    Optional<WatchdogSettings> watchdog = section.section("watchdog").map(AgentSection::watchdog);
-    section.reportUnknown();
-    Optional<TlsFiles> tls = network.certificate(holder);
+        section.findSection("on_role_change").map(AgentSection::readRoleChangeCommand);
+    Optional<WatchdogSettings> watchdog =
+        section.findSection("watchdog").map(AgentSection::readWatchdog);
+    section.reportUnknownKeys();
+    Optional<TlsFiles> tls = network.openCertificate(holder);
     return new AgentSettings(
         cluster,
         node,
@@ -100,72 +101,74 @@ final class AgentSection {
         watchdog);
   }
 
-  private Optional<HealthAddress> health() {
-    Optional<PostgresTls.KeyFiles> tls = section.section("health_tls").map(AgentSection::keyFiles);
+  private Optional<HealthAddress> readHealthAddress() {
+    Optional<PostgresTls.KeyFiles> tls =
+        section.findSection("health_tls").map(AgentSection::readKeyFiles);
     return section.has("health") || tls.isPresent()
-        ? Optional.of(new HealthAddress(section.required("health", SettingType.ADDRESS), tls))
+        ? Optional.of(new HealthAddress(section.readRequired("health", SettingType.ADDRESS), tls))
         : Optional.empty();
   }
 
-  private static PostgresTls.KeyFiles keyFiles(Section given) {
+  private static PostgresTls.KeyFiles readKeyFiles(Section given) {
     PostgresTls.KeyFiles files =
         new PostgresTls.KeyFiles(
-            given.required("cert_file", SettingType.PATH),
-            given.required("key_file", SettingType.PATH));
-    given.reportUnknown();
+            given.readRequired("cert_file", SettingType.PATH),
+            given.readRequired("key_file", SettingType.PATH));
+    given.reportUnknownKeys();
     return files;
   }
 
-  private static WatchdogSettings watchdog(Section given) {
+  private static WatchdogSettings readWatchdog(Section given) {
     WatchdogSettings watchdog =
         new WatchdogSettings(
-            given.required("device", SettingType.PATH),
-            given.optional("timeout", WATCHDOG_TIMEOUT, WatchdogSettings.DEFAULT_TIMEOUT),
-            given.optional("optional", SettingType.FLAG, false));
-    given.reportUnknown();
+            given.readRequired("device", SettingType.PATH),
+            given.readOptional("timeout", WATCHDOG_TIMEOUT, WatchdogSettings.DEFAULT_TIMEOUT),
+            given.readOptional("optional", SettingType.FLAG, false));
+    given.reportUnknownKeys();
     return watchdog;
   }
 
-  private static RoleChangeCommand onRoleChange(Section given) {
+  private static RoleChangeCommand readRoleChangeCommand(Section given) {
     RoleChangeCommand command =
         new RoleChangeCommand(
-            given.required("command", SettingType.TEXT),
-            given.optional("timeout", TIMEOUT, RoleChangeCommand.DEFAULT_TIMEOUT));
-    given.reportUnknown();
+            given.readRequired("command", SettingType.TEXT),
+            given.readOptional("timeout", TIMEOUT, RoleChangeCommand.DEFAULT_TIMEOUT));
+    given.reportUnknownKeys();
     return command;
   }
 
   /** A clone replaces the whole data directory, but the agent's promises must survive that. */
-  private void checkApart(String key, Path directory, Path dataDir) {
+  private void checkDirectoriesApart(String key, Path directory, Path dataDir) {
     if (!directory.equals(SettingType.PATH.placeholder()) && directory.startsWith(dataDir)) {
       findings.add(
-          section.place(key),
-          section.key(key),
+          section.locate(key),
+          section.qualifyKey(key),
           "is inside the data directory, which a clone replaces",
           "choose a directory outside " + dataDir);
     }
   }
 
-  private NodeSettings settings(PostgresSection.Server server) {
-    Optional<Section> tags = section.section("tags");
+  private NodeSettings readNodeSettings(PostgresSection.Server server) {
+    Optional<Section> tags = section.findSection("tags");
     NodeSettings settings =
         new NodeSettings(
             server.address().toString(),
             server.replicationAddress().toString(),
-            flag(tags, "acknowledge"),
-            flag(tags, "reads"),
+            readFlag(tags, "acknowledge"),
+            readFlag(tags, "reads"),
             tags.filter(t -> t.has("upstream"))
-                .map(t -> t.required("upstream", SettingType.NAME))
+                .map(t -> t.readRequired("upstream", SettingType.NAME))
                 .map(NodeId::new),
-            tags.map(t -> t.optional("clone_source", SettingType.FLAG, false)).orElse(false),
-            tags.map(t -> t.optional("promotion", SettingType.PROMOTION, PromotionPriority.NEUTRAL))
+            tags.map(t -> t.readOptional("clone_source", SettingType.FLAG, false)).orElse(false),
+            tags.map(t ->
+                    t.readOptional("promotion", SettingType.PROMOTION, PromotionPriority.NEUTRAL))
                 .orElse(PromotionPriority.NEUTRAL),
-            tags.map(t -> t.optional("zone", SettingType.NAME, "")).orElse(""));
-    tags.ifPresent(Section::reportUnknown);
+            tags.map(t -> t.readOptional("zone", SettingType.NAME, "")).orElse(""));
+    tags.ifPresent(Section::reportUnknownKeys);
     return settings;
   }
 
-  private static boolean flag(Optional<Section> tags, String name) {
-    return tags.map(t -> t.optional(name, SettingType.FLAG, true)).orElse(true);
+  private static boolean readFlag(Optional<Section> tags, String name) {
+    return tags.map(t -> t.readOptional(name, SettingType.FLAG, true)).orElse(true);
   }
 }

@@ -19,14 +19,14 @@ public record ClientFile(
     Path path, List<Address> managers, List<Path> certificates, Optional<String> cluster) {
 
   /** Returns the places in which commands look for a file, in this order. */
-  public static List<Path> usualPlaces(Map<String, String> environment) {
+  public static List<Path> listSearchPaths(Map<String, String> environment) {
     String xdg = environment.getOrDefault("XDG_CONFIG_HOME", "");
-    Path own = xdg.isBlank() ? home(environment).resolve(".config") : Path.of(xdg);
+    Path own = xdg.isBlank() ? findHomeDirectory(environment).resolve(".config") : Path.of(xdg);
     Path host = HostConfiguration.DEFAULT_FILE;
     return List.of(own.resolve("primacy/client.yaml"), host.resolveSibling("client.yaml"), host);
   }
 
-  private static Path home(Map<String, String> environment) {
+  private static Path findHomeDirectory(Map<String, String> environment) {
     return Path.of(environment.getOrDefault("HOME", System.getProperty("user.home", "/")));
   }
 
@@ -35,12 +35,15 @@ public record ClientFile(
     ConfigurationProblems findings = new ConfigurationProblems();
     var reading = new Section.ParseContext(findings, new EnvironmentOverrides(Map.of()));
     Optional<ClientFile> read =
-        HostConfiguration.text(file, findings)
-            .flatMap(text -> Yaml.file(file.toString(), text.isBlank() ? "{}" : text, findings))
+        HostConfiguration.readText(file, findings)
+            .flatMap(
+                text -> Yaml.parseFile(file.toString(), text.isBlank() ? "{}" : text, findings))
             .map(root -> Section.of(root, reading))
-            .filter(top -> !isOfPatroni(top, findings))
+            .filter(top -> !isPatroniFile(top, findings))
             .map(top ->
-                describesHost(top) ? ofHost(file, top) : ofClient(file, top, home(environment)));
+                describesHost(top)
+                    ? ofHost(file, top)
+                    : ofClient(file, top, findHomeDirectory(environment)));
     if (read.isPresent() && read.get().managers().isEmpty()) {
       findings.add(
           new ConfigurationProblem.Place(file.toString(), 0, 0),
@@ -48,11 +51,11 @@ public record ClientFile(
           "is missing",
           "list their gRPC addresses, as in managers: [pg1:7400, pg2:7400, pg3:7400]");
     }
-    return HostConfiguration.result(read, findings);
+    return HostConfiguration.toResult(read, findings);
   }
 
-  private static boolean isOfPatroni(Section top, ConfigurationProblems findings) {
-    boolean isOfPatroni = Stream.of("scope", "restapi", "ctl").anyMatch(top.names()::contains);
+  private static boolean isPatroniFile(Section top, ConfigurationProblems findings) {
+    boolean isOfPatroni = Stream.of("scope", "restapi", "ctl").anyMatch(top.listKeys()::contains);
     if (isOfPatroni) {
       findings.add(top.place(), "", "is a file of Patroni", "leave it out: Primacy finds its own");
     }
@@ -60,50 +63,51 @@ public record ClientFile(
   }
 
   private static boolean describesHost(Section top) {
-    return Stream.of("manager", "agent", "agents").anyMatch(top.names()::contains);
+    return Stream.of("manager", "agent", "agents").anyMatch(top.listKeys()::contains);
   }
 
   private static ClientFile ofClient(Path file, Section top, Path home) {
-    List<Address> managers = top.list("managers", SettingType.ADDRESS);
+    List<Address> managers = top.readList("managers", SettingType.ADDRESS);
     Optional<Path> certificates =
-        value(top, "certificates", SettingType.TEXT)
+        readValue(top, "certificates", SettingType.TEXT)
             .map(text ->
                 text.startsWith("~/")
                     ? home.resolve(text.substring(2))
                     : file.resolveSibling(text));
-    Optional<String> cluster = value(top, "cluster", SettingType.NAME);
-    top.reportUnknown();
+    Optional<String> cluster = readValue(top, "cluster", SettingType.NAME);
+    top.reportUnknownKeys();
     return new ClientFile(file, managers, certificates.stream().toList(), cluster);
   }
 
   /** Reads only the keys that it needs, so that a mistake in another one stops no command. */
   private static ClientFile ofHost(Path file, Section top) {
     List<Section> agents =
-        Stream.concat(top.section("agent").stream(), top.sections("agents").stream()).toList();
+        Stream.concat(top.findSection("agent").stream(), top.listSections("agents").stream())
+            .toList();
     List<Address> managers =
         Stream.concat(
                 agents.stream()
-                    .flatMap(agent -> agent.list("managers", SettingType.ADDRESS).stream()),
-                top.section("manager").stream()
-                    .flatMap(manager -> manager.sections("peers").stream())
-                    .map(peer -> peer.required("api", SettingType.ADDRESS)))
+                    .flatMap(agent -> agent.readList("managers", SettingType.ADDRESS).stream()),
+                top.findSection("manager").stream()
+                    .flatMap(manager -> manager.listSections("peers").stream())
+                    .map(peer -> peer.readRequired("api", SettingType.ADDRESS)))
             .distinct()
             .toList();
     List<String> clusters =
         agents.stream()
-            .map(agent -> agent.required("cluster", SettingType.NAME))
+            .map(agent -> agent.readRequired("cluster", SettingType.NAME))
             .distinct()
             .toList();
     return new ClientFile(
         file,
         managers,
-        value(top, "tls", SettingType.PATH)
+        readValue(top, "tls", SettingType.PATH)
             .map(tls -> List.of(file.resolveSibling("operator"), tls))
             .orElse(List.of()),
         clusters.size() == 1 ? Optional.of(clusters.getFirst()) : Optional.empty());
   }
 
-  private static <T> Optional<T> value(Section section, String key, SettingType<T> type) {
-    return section.has(key) ? Optional.of(section.required(key, type)) : Optional.empty();
+  private static <T> Optional<T> readValue(Section section, String key, SettingType<T> type) {
+    return section.has(key) ? Optional.of(section.readRequired(key, type)) : Optional.empty();
   }
 }

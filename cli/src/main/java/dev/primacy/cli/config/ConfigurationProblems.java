@@ -17,7 +17,7 @@ final class ConfigurationProblems {
   }
 
   void add(SourceValue setting, String what, String fix) {
-    add(setting.place(), setting.key(), what, fix);
+    add(setting.locate(), setting.key(), what, fix);
   }
 
   boolean isEmpty() {

@@ -32,24 +32,24 @@ final class EnvironmentOverrides {
     });
   }
 
-  static String variable(String key) {
+  static String toVariableName(String key) {
     String name = key.replace("[", "_").replace("]", "").replace('.', '_');
     return PREFIX + name.toUpperCase(Locale.ROOT);
   }
 
-  Optional<String> value(String key) {
-    asked.add(variable(key));
-    return Optional.ofNullable(variables.get(variable(key)));
+  Optional<String> readValue(String key) {
+    asked.add(toVariableName(key));
+    return Optional.ofNullable(variables.get(toVariableName(key)));
   }
 
   /** The variables of all keys that were read so far. */
-  SortedSet<String> asked() {
+  SortedSet<String> requestedVariables() {
     return Collections.unmodifiableSortedSet(asked);
   }
 
   /** Whether a variable sets any key of the section. */
-  boolean saysSomethingOf(String section) {
-    String prefix = variable(section) + "_";
+  boolean hasOverridesFor(String section) {
+    String prefix = toVariableName(section) + "_";
     return variables.tailMap(prefix).keySet().stream().anyMatch(name -> name.startsWith(prefix));
   }
 
@@ -61,7 +61,7 @@ final class EnvironmentOverrides {
     for (String name : variables.keySet()) {
       if (!asked.contains(name) && isOurs(name)) {
         String fix =
-            SpellingSuggestion.closest(name, asked)
+            SpellingSuggestion.findClosest(name, asked)
                 .map(close -> "did you mean " + close + "?")
                 .orElse("unset it");
         findings.add(

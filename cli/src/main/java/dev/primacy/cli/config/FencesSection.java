@@ -29,53 +29,57 @@ final class FencesSection {
   static List<Fence> read(Section manager, ConfigurationProblems findings) {
     List<Fence> fences = new ArrayList<>();
     Set<String> seen = new HashSet<>();
-    for (Section entry : manager.sections("fences")) {
+    for (Section entry : manager.listSections("fences")) {
       Fence fence =
           new Fence(
-              new ClusterId(entry.required("cluster", SettingType.NAME)),
-              new NodeId(entry.required("node", SettingType.NAME)),
-              command(entry, findings));
+              new ClusterId(entry.readRequired("cluster", SettingType.NAME)),
+              new NodeId(entry.readRequired("node", SettingType.NAME)),
+              readCommand(entry, findings));
       if (!seen.add(fence.cluster() + "/" + fence.node())) {
         findings.add(
-            entry.place("node"),
-            entry.key("node"),
+            entry.locate("node"),
+            entry.qualifyKey("node"),
             "has a fence command already",
             "keep one for each node");
       }
-      entry.reportUnknown();
+      entry.reportUnknownKeys();
       fences.add(fence);
     }
     return fences;
   }
 
   /** A missing program or file must not keep a manager from starting; {@code check} shows it. */
-  private static FenceCommand command(Section entry, ConfigurationProblems findings) {
+  private static FenceCommand readCommand(Section entry, ConfigurationProblems findings) {
     Optional<Path> secrets =
         entry.has("secrets_file")
-            ? Optional.of(entry.required("secrets_file", SettingType.PATH))
+            ? Optional.of(entry.readRequired("secrets_file", SettingType.PATH))
             : Optional.empty();
     return new FenceCommand(
-        entry.required("program", SettingType.PATH),
-        entry.section("options").map(given -> options(given, findings)).orElseGet(TreeMap::new),
+        entry.readRequired("program", SettingType.PATH),
+        entry
+            .findSection("options")
+            .map(given -> readOptions(given, findings))
+            .orElseGet(TreeMap::new),
         secrets,
-        entry.optional("timeout", TIMEOUT, FenceCommand.DEFAULT_TIMEOUT));
+        entry.readOptional("timeout", TIMEOUT, FenceCommand.DEFAULT_TIMEOUT));
   }
 
-  private static SortedMap<String, String> options(Section given, ConfigurationProblems findings) {
+  private static SortedMap<String, String> readOptions(
+      Section given, ConfigurationProblems findings) {
     SortedMap<String, String> options = new TreeMap<>();
-    for (String name : given.names()) {
-      String value = given.required(name, SettingType.TEXT);
+    for (String name : given.listKeys()) {
+      String value = given.readRequired(name, SettingType.TEXT);
       options.put(name, value);
       if (name.equals("password") || name.equals("passwd")) {
         findings.add(
-            given.place(name),
-            given.key(name),
+            given.locate(name),
+            given.qualifyKey(name),
             "could be read by the agent's user",
             "move it to a secrets_file");
       } else if (!FenceCommand.isOption(name + "=" + value)) {
         findings.add(
-            given.place(name),
-            given.key(name),
+            given.locate(name),
+            given.qualifyKey(name),
             "cannot be passed to the program",
             "write one line, and leave the action to the manager");
       }

@@ -32,56 +32,59 @@ public final class HostConfiguration {
   }
 
   /** Reads the file for the manager of this host. */
-  public static Result<ManagerSettings> manager(Path file, Map<String, String> environment) {
+  public static Result<ManagerSettings> readManagerSettings(
+      Path file, Map<String, String> environment) {
     ConfigurationProblems findings = new ConfigurationProblems();
     Optional<HostSections> host = read(file, environment, CertificateRole.MANAGER, findings);
-    return result(host.flatMap(HostSections::manager), findings);
+    return toResult(host.flatMap(HostSections::manager), findings);
   }
 
   /** Reads the file for all agents of this host. */
-  public static Result<List<AgentSettings>> agents(Path file, Map<String, String> environment) {
+  public static Result<List<AgentSettings>> readAgentSettings(
+      Path file, Map<String, String> environment) {
     ConfigurationProblems findings = new ConfigurationProblems();
     Optional<HostSections> host = read(file, environment, CertificateRole.AGENT, findings);
-    return result(host.map(HostSections::agents), findings);
+    return toResult(host.map(HostSections::agents), findings);
   }
 
   /**
    * Reads only the section {@code log}. An adapter's host may have no file, and then only the
    * variables count.
    */
-  public static Result<LogSettings> log(Path file, Map<String, String> environment) {
+  public static Result<LogSettings> readLogSettings(Path file, Map<String, String> environment) {
     ConfigurationProblems findings = new ConfigurationProblems();
     Section.ParseContext reading =
         new Section.ParseContext(findings, new EnvironmentOverrides(environment));
     ConfigurationProblems ofOthers = new ConfigurationProblems();
     Section top =
-        text(file, ofOthers)
-            .flatMap(text -> Yaml.file(file.toString(), text, ofOthers))
+        readText(file, ofOthers)
+            .flatMap(text -> Yaml.parseFile(file.toString(), text, ofOthers))
             .map(root -> Section.of(root, reading))
             .orElseGet(() ->
                 new Section("", new ConfigurationProblem.Place(file.toString(), 0, 0), reading));
-    return result(Optional.of(HostSections.log(top)), findings);
+    return toResult(Optional.of(HostSections.readLogSettings(top)), findings);
   }
 
   /** Returns the mistakes in the file. Opens no certificate and no password file. */
-  public static List<ConfigurationProblem> problems(Path file, Map<String, String> environment) {
+  public static List<ConfigurationProblem> findProblems(
+      Path file, Map<String, String> environment) {
     ConfigurationProblems findings = new ConfigurationProblems();
     var _ = read(file, environment, CertificateRole.OPERATOR, findings);
     return findings.sorted();
   }
 
   /** The same for a file that is not written yet. */
-  public static List<ConfigurationProblem> problemsOfText(String text) {
+  public static List<ConfigurationProblem> findProblemsInText(String text) {
     ConfigurationProblems findings = new ConfigurationProblems();
     Section.ParseContext reading =
         new Section.ParseContext(findings, new EnvironmentOverrides(Map.of()));
     var _ =
-        Yaml.file("", text, findings)
+        Yaml.parseFile("", text, findings)
             .map(root -> HostSections.read(root, CertificateRole.OPERATOR, reading));
     return findings.sorted();
   }
 
-  static <T> Result<T> result(Optional<T> settings, ConfigurationProblems findings) {
+  static <T> Result<T> toResult(Optional<T> settings, ConfigurationProblems findings) {
     return findings.isEmpty() && settings.isPresent()
         ? new Result.Good<>(settings.get())
         : new Result.Bad<>(findings.sorted());
@@ -92,8 +95,8 @@ public final class HostConfiguration {
       Map<String, String> environment,
       CertificateRole role,
       ConfigurationProblems findings) {
-    return text(file, findings)
-        .flatMap(text -> Yaml.file(file.toString(), text, findings))
+    return readText(file, findings)
+        .flatMap(text -> Yaml.parseFile(file.toString(), text, findings))
         .map(root ->
             HostSections.read(
                 root,
@@ -101,7 +104,7 @@ public final class HostConfiguration {
                 new Section.ParseContext(findings, new EnvironmentOverrides(environment))));
   }
 
-  static Optional<String> text(Path file, ConfigurationProblems findings) {
+  static Optional<String> readText(Path file, ConfigurationProblems findings) {
     ConfigurationProblem.Place place = new ConfigurationProblem.Place(file.toString(), 0, 0);
     try {
       if (Files.isDirectory(file)) {

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  */
 record HostSections(List<ManagerSettings> managers, List<AgentSettings> agents) {
 
-  private static final SettingType<String> ACCEPTED = SettingType.literal("accepted");
+  private static final SettingType<String> ACCEPTED = SettingType.oneOf("accepted");
 
   /**
    * @param role who reads the file: a manager, an agent or an operator. Files that only another one
@@ -32,28 +32,28 @@ record HostSections(List<ManagerSettings> managers, List<AgentSettings> agents) 
     ConfigurationProblems findings = reading.findings();
     Network network = new Network(top, role, findings);
     List<ManagerSettings> managers =
-        top.section("manager").map(s -> ManagerSection.read(s, network, findings)).stream()
+        top.findSection("manager").map(s -> ManagerSection.read(s, network, findings)).stream()
             .flatMap(Optional::stream)
             .toList();
     List<AgentSettings> agents = new ArrayList<>();
-    for (Section section : agentSections(top, findings)) {
+    for (Section section : listAgentSections(top, findings)) {
       agents.add(new AgentSection(section, network, role, findings).read());
     }
-    var _ = log(top);
+    var _ = readLogSettings(top);
     requireSectionOf(role, top, findings);
     UniquenessCheck.check(managers, agents, top.place(), findings);
-    top.reportUnknown();
+    top.reportUnknownKeys();
     reading.environment().reportUnknown(findings);
     List<String> zones = agents.stream().map(agent -> agent.settings().zone()).distinct().toList();
     String zone = zones.size() == 1 ? zones.getFirst() : "";
     return new HostSections(managers.stream().map(m -> m.withDefaultZone(zone)).toList(), agents);
   }
 
-  static LogSettings log(Section top) {
-    Section log = top.requiredSection("log");
-    String level = log.optional("level", SettingType.LOG_LEVEL, "info");
-    String format = log.optional("format", SettingType.literal("text", "json"), "text");
-    log.reportUnknown();
+  static LogSettings readLogSettings(Section top) {
+    Section log = top.requireSection("log");
+    String level = log.readOptional("level", SettingType.LOG_LEVEL, "info");
+    String format = log.readOptional("format", SettingType.oneOf("text", "json"), "text");
+    log.reportUnknownKeys();
     return new LogSettings(level, format.equals("json"));
   }
 
@@ -61,13 +61,13 @@ record HostSections(List<ManagerSettings> managers, List<AgentSettings> agents) 
     return managers.stream().findFirst();
   }
 
-  private static List<Section> agentSections(Section top, ConfigurationProblems findings) {
+  private static List<Section> listAgentSections(Section top, ConfigurationProblems findings) {
     List<Section> sections = new ArrayList<>();
-    top.section("agent").ifPresent(sections::add);
-    List<Section> several = top.sections("agents");
+    top.findSection("agent").ifPresent(sections::add);
+    List<Section> several = top.listSections("agents");
     if (!sections.isEmpty() && !several.isEmpty()) {
       findings.add(
-          top.place("agents"), "agents", "is used together with agent:", "keep one of the two");
+          top.locate("agents"), "agents", "is used together with agent:", "keep one of the two");
     }
     sections.addAll(several);
     return sections;
@@ -105,13 +105,15 @@ record HostSections(List<ManagerSettings> managers, List<AgentSettings> agents) 
     private Network(Section top, CertificateRole reader, ConfigurationProblems findings) {
       this.reader = reader;
       this.findings = findings;
-      this.place = top.place("tls");
+      this.place = top.locate("tls");
       this.tls =
-          top.has("tls") ? Optional.of(top.required("tls", SettingType.PATH)) : Optional.empty();
+          top.has("tls")
+              ? Optional.of(top.readRequired("tls", SettingType.PATH))
+              : Optional.empty();
       this.accepted = top.has("insecure_network") && readAccepted(top);
       if (accepted && tls.isPresent()) {
         findings.add(
-            top.place("insecure_network"),
+            top.locate("insecure_network"),
             "insecure_network",
             "contradicts tls, which secures the network",
             "remove one of the two");
@@ -122,7 +124,7 @@ record HostSections(List<ManagerSettings> managers, List<AgentSettings> agents) 
      * Opens the certificate of a process; empty without TLS, or if only the other process may read
      * it.
      */
-    Optional<TlsFiles> certificate(CertificateHolder holder) {
+    Optional<TlsFiles> openCertificate(CertificateHolder holder) {
       if (tls.isEmpty() || holder.role() != reader) {
         return Optional.empty();
       }
@@ -134,12 +136,12 @@ record HostSections(List<ManagerSettings> managers, List<AgentSettings> agents) 
       }
     }
 
-    Optional<Path> file(CertificateHolder holder) {
-      return tls.map(directory -> directory.resolve(holder.file()));
+    Optional<Path> certificateFile(CertificateHolder holder) {
+      return tls.map(directory -> directory.resolve(holder.fileName()));
     }
 
     private static boolean readAccepted(Section top) {
-      top.required("insecure_network", ACCEPTED);
+      top.readRequired("insecure_network", ACCEPTED);
       return true; // any other value has already been reported
     }
 

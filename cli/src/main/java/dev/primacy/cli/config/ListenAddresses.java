@@ -22,8 +22,8 @@ record ListenAddresses(Address main, List<String> otherHosts) {
   static ListenAddresses read(Section section, ConfigurationProblems findings) {
     String text =
         section.isList(KEY)
-            ? String.join(",", section.list(KEY, PART))
-            : section.required(KEY, PART);
+            ? String.join(",", section.readList(KEY, PART))
+            : section.readRequired(KEY, PART);
     List<Address> all = parse(text);
     String fix = "";
     if (all.isEmpty()) {
@@ -34,7 +34,8 @@ record ListenAddresses(Address main, List<String> otherHosts) {
       fix = "0.0.0.0 and [::] stand for all addresses of their kind, so remove the others";
     }
     if (!fix.isEmpty()) {
-      findings.add(section.place(KEY), section.key(KEY), "'%s' is not valid".formatted(text), fix);
+      findings.add(
+          section.locate(KEY), section.qualifyKey(KEY), "'%s' is not valid".formatted(text), fix);
       return new ListenAddresses(SettingType.ADDRESS.placeholder(), List.of());
     }
     Address main = all.stream().filter(one -> !one.isLoopback()).findFirst().orElse(all.getFirst());

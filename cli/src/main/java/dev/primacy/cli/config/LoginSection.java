@@ -20,21 +20,21 @@ final class LoginSection {
       String defaultUser,
       boolean isUsed,
       ConfigurationProblems findings) {
-    Section section = parent.requiredSection(name);
-    Path file = section.required("password_file", SettingType.PATH);
+    Section section = parent.requireSection(name);
+    Path file = section.readRequired("password_file", SettingType.PATH);
     if (isUsed && !file.equals(SettingType.PATH.placeholder())) {
-      SecretFile.problem(file)
+      SecretFile.findProblem(file)
           .ifPresent(trouble ->
               findings.add(
-                  section.place("password_file"),
-                  section.key("password_file"),
+                  section.locate("password_file"),
+                  section.qualifyKey("password_file"),
                   trouble.what(),
                   trouble.fix()));
     }
     LocalServerSettings.Login login =
         new LocalServerSettings.Login(
-            section.optional("user", SettingType.TEXT, defaultUser), file);
-    section.reportUnknown();
+            section.readOptional("user", SettingType.TEXT, defaultUser), file);
+    section.reportUnknownKeys();
     return login;
   }
 }

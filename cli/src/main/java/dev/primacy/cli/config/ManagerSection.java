@@ -29,55 +29,55 @@ final class ManagerSection {
 
   static Optional<ManagerSettings> read(
       Section section, HostSections.Network network, ConfigurationProblems findings) {
-    ManagerId id = new ManagerId(section.required("id", SettingType.NAME));
-    Path dataDir = section.required("data_dir", SettingType.PATH);
-    String zone = section.optional("zone", SettingType.NAME, "");
+    ManagerId id = new ManagerId(section.readRequired("id", SettingType.NAME));
+    Path dataDir = section.readRequired("data_dir", SettingType.PATH);
+    String zone = section.readOptional("zone", SettingType.NAME, "");
     List<Peer> peers = new ArrayList<>();
-    for (Section entry : section.sections("peers")) {
-      Peer peer = peer(entry);
+    for (Section entry : section.listSections("peers")) {
+      Peer peer = readPeer(entry);
       peers.add(peer);
       if (peer.id().equals(id)) {
-        network.requireBindable(peer.api(), entry.place("api"), entry.key("api"));
-        network.requireBindable(peer.raft(), entry.place("raft"), entry.key("raft"));
-        network.requireBindable(peer.http(), entry.place("http"), entry.key("http"));
+        network.requireBindable(peer.api(), entry.locate("api"), entry.qualifyKey("api"));
+        network.requireBindable(peer.raft(), entry.locate("raft"), entry.qualifyKey("raft"));
+        network.requireBindable(peer.http(), entry.locate("http"), entry.qualifyKey("http"));
       }
     }
-    Section raft = section.requiredSection("raft");
+    Section raft = section.requireSection("raft");
     Duration electionTimeout =
-        raft.optional(
+        raft.readOptional(
             "election_timeout", ELECTION_TIMEOUT, ManagerSettings.DEFAULT_ELECTION_TIMEOUT);
-    raft.reportUnknown();
+    raft.reportUnknownKeys();
     List<ManagerSettings.Fence> fences = FencesSection.read(section, findings);
     boolean isGroup = checkGroup(section, id, peers, findings);
-    section.reportUnknown();
+    section.reportUnknownKeys();
     return isGroup
         ? Optional.of(
             new ManagerSettings(
                 id,
                 dataDir,
                 peers,
-                network.certificate(new CertificateHolder(CertificateRole.MANAGER, id.name())),
+                network.openCertificate(new CertificateHolder(CertificateRole.MANAGER, id.name())),
                 electionTimeout,
                 zone,
                 fences))
         : Optional.empty();
   }
 
-  private static Peer peer(Section entry) {
+  private static Peer readPeer(Section entry) {
     Peer peer =
         new Peer(
-            new ManagerId(entry.required("id", SettingType.NAME)),
-            entry.required("api", SettingType.ADDRESS),
-            entry.required("raft", SettingType.ADDRESS),
-            entry.required("http", SettingType.ADDRESS));
-    entry.reportUnknown();
+            new ManagerId(entry.readRequired("id", SettingType.NAME)),
+            entry.readRequired("api", SettingType.ADDRESS),
+            entry.readRequired("raft", SettingType.ADDRESS),
+            entry.readRequired("http", SettingType.ADDRESS));
+    entry.reportUnknownKeys();
     return peer;
   }
 
   private static boolean checkGroup(
       Section section, ManagerId id, List<Peer> peers, ConfigurationProblems findings) {
-    ConfigurationProblem.Place place = section.place("peers");
-    String key = section.key("peers");
+    ConfigurationProblem.Place place = section.locate("peers");
+    String key = section.qualifyKey("peers");
     if (!section.has("peers")) {
       findings.add(place, key, "is missing", "list every manager of the group, including this one");
       return false;

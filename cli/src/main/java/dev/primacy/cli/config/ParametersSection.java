@@ -29,7 +29,7 @@ final class ParametersSection {
 
   static ParametersSection read(Section section, ConfigurationProblems findings) {
     ParametersSection reader = new ParametersSection(section, findings);
-    section.names().forEach(reader::take);
+    section.listKeys().forEach(reader::readParameter);
     return reader;
   }
 
@@ -44,40 +44,41 @@ final class ParametersSection {
    * @param runsPostgres whether this process may run PostgreSQL's programs
    */
   void check(LocalServerSettings config, boolean runsPostgres) {
-    OwnedParameters.conflicts(config).forEach(c -> report(c.parameter(), c.reason(), c.hint()));
-    if (runsPostgres && config.program("postgres").toFile().canExecute()) {
-      askPostgres(config.binDir(), OwnedParameters.removedFrom(config).parameters());
+    OwnedParameters.findConflicts(config)
+        .forEach(c -> reportProblem(c.parameter(), c.reason(), c.hint()));
+    if (runsPostgres && config.programPath("postgres").toFile().canExecute()) {
+      checkWithPostgres(config.binDir(), OwnedParameters.removeFrom(config).parameters());
     }
   }
 
-  private void take(String written) {
+  private void readParameter(String written) {
     String name = written.toLowerCase(Locale.ROOT);
-    String value = section.required(written, SettingType.TEXT);
+    String value = section.readRequired(written, SettingType.TEXT);
     if (!NAME.matcher(written).matches()) {
-      report(written, "is not a valid parameter name", "correct or remove it");
+      reportProblem(written, "is not a valid parameter name", "correct or remove it");
 
     } else {
       parameters.put(name, value);
     }
   }
 
-  private void askPostgres(Path binDir, Map<String, String> values) {
+  private void checkWithPostgres(Path binDir, Map<String, String> values) {
     try {
-      for (ParameterCheck.Refusal refusal : ParameterCheck.refusals(binDir, values)) {
-        report(refusal.parameter(), "PostgreSQL says: " + refusal.reason(), refusal.hint());
+      for (ParameterCheck.Refusal refusal : ParameterCheck.findRefusals(binDir, values)) {
+        reportProblem(refusal.parameter(), "PostgreSQL says: " + refusal.reason(), refusal.hint());
       }
     } catch (IOException e) {
       findings.add(
           section.place(),
           "",
-          "PostgreSQL cannot check its parameters: " + FailureText.of(e),
+          "PostgreSQL cannot check its parameters: " + FailureText.describe(e),
           "remove the cause");
     }
   }
 
-  private void report(String name, String what, String fix) {
+  private void reportProblem(String name, String what, String fix) {
     String written =
-        section.names().stream().filter(name::equalsIgnoreCase).findFirst().orElse(name);
-    findings.add(section.place(written), section.key(written), what, fix);
+        section.listKeys().stream().filter(name::equalsIgnoreCase).findFirst().orElse(name);
+    findings.add(section.locate(written), section.qualifyKey(written), what, fix);
   }
 }

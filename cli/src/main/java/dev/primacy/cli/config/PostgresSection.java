@@ -42,59 +42,63 @@ final class PostgresSection {
   }
 
   Server read(Path stateDir, Optional<Path> agentCertificate) {
-    Path dataDir = section.required("data_dir", SettingType.PATH);
+    Path dataDir = section.readRequired("data_dir", SettingType.PATH);
     ListenAddresses bound = ListenAddresses.read(section, findings);
     Address listen = bound.main();
-    Address address = section.optional("address", SettingType.ADDRESS, listen);
+    Address address = section.readOptional("address", SettingType.ADDRESS, listen);
     checkReachable(address);
-    section.optional("start", SettingType.literal("direct"), "direct");
+    section.readOptional("start", SettingType.oneOf("direct"), "direct");
     Address replicationAddress =
-        section.optional("replication_address", SettingType.ADDRESS, address);
-    Path binDir = binDir();
+        section.readOptional("replication_address", SettingType.ADDRESS, address);
+    Path binDir = readBinDir();
     Optional<ParametersSection> parameters =
-        section.section("parameters").map(s -> ParametersSection.read(s, findings));
+        section.findSection("parameters").map(s -> ParametersSection.read(s, findings));
     LocalServerSettings config =
         new LocalServerSettings(
             binDir,
             dataDir,
             section.has("wal_dir")
-                ? Optional.of(section.required("wal_dir", SettingType.PATH))
+                ? Optional.of(section.readRequired("wal_dir", SettingType.PATH))
                 : Optional.empty(),
-            section.optional("config_file", SettingType.PATH, dataDir.resolve("postgresql.conf")),
-            section.optional("hba_file", SettingType.PATH, dataDir.resolve("pg_hba.conf")),
+            section.readOptional(
+                "config_file", SettingType.PATH, dataDir.resolve("postgresql.conf")),
+            section.readOptional("hba_file", SettingType.PATH, dataDir.resolve("pg_hba.conf")),
             stateDir,
             listen,
             bound.otherHosts(),
             PostgresTlsSection.read(
-                section.requiredSection("tls"), agentCertificate, replicationAddress),
-            admin(listen),
-            replication(),
+                section.requireSection("tls"), agentCertificate, replicationAddress),
+            readAdmin(listen),
+            readReplicationLogin(),
             parameters.map(ParametersSection::values).orElseGet(TreeMap::new),
-            hba(),
-            ident(),
+            readHbaRules(),
+            readIdentLines(),
             List.of(),
             ClusterConfiguration.DEFAULT,
             LocalServerSettings.Times.DEFAULT);
     parameters.ifPresent(read -> read.check(config, role != CertificateRole.MANAGER));
     // Only check-config looks. An agent must start all the same, because its server may be running.
     if (role == CertificateRole.OPERATOR && !dataDir.equals(SettingType.PATH.placeholder())) {
-      for (String line : ConfigurationFiles.otherDataDirectories(config)) {
+      for (String line : ConfigurationFiles.findOtherDataDirectories(config)) {
         findings.add(
-            section.place("data_dir"), section.key("data_dir"), line, "or correct data_dir");
+            section.locate("data_dir"),
+            section.qualifyKey("data_dir"),
+            line,
+            "or correct data_dir");
       }
     }
-    section.reportUnknown();
+    section.reportUnknownKeys();
     return new Server(config, address, replicationAddress);
   }
 
-  private Path binDir() {
-    Path binDir = section.required("bin_dir", SettingType.PATH);
+  private Path readBinDir() {
+    Path binDir = section.readRequired("bin_dir", SettingType.PATH);
     if (role != CertificateRole.MANAGER
         && !binDir.equals(SettingType.PATH.placeholder())
         && !binDir.resolve("postgres").toFile().canExecute()) {
       findings.add(
-          section.place("bin_dir"),
-          section.key("bin_dir"),
+          section.locate("bin_dir"),
+          section.qualifyKey("bin_dir"),
           "contains no program `postgres` that this user may run",
           "install PostgreSQL, or write the directory of its programs");
     }
@@ -104,22 +108,22 @@ final class PostgresSection {
   private void checkReachable(Address address) {
     if (ANYWHERE.contains(address.host())) {
       findings.add(
-          section.place("listen"),
-          section.key("address"),
+          section.locate("listen"),
+          section.qualifyKey("address"),
           "is missing, and clients cannot connect to " + address,
           "write the host:port at which clients reach this server");
     }
   }
 
-  private Admin admin(Address listen) {
+  private Admin readAdmin(Address listen) {
     String user = "postgres";
     Path socket = DEFAULT_SOCKET;
-    Section admin = section.section("admin").orElse(null);
+    Section admin = section.findSection("admin").orElse(null);
     if (admin != null) {
-      socket = admin.optional("socket", SettingType.PATH, socket);
-      user = admin.optional("user", SettingType.TEXT, user);
+      socket = admin.readOptional("socket", SettingType.PATH, socket);
+      user = admin.readOptional("user", SettingType.TEXT, user);
       checkLength(admin, socket.resolve(".s.PGSQL." + listen.port()));
-      admin.reportUnknown();
+      admin.reportUnknownKeys();
     }
     return new Admin(socket, user, "postgres");
   }
@@ -127,25 +131,26 @@ final class PostgresSection {
   private void checkLength(Section admin, Path socket) {
     if (socket.toString().getBytes(StandardCharsets.UTF_8).length > LONGEST_SOCKET_PATH) {
       findings.add(
-          admin.place("socket"),
-          admin.key("socket"),
+          admin.locate("socket"),
+          admin.qualifyKey("socket"),
           "makes the socket's path longer than the allowed %d bytes".formatted(LONGEST_SOCKET_PATH),
           "choose a shorter directory");
     }
   }
 
-  private LocalServerSettings.Login replication() {
+  private LocalServerSettings.Login readReplicationLogin() {
     boolean isUsed = role == CertificateRole.AGENT;
     return LoginSection.read(section, "replication", "primacy_replication", isUsed, findings);
   }
 
-  private List<String> ident() {
-    List<String> lines = section.has("ident") ? section.list("ident", SettingType.TEXT) : List.of();
+  private List<String> readIdentLines() {
+    List<String> lines =
+        section.has("ident") ? section.readList("ident", SettingType.TEXT) : List.of();
     for (String line : lines) {
       if (ClientRule.of(line).words().size() < 3) {
         findings.add(
-            section.place("ident"),
-            section.key("ident"),
+            section.locate("ident"),
+            section.qualifyKey("ident"),
             "'%s' is too short for pg_ident.conf".formatted(line),
             "write: MAP SYSTEM-USER DATABASE-USER");
       }
@@ -153,18 +158,18 @@ final class PostgresSection {
     return lines;
   }
 
-  private List<String> hba() {
+  private List<String> readHbaRules() {
     if (!section.has("hba")) {
       return LocalServerSettings.DEFAULT_HBA;
     }
-    List<String> rules = section.list("hba", SettingType.TEXT);
+    List<String> rules = section.readList("hba", SettingType.TEXT);
     for (String rule : rules) {
       ClientRule.of(rule)
-          .mistake()
+          .findMistake()
           .ifPresent(mistake ->
               findings.add(
-                  section.place("hba"),
-                  section.key("hba"),
+                  section.locate("hba"),
+                  section.qualifyKey("hba"),
                   "'%s' %s".formatted(rule, mistake.what()),
                   mistake.fix()));
     }

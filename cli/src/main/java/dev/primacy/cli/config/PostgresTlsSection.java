@@ -13,7 +13,7 @@ import java.util.Optional;
  * Reads {@code agent.postgres.tls}. The running agent opens the files, and reports their faults.
  */
 final class PostgresTlsSection {
-  private static final SettingType<String> MODE = SettingType.literal("auto", "optional", "off");
+  private static final SettingType<String> MODE = SettingType.oneOf("auto", "optional", "off");
 
   private PostgresTlsSection() {}
 
@@ -27,16 +27,16 @@ final class PostgresTlsSection {
         section.has("cert_file") || section.has("key_file")
             ? Optional.of(
                 new PostgresTls.KeyFiles(
-                    section.required("cert_file", SettingType.PATH),
-                    section.required("key_file", SettingType.PATH)))
+                    section.readRequired("cert_file", SettingType.PATH),
+                    section.readRequired("key_file", SettingType.PATH)))
             : Optional.empty();
     List<Path> authorities = new ArrayList<>();
     agentFile.ifPresent(file -> authorities.add(file.resolveSibling(TlsFiles.ROOTS)));
     if (section.has("ca_file") || (own.isPresent() && agentFile.isEmpty())) {
-      authorities.add(section.required("ca_file", SettingType.PATH));
+      authorities.add(section.readRequired("ca_file", SettingType.PATH));
     }
-    String mode = section.optional("mode", MODE, "auto");
-    section.reportUnknown();
+    String mode = section.readOptional("mode", MODE, "auto");
+    section.reportUnknownKeys();
     return authorities.isEmpty()
         ? PostgresTls.OFF
         : new PostgresTls(

@@ -15,27 +15,27 @@ final class SecretFile {
 
   private SecretFile() {}
 
-  static Optional<Trouble> problem(Path file) {
+  static Optional<Trouble> findProblem(Path file) {
     try {
       if (Files.notExists(file)) {
-        return trouble(
+        return buildTrouble(
             file + " does not exist", "create it with the password, readable only by its owner");
       }
       if (Files.getPosixFilePermissions(file).contains(PosixFilePermission.OTHERS_READ)) {
-        return trouble(file + " can be read by every user", "chmod 0640 " + file);
+        return buildTrouble(file + " can be read by every user", "chmod 0640 " + file);
       }
       if (Files.readString(file).isBlank()) {
-        return trouble(file + " is empty", "write the password into it");
+        return buildTrouble(file + " is empty", "write the password into it");
       }
       return Optional.empty();
     } catch (CharacterCodingException e) {
-      return trouble(file + " is not UTF-8", "save it as UTF-8");
+      return buildTrouble(file + " is not UTF-8", "save it as UTF-8");
     } catch (IOException e) {
-      return trouble(file + " cannot be read by this user", "make this user its owner");
+      return buildTrouble(file + " cannot be read by this user", "make this user its owner");
     }
   }
 
-  private static Optional<Trouble> trouble(String what, String fix) {
+  private static Optional<Trouble> buildTrouble(String what, String fix) {
     return Optional.of(new Trouble(what, fix));
   }
 }

@@ -38,23 +38,23 @@ final class Section {
   }
 
   static Section of(SourceValue written, ParseContext reading) {
-    SourceValue setting = Yaml.structured(written);
-    Section section = new Section(setting.key(), setting.place(), reading);
+    SourceValue setting = Yaml.parseStructure(written);
+    Section section = new Section(setting.key(), setting.locate(), reading);
     if (setting.node() instanceof MappingNode mapping) {
-      mapping.getValue().forEach(entry -> section.take(setting, entry));
+      mapping.getValue().forEach(entry -> section.addEntry(setting, entry));
     } else if (!setting.isAbsent()) {
       reading.findings.add(setting, "is not a section", "write `key: value` lines below it");
     }
     return section;
   }
 
-  private void take(SourceValue parent, NodeTuple entry) {
-    ConfigurationProblem.Place at = parent.source().of(entry.getKeyNode());
+  private void addEntry(SourceValue parent, NodeTuple entry) {
+    ConfigurationProblem.Place at = parent.source().locate(entry.getKeyNode());
     if (!(entry.getKeyNode() instanceof ScalarNode name)) {
       reading.findings.add(at, path, "has a key that is not a plain word", "write `key: value`");
       return;
     }
-    SourceValue setting = parent.below(key(name.getValue()), entry.getValueNode());
+    SourceValue setting = parent.createChild(qualifyKey(name.getValue()), entry.getValueNode());
     ConfigurationProblem.Place before = places.putIfAbsent(name.getValue(), at);
     if (before != null) {
       reading.findings.add(at, setting.key(), "is written twice, first at " + before, "remove one");
@@ -68,88 +68,90 @@ final class Section {
   }
 
   /** Returns the place of a key's value, for a problem that is found later. */
-  ConfigurationProblem.Place place(String name) {
-    return setting(name).map(SourceValue::place).orElse(place);
+  ConfigurationProblem.Place locate(String name) {
+    return findSetting(name).map(SourceValue::locate).orElse(place);
   }
 
-  String key(String name) {
+  String qualifyKey(String name) {
     return path.isEmpty() ? name : path + "." + name;
   }
 
   boolean has(String name) {
-    return given.containsKey(name) || setting(name).isPresent() || section(name).isPresent();
+    return given.containsKey(name)
+        || findSetting(name).isPresent()
+        || findSection(name).isPresent();
   }
 
-  <T> T required(String name, SettingType<T> kind) {
-    return setting(name)
+  <T> T readRequired(String name, SettingType<T> kind) {
+    return findSetting(name)
         .map(setting -> read(setting, kind))
-        .orElseGet(() -> missing(name, kind.fix(), kind.placeholder()));
+        .orElseGet(() -> reportMissing(name, kind.fix(), kind.placeholder()));
   }
 
-  <T> T optional(String name, SettingType<T> kind, T otherwise) {
-    return setting(name).map(setting -> read(setting, kind)).orElse(otherwise);
+  <T> T readOptional(String name, SettingType<T> kind, T otherwise) {
+    return findSetting(name).map(setting -> read(setting, kind)).orElse(otherwise);
   }
 
   boolean isList(String name) {
-    return setting(name)
-        .filter(value -> Yaml.structured(value).node() instanceof SequenceNode)
+    return findSetting(name)
+        .filter(value -> Yaml.parseStructure(value).node() instanceof SequenceNode)
         .isPresent();
   }
 
-  <T> List<T> list(String name, SettingType<T> kind) {
-    return items(name).stream().map(setting -> read(setting, kind)).toList();
+  <T> List<T> readList(String name, SettingType<T> kind) {
+    return listItems(name).stream().map(setting -> read(setting, kind)).toList();
   }
 
   /** Returns the keys that are written in this section, for a section without fixed keys. */
-  List<String> names() {
+  List<String> listKeys() {
     return List.copyOf(given.keySet());
   }
 
   /** Returns the subsection; empty if neither the file nor the environment sets any key of it. */
-  Optional<Section> section(String name) {
-    Optional<Section> written = setting(name).map(setting -> of(setting, reading));
-    if (written.isPresent() || !reading.environment.saysSomethingOf(key(name))) {
+  Optional<Section> findSection(String name) {
+    Optional<Section> written = findSetting(name).map(setting -> of(setting, reading));
+    if (written.isPresent() || !reading.environment.hasOverridesFor(qualifyKey(name))) {
       return written;
     }
-    return Optional.of(new Section(key(name), place, reading));
+    return Optional.of(new Section(qualifyKey(name), place, reading));
   }
 
   /** Returns the subsection. If it is missing, each of its required keys is reported as missing. */
-  Section requiredSection(String name) {
-    return section(name).orElseGet(() -> new Section(key(name), place, reading));
+  Section requireSection(String name) {
+    return findSection(name).orElseGet(() -> new Section(qualifyKey(name), place, reading));
   }
 
-  List<Section> sections(String name) {
-    return items(name).stream().map(setting -> of(setting, reading)).toList();
+  List<Section> listSections(String name) {
+    return listItems(name).stream().map(setting -> of(setting, reading)).toList();
   }
 
   /** Reports all keys that were not read. Call it after all keys of the section were read. */
-  void reportUnknown() {
-    given.keySet().stream().filter(name -> !asked.contains(name)).forEach(this::reportUnknown);
+  void reportUnknownKeys() {
+    given.keySet().stream().filter(name -> !asked.contains(name)).forEach(this::reportUnknownKey);
   }
 
-  private void reportUnknown(String name) {
+  private void reportUnknownKey(String name) {
     String fix =
         asked.contains(name + "_file")
             ? "a secret must be in a file of its own: write %s_file: /path/of/the/file"
                 .formatted(name)
-            : SpellingSuggestion.closest(name, asked)
+            : SpellingSuggestion.findClosest(name, asked)
                 .map(close -> "did you mean " + close + "?")
                 .orElse("valid keys here: " + String.join(", ", asked));
-    reading.findings.add(places.getOrDefault(name, place), key(name), "unknown key", fix);
+    reading.findings.add(places.getOrDefault(name, place), qualifyKey(name), "unknown key", fix);
   }
 
-  private <T> T missing(String name, String fix, T placeholder) {
-    reading.findings.add(place, key(name), "is missing", fix);
+  private <T> T reportMissing(String name, String fix, T placeholder) {
+    reading.findings.add(place, qualifyKey(name), "is missing", fix);
     return placeholder;
   }
 
-  private Optional<SourceValue> setting(String name) {
+  private Optional<SourceValue> findSetting(String name) {
     asked.add(name);
     return reading
         .environment
-        .value(key(name))
-        .map(text -> Yaml.variable(key(name), text))
+        .readValue(qualifyKey(name))
+        .map(text -> Yaml.wrapVariable(qualifyKey(name), text))
         .or(() -> Optional.ofNullable(given.get(name)))
         .filter(setting -> !setting.isAbsent());
   }
@@ -166,19 +168,19 @@ final class Section {
     return value.orElse(kind.placeholder());
   }
 
-  private List<SourceValue> items(String name) {
-    return setting(name).map(this::items).orElse(List.of());
+  private List<SourceValue> listItems(String name) {
+    return findSetting(name).map(this::listItems).orElse(List.of());
   }
 
-  private List<SourceValue> items(SourceValue written) {
-    SourceValue setting = Yaml.structured(written);
+  private List<SourceValue> listItems(SourceValue written) {
+    SourceValue setting = Yaml.parseStructure(written);
     if (!(setting.node() instanceof SequenceNode sequence)) {
       reading.findings.add(setting, "is not a list", "write [one, two] or lines that begin with -");
       return List.of();
     }
     List<SourceValue> items = new ArrayList<>();
     for (Node item : sequence.getValue()) {
-      items.add(setting.below("%s[%d]".formatted(setting.key(), items.size()), item));
+      items.add(setting.createChild("%s[%d]".formatted(setting.key(), items.size()), item));
     }
     return Collections.unmodifiableList(items);
   }

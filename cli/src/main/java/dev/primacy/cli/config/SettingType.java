@@ -41,7 +41,8 @@ record SettingType<T>(String fix, T placeholder, Function<String, Optional<T>> p
           Address::parse);
 
   static final SettingType<Path> PATH =
-      new SettingType<>("write an absolute path", Path.of("/stand-in"), SettingType::absolute);
+      new SettingType<>(
+          "write an absolute path", Path.of("/stand-in"), SettingType::parseAbsolutePath);
 
   static final SettingType<String> LOG_LEVEL =
       new SettingType<>(
@@ -63,29 +64,29 @@ record SettingType<T>(String fix, T placeholder, Function<String, Optional<T>> p
               });
 
   static final SettingType<PromotionPriority> PROMOTION =
-      word(PromotionPriority.NEUTRAL, PromotionPriority.values());
+      forEnum(PromotionPriority.NEUTRAL, PromotionPriority.values());
 
   /** Accepts only the given words. */
-  static SettingType<String> literal(String... words) {
+  static SettingType<String> oneOf(String... words) {
     return new SettingType<>(
         "write " + String.join(" or ", words),
         words[0],
         text -> Optional.of(text).filter(Arrays.asList(words)::contains));
   }
 
-  private static <E extends Enum<E>> SettingType<E> word(E placeholder, E[] constants) {
+  private static <E extends Enum<E>> SettingType<E> forEnum(E placeholder, E[] constants) {
     List<E> all = List.of(constants);
     return new SettingType<>(
-        "write " + all.stream().map(SettingType::lower).collect(Collectors.joining(", ")),
+        "write " + all.stream().map(SettingType::toLowerCase).collect(Collectors.joining(", ")),
         placeholder,
-        text -> all.stream().filter(constant -> lower(constant).equals(text)).findFirst());
+        text -> all.stream().filter(constant -> toLowerCase(constant).equals(text)).findFirst());
   }
 
-  private static String lower(Enum<?> constant) {
+  private static String toLowerCase(Enum<?> constant) {
     return constant.name().toLowerCase(Locale.ROOT);
   }
 
-  private static Optional<Path> absolute(String text) {
+  private static Optional<Path> parseAbsolutePath(String text) {
     try {
       return Optional.of(Path.of(text)).filter(Path::isAbsolute).map(Path::normalize);
     } catch (InvalidPathException e) {

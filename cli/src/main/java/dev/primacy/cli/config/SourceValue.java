@@ -21,28 +21,28 @@ record SourceValue(String key, Node node, Source source) {
    */
   record Source(String name, boolean hasLines) {
 
-    ConfigurationProblem.Place whole() {
+    ConfigurationProblem.Place locateStart() {
       return new ConfigurationProblem.Place(name, hasLines ? 1 : 0, hasLines ? 1 : 0);
     }
 
-    ConfigurationProblem.Place of(Node node) {
+    ConfigurationProblem.Place locate(Node node) {
       return node.getStartMark()
           .filter(mark -> hasLines)
           .map(mark ->
               new ConfigurationProblem.Place(name, mark.getLine() + 1, mark.getColumn() + 1))
-          .orElse(whole());
+          .orElse(locateStart());
     }
   }
 
-  ConfigurationProblem.Place place() {
-    return source.of(node);
+  ConfigurationProblem.Place locate() {
+    return source.locate(node);
   }
 
   boolean isAbsent() {
     return node instanceof ScalarNode && node.getTag().equals(Tag.NULL);
   }
 
-  SourceValue below(String path, Node value) {
+  SourceValue createChild(String path, Node value) {
     return new SourceValue(path, value, source);
   }
 }

@@ -27,50 +27,52 @@ final class UniquenessCheck {
       ConfigurationProblems findings) {
     UniquenessCheck once = new UniquenessCheck(place, findings);
     for (ManagerSettings manager : managers) {
-      once.take(manager.dataDir(), "manager.data_dir");
-      once.take(manager.self().api(), "manager.peers api");
-      once.take(manager.self().raft(), "manager.peers raft");
-      once.take(manager.self().http(), "manager.peers http");
+      once.claim(manager.dataDir(), "manager.data_dir");
+      once.claim(manager.self().api(), "manager.peers api");
+      once.claim(manager.self().raft(), "manager.peers raft");
+      once.claim(manager.self().http(), "manager.peers http");
     }
     for (AgentSettings agent : agents) {
       String node = "agent of " + agent.cluster() + "/" + agent.node();
-      once.take(agent.postgres().stateDir(), node + ": state_dir");
-      once.take(agent.postgres().dataDir(), node + ": postgres.data_dir");
-      once.take(agent.http(), node + ": http");
+      once.claim(agent.postgres().stateDir(), node + ": state_dir");
+      once.claim(agent.postgres().dataDir(), node + ": postgres.data_dir");
+      once.claim(agent.http(), node + ": http");
       for (String host : agent.postgres().listenHosts()) {
-        once.take(new Address(host, agent.postgres().listen().port()), node + ": postgres.listen");
+        once.claim(new Address(host, agent.postgres().listen().port()), node + ": postgres.listen");
       }
-      agent.watchdog().ifPresent(own -> once.take(oneName(own.device()), node + ": watchdog"));
-      once.takeNode(agent, node);
+      agent
+          .watchdog()
+          .ifPresent(own -> once.claim(canonicalizeDevice(own.device()), node + ": watchdog"));
+      once.claimNode(agent, node);
     }
   }
 
   /**
    * After a crash, one agent would disarm the watchdog on which the lease of another one relies.
    */
-  private static Path oneName(Path watchdog) {
+  private static Path canonicalizeDevice(Path watchdog) {
     return watchdog.endsWith("watchdog") ? watchdog.resolveSibling("watchdog0") : watchdog;
   }
 
-  private void takeNode(AgentSettings agent, String owner) {
+  private void claimNode(AgentSettings agent, String owner) {
     if (!agent.node().name().equals(SettingType.NAME.placeholder())) {
-      take(agent.cluster() + "/" + agent.node(), owner);
+      claim(agent.cluster() + "/" + agent.node(), owner);
     }
   }
 
-  private void take(Path directory, String owner) {
+  private void claim(Path directory, String owner) {
     if (!directory.equals(SettingType.PATH.placeholder())) {
-      take(directory.toString(), owner);
+      claim(directory.toString(), owner);
     }
   }
 
-  private void take(Address address, String owner) {
+  private void claim(Address address, String owner) {
     if (!address.equals(SettingType.ADDRESS.placeholder())) {
-      take(address.toString(), owner);
+      claim(address.toString(), owner);
     }
   }
 
-  private void take(String thing, String owner) {
+  private void claim(String thing, String owner) {
     String before = owners.putIfAbsent(thing, owner);
     if (before != null) {
       findings.add(

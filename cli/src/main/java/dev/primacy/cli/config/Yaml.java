@@ -21,12 +21,13 @@ final class Yaml {
   private Yaml() {}
 
   /** Parses a file. If it is not valid YAML, the problem is reported and the result is empty. */
-  static Optional<SourceValue> file(String name, String text, ConfigurationProblems findings) {
+  static Optional<SourceValue> parseFile(String name, String text, ConfigurationProblems findings) {
     SourceValue.Source source = new SourceValue.Source(name, true);
     try {
-      Optional<Node> root = compose(text);
+      Optional<Node> root = parseNode(text);
       if (root.isEmpty()) {
-        findings.add(source.whole(), "", "is empty", "write a section manager: or agent: into it");
+        findings.add(
+            source.locateStart(), "", "is empty", "write a section manager: or agent: into it");
       }
       return root.map(node -> new SourceValue("", node, source));
     } catch (MarkedYamlEngineException e) {
@@ -34,47 +35,48 @@ final class Yaml {
           e.getProblemMark()
               .map(mark ->
                   new ConfigurationProblem.Place(name, mark.getLine() + 1, mark.getColumn() + 1))
-              .orElse(source.whole());
+              .orElse(source.locateStart());
       findings.add(place, "", "is not valid YAML: " + e.getProblem(), "correct this place");
     } catch (YamlEngineException e) {
-      findings.add(source.whole(), "", "is not valid YAML: " + e.getMessage(), "correct the file");
+      findings.add(
+          source.locateStart(), "", "is not valid YAML: " + e.getMessage(), "correct the file");
     }
     return Optional.empty();
   }
 
   /**
-   * Returns an environment variable's value as plain text. {@link #structured(SourceValue)} parses
-   * it if a list or a section is expected.
+   * Returns an environment variable's value as plain text. {@link #parseStructure(SourceValue)}
+   * parses it if a list or a section is expected.
    */
-  static SourceValue variable(String key, String text) {
+  static SourceValue wrapVariable(String key, String text) {
     return new SourceValue(
         key,
         new ScalarNode(Tag.STR, text, ScalarStyle.PLAIN),
-        new SourceValue.Source(EnvironmentOverrides.variable(key), false));
+        new SourceValue.Source(EnvironmentOverrides.toVariableName(key), false));
   }
 
   /** Parses a variable's text as a list or a section; returns a value from the file unchanged. */
-  static SourceValue structured(SourceValue written) {
+  static SourceValue parseStructure(SourceValue written) {
     if (written.source().hasLines() || !(written.node() instanceof ScalarNode scalar)) {
       return written;
     }
-    return written.below(written.key(), structured(scalar.getValue()));
+    return written.createChild(written.key(), parseStructure(scalar.getValue()));
   }
 
-  private static Node structured(String text) {
+  private static Node parseStructure(String text) {
     try {
-      Optional<Node> node = compose(text).filter(n -> n.getNodeType() != NodeType.SCALAR);
+      Optional<Node> node = parseNode(text).filter(n -> n.getNodeType() != NodeType.SCALAR);
       if (node.isPresent()) {
         return node.get();
       }
     } catch (YamlEngineException e) {
       // An IPv6 address in brackets looks like a YAML list, but is not one.
-      return split(text);
+      return parseCommaList(text);
     }
-    return split(text);
+    return parseCommaList(text);
   }
 
-  private static Node split(String text) {
+  private static Node parseCommaList(String text) {
     List<Node> items =
         Arrays.stream(text.split(",", -1))
             .map(item -> (Node) new ScalarNode(Tag.STR, item.strip(), ScalarStyle.PLAIN))
@@ -82,7 +84,7 @@ final class Yaml {
     return new SequenceNode(Tag.SEQ, items, FlowStyle.FLOW);
   }
 
-  private static Optional<Node> compose(String text) {
+  private static Optional<Node> parseNode(String text) {
     return new Compose(LoadSettings.builder().build()).composeString(text);
   }
 }

@@ -38,8 +38,8 @@ public final class AgentCommand implements Runnable {
   public void run() {
     DaemonCommand.startLog(config.file(), context);
     List<AgentSettings> all =
-        DaemonCommand.settings(
-            HostConfiguration.agents(config.file(), context.environment()), context);
+        DaemonCommand.requireValidSettings(
+            HostConfiguration.readAgentSettings(config.file(), context.environment()), context);
 
     DaemonCommand.run(() -> run(all));
   }
@@ -49,24 +49,25 @@ public final class AgentCommand implements Runnable {
     HostFileReloader<List<AgentSettings>> reloader =
         new HostFileReloader<>(
             all,
-            () -> HostConfiguration.agents(config.file(), context.environment()),
+            () -> HostConfiguration.readAgentSettings(config.file(), context.environment()),
             changed -> {
               DaemonCommand.startLog(config.file(), context);
               agents.forEach(agent -> agent.reconfigure(changed));
             },
             problem -> agents.forEach(agent -> agent.refuseConfiguration(problem)));
-    BackgroundTask.named("host-file").repeat(RECHECK, RECHECK, reloader::recheck);
+    BackgroundTask.create("host-file").repeat(RECHECK, RECHECK, reloader::recheck);
     SystemdNotifier systemd = SystemdNotifier.ofProcess(all.size());
     for (AgentSettings settings : all) {
       RunningAgent agent =
-          RunningAgent.start(settings, systemd.loop(agents.size()), reloader::reload);
+          RunningAgent.start(
+              settings, systemd.createLoopHeartbeat(agents.size()), reloader::reload);
       agents.add(agent);
       DaemonCommand.closeOnSignal(agent::stop);
     }
     if (agents.size() == 1) {
       agents.getFirst().serveHealthOnLoopback();
     }
-    ReloadSignal.onSignal(reloader::reload);
+    ReloadSignal.installHandler(reloader::reload);
     // If one agent ends, the process ends, so that its service manager restarts all of them.
     return "the agent exited: "
         + CompletableFuture.anyOf(

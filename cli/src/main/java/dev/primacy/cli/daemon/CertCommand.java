@@ -162,19 +162,19 @@ public final class CertCommand implements Runnable {
 
     @Override
     public void run() {
-      CertificateHolder holder = holder();
+      CertificateHolder holder = parseHolder();
       if (days < 1) {
         throw new CommandFailure(Exit.USAGE, "--days must be 1 or more");
       }
       checkLimits(holder);
       try {
         PrivateCa ca = PrivateCa.open(where.directory);
-        List<String> names = hosts.isEmpty() ? ca.hostsOf(holder) : hosts;
-        CertificateLimits limits = limits(ca, holder);
+        List<String> names = hosts.isEmpty() ? ca.readHosts(holder) : hosts;
+        CertificateLimits limits = resolveLimits(ca, holder);
         Path file = ca.issue(holder, limits, names, days, server);
-        X509Certificate issued = PemFile.read(file).certificates().getFirst();
+        X509Certificate issued = PemFile.read(file).parseCertificates().getFirst();
         if (names.isEmpty() && holder.role() == CertificateRole.AGENT) {
-          context.say(
+          context.printMessage(
               "this certificate names no host, so no standby can verify a PostgreSQL that presents it;"
                   + " issue it again with --host");
         }
@@ -186,19 +186,19 @@ public final class CertCommand implements Runnable {
                 CertificateId.of(issued).serial(),
                 CertificateLimits.of(issued),
                 TlsFiles.ROOTS,
-                destination(holder));
+                describeDestination(holder));
       } catch (IOException | CertificateException e) {
         throw new CommandFailure(Exit.FAILED, String.valueOf(e.getMessage()));
       }
     }
 
     // picocli would make no name at all of ",", and the certificate would reach every cluster.
-    private List<String> clusters() {
+    private List<String> parseClusters() {
       return clusterLists.stream().flatMap(list -> Stream.of(list.split(",", -1))).toList();
     }
 
     private void checkLimits(CertificateHolder holder) {
-      List<String> clusters = clusters();
+      List<String> clusters = parseClusters();
       if (!holder.role().canBeLimited() && (isReadOnly || !clusters.isEmpty())) {
         throw new CommandFailure(
             Exit.USAGE, "--clusters and --read-only are only for operators and clients");
@@ -213,17 +213,18 @@ public final class CertCommand implements Runnable {
       }
     }
 
-    private CertificateLimits limits(PrivateCa ca, CertificateHolder holder) throws IOException {
+    private CertificateLimits resolveLimits(PrivateCa ca, CertificateHolder holder)
+        throws IOException {
       CertificateLimits before =
           resetsLimits || !holder.role().canBeLimited()
               ? CertificateLimits.NONE
-              : ca.limitsOf(holder);
+              : ca.readLimits(holder);
       return new CertificateLimits(
-          clusterLists.isEmpty() ? before.clusters() : clusters(),
+          clusterLists.isEmpty() ? before.clusters() : parseClusters(),
           isReadOnly || before.isReadOnly());
     }
 
-    private static String destination(CertificateHolder holder) {
+    private static String describeDestination(CertificateHolder holder) {
       return switch (holder.role()) {
         case MANAGER, AGENT -> "its host, to the directory that `tls` names in primacy.yaml";
         case OPERATOR ->
@@ -232,7 +233,7 @@ public final class CertCommand implements Runnable {
       };
     }
 
-    private CertificateHolder holder() {
+    private CertificateHolder parseHolder() {
       CertificateRole wanted =
           CertificateRole.of(role)
               .orElseThrow(() ->

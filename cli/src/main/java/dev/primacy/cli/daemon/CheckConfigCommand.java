@@ -30,7 +30,7 @@ public final class CheckConfigCommand implements Runnable {
   @Override
   public void run() {
     List<ConfigurationProblem> problems =
-        HostConfiguration.problems(config.file(), context.environment());
+        HostConfiguration.findProblems(config.file(), context.environment());
     if (!problems.isEmpty()) {
       problems.forEach(problem -> context.err().println(problem));
       throw new CommandFailure(

@@ -22,7 +22,7 @@ final class DaemonCommand {
 
   private DaemonCommand() {}
 
-  static <T> T settings(Result<T> result, CommandContext shell) {
+  static <T> T requireValidSettings(Result<T> result, CommandContext shell) {
     return switch (result) {
       case Result.Good<T>(T settings) -> settings;
       case Result.Bad<T>(List<ConfigurationProblem> problems) -> {
@@ -42,14 +42,14 @@ final class DaemonCommand {
    * mistakes, with all others.
    */
   static void startLog(Path file, CommandContext shell) {
-    if (HostConfiguration.log(file, shell.environment())
+    if (HostConfiguration.readLogSettings(file, shell.environment())
         instanceof Result.Good<LogSettings>(LogSettings good)) {
-      ProcessLog.use(good, shell.environment());
+      ProcessLog.configure(good, shell.environment());
     }
   }
 
   /** Returns the failure that ends a daemon. A log in JSON gets its message as one more event. */
-  static CommandFailure end(Exit exit, String reason) {
+  static CommandFailure buildExitFailure(Exit exit, String reason) {
     if (!ProcessLog.isJson()) {
       return new CommandFailure(exit, reason);
     }
@@ -57,26 +57,27 @@ final class DaemonCommand {
     return new CommandFailure(exit, "");
   }
 
-  private static String sentence(IOException e) {
+  private static String describeFailure(IOException e) {
     if (e instanceof AccessDeniedException denied) {
       return denied.getFile() + ": permission denied; let this user read and write it";
     }
     String message = e.getMessage();
-    return message == null || message.isBlank() ? FailureText.of(e) : message;
+    return message == null || message.isBlank() ? FailureText.describe(e) : message;
   }
 
   /** Runs a daemon until it ends, and logs the stack trace if a bug ended it. */
   static void run(Daemon daemon) {
     Logger logger = LoggerFactory.getLogger("dev.primacy");
     try {
-      throw end(Exit.FAILED, daemon.run());
+      throw buildExitFailure(Exit.FAILED, daemon.run());
     } catch (IOException e) {
-      throw end(Exit.FAILED, sentence(e));
+      throw buildExitFailure(Exit.FAILED, describeFailure(e));
     } catch (CompletionException e) {
       logger.error("the process exits because of a bug, a failed disk or a limit", e.getCause());
-      throw end(
+      throw buildExitFailure(
           Exit.FAILED,
-          "the process exited because of a bug, a failed disk or a limit: " + FailureText.of(e));
+          "the process exited because of a bug, a failed disk or a limit: "
+              + FailureText.describe(e));
     } catch (CommandFailure e) {
       throw e;
     } catch (RuntimeException e) {

@@ -36,10 +36,10 @@ public final class ManagerCommand implements Runnable {
   public void run() {
     DaemonCommand.startLog(config.file(), context);
     ManagerSettings settings =
-        DaemonCommand.settings(
-            HostConfiguration.manager(config.file(), context.environment()), context);
+        DaemonCommand.requireValidSettings(
+            HostConfiguration.readManagerSettings(config.file(), context.environment()), context);
 
-    ProcessLog.from("", settings.id().name());
+    ProcessLog.setThreadContext("", settings.id().name());
     DaemonCommand.run(() -> run(settings));
   }
 
@@ -47,7 +47,7 @@ public final class ManagerCommand implements Runnable {
     Logger logger = LoggerFactory.getLogger(ManagerCommand.class);
     AtomicReference<@Nullable Manager> running = new AtomicReference<>();
     DaemonCommand.closeOnSignal(() -> close(running));
-    Runnable onLoopPass = SystemdNotifier.ofProcess(1).loop(0);
+    Runnable onLoopPass = SystemdNotifier.ofProcess(1).createLoopHeartbeat(0);
     while (true) {
       Manager manager = Manager.start(settings, onLoopPass);
       running.set(manager);

@@ -69,21 +69,23 @@ public final class PoolerCommand implements Runnable {
 
     @Override
     public void run() {
-      var log = HostConfiguration.log(HostConfiguration.DEFAULT_FILE, context.environment());
-      ProcessLog.use(DaemonCommand.settings(log, context), context.environment());
-      remote.warnWith(LoggerFactory.getLogger(PoolerCommand.class)::warn);
-      Optional<TlsFiles> tls = remote.certificate(CertificateRole.CLIENT);
+      var log =
+          HostConfiguration.readLogSettings(HostConfiguration.DEFAULT_FILE, context.environment());
+      ProcessLog.configure(DaemonCommand.requireValidSettings(log, context), context.environment());
+      remote.setWarningHandler(LoggerFactory.getLogger(PoolerCommand.class)::warn);
+      Optional<TlsFiles> tls = remote.openCertificate(CertificateRole.CLIENT);
       try {
         String host = Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
-        ProcessLog.from(cluster, host);
+        ProcessLog.setThreadContext(cluster, host);
         String name = "%s on %s (%s)".formatted(program, host, socket);
         PoolerAdapter adapter =
             new PoolerAdapter(
-                new PoolerAdapter.Settings(cluster, name, remote.addresses(), tls), open(socket));
+                new PoolerAdapter.Settings(cluster, name, remote.managerAddresses(), tls),
+                open(socket));
         DaemonCommand.closeOnSignal(adapter);
         adapter.run();
       } catch (IOException e) {
-        throw DaemonCommand.end(Exit.CONFIGURATION, String.valueOf(e.getMessage()));
+        throw DaemonCommand.buildExitFailure(Exit.CONFIGURATION, String.valueOf(e.getMessage()));
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }

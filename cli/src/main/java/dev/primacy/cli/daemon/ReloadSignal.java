@@ -15,7 +15,7 @@ final class ReloadSignal {
   private ReloadSignal() {}
 
   @SuppressWarnings("ReferenceEquality") // a proxy is equal to itself only
-  static void onSignal(Runnable reload) {
+  static void installHandler(Runnable reload) {
     InvocationHandler handler =
         (proxy, method, arguments) ->
             switch (method.getName()) {

@@ -54,12 +54,12 @@ final class RevocationCommands {
 
     @Override
     public void checkArguments() {
-      var _ = certificate();
+      var _ = parseCertificateId();
     }
 
     @Override
     public void run(ManagerClient managers) {
-      CertificateId certificate = certificate();
+      CertificateId certificate = parseCertificateId();
       ConfirmationPrompt.ask(context, yes, "Revoke the certificate " + certificate + " for good?");
       RevokeCertificateResponse answer = managers.revoke(certificate.toString());
       print(
@@ -71,14 +71,14 @@ final class RevocationCommands {
                   .toList());
     }
 
-    private CertificateId certificate() {
+    private CertificateId parseCertificateId() {
       try {
         if (words.size() == 3) {
           return CertificateId.parse(String.join(" ", words));
         }
         if (words.size() == 1 && Files.exists(Path.of(words.getFirst()))) {
           return CertificateId.of(
-              PemFile.read(Path.of(words.getFirst())).certificates().getFirst());
+              PemFile.read(Path.of(words.getFirst())).parseCertificates().getFirst());
         }
       } catch (IOException | IllegalArgumentException e) {
         throw new CommandFailure(Exit.USAGE, String.valueOf(e.getMessage()));
@@ -107,8 +107,12 @@ final class RevocationCommands {
 
     @Override
     public void run(ManagerClient managers) {
-      ListCertificatesResponse answer = managers.certificates();
-      print(answer, () -> RevocationsText.of(answer, remote.style(), ZoneId.systemDefault()));
+      ListCertificatesResponse answer = managers.listCertificates();
+      print(
+          answer,
+          () ->
+              RevocationsText.format(
+                  answer, remote.terminalCapabilities(), ZoneId.systemDefault()));
     }
   }
 }

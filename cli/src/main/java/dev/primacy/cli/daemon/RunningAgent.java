@@ -47,7 +47,7 @@ final class RunningAgent implements AutoCloseable {
   }
 
   private synchronized void startAgent() throws IOException {
-    nameInLog();
+    setLogContext();
     Agent started = Agent.start(settings, onLoopPass, readHostFile);
     agent = started;
     if (servesLoopback) {
@@ -57,18 +57,18 @@ final class RunningAgent implements AutoCloseable {
         "the agent of {} (version {}) connects to the managers at {}",
         settings.node(),
         BuildVersion.TEXT,
-        LogLine.listOf(settings.managers()));
+        LogLine.joinWithAnd(settings.managers()));
     started
         .ended()
-        .thenAcceptAsync(this::follow)
+        .thenAcceptAsync(this::onAgentEnded)
         .exceptionally(failure -> {
           ended.completeExceptionally(failure);
           return null;
         });
   }
 
-  private void nameInLog() {
-    ProcessLog.from(settings.cluster().name(), settings.node().name());
+  private void setLogContext() {
+    ProcessLog.setThreadContext(settings.cluster().name(), settings.node().name());
   }
 
   synchronized void serveHealthOnLoopback() {
@@ -78,7 +78,7 @@ final class RunningAgent implements AutoCloseable {
     }
   }
 
-  private void follow(Agent.End end) {
+  private void onAgentEnded(Agent.End end) {
     if (end.startsAgain()) {
       startAgain(end.reason());
     } else {
@@ -90,7 +90,7 @@ final class RunningAgent implements AutoCloseable {
     if (agent == null) {
       return; // closed meanwhile
     }
-    nameInLog();
+    setLogContext();
     LOGGER.warn("the agent of {} starts again: {}", settings.node(), reason);
     try {
       close();
@@ -103,7 +103,7 @@ final class RunningAgent implements AutoCloseable {
   /** Lets the agent apply what a changed configuration file says. */
   synchronized void reconfigure(List<AgentSettings> all) {
     if (agent != null) {
-      nameInLog();
+      setLogContext();
       agent.reconfigure(all);
       all.stream()
           .filter(s -> s.cluster().equals(settings.cluster()) && s.node().equals(settings.node()))
@@ -115,7 +115,7 @@ final class RunningAgent implements AutoCloseable {
   /** Reports that a changed configuration file was refused. */
   synchronized void refuseConfiguration(String problem) {
     if (agent != null) {
-      nameInLog();
+      setLogContext();
       agent.refuseConfiguration(problem);
     }
   }
@@ -125,10 +125,10 @@ final class RunningAgent implements AutoCloseable {
     Agent running;
     synchronized (this) {
       running = agent;
-      nameInLog();
+      setLogContext();
     }
     if (running != null && HostShutdown.isUnderWay()) {
-      running.leaveHost();
+      running.prepareHostShutdown();
     }
     close();
   }

@@ -33,7 +33,7 @@ final class SystemdNotifier {
 
   /** Outside systemd, all messages go nowhere. */
   static SystemdNotifier ofProcess(int loops) {
-    Consumer<String> systemd = toSystemd(System.getenv());
+    Consumer<String> systemd = createSocketSender(System.getenv());
     if (loops > 0) {
       Runtime.getRuntime()
           .addShutdownHook(Thread.ofPlatform().unstarted(() -> systemd.accept("STOPPING=1")));
@@ -41,14 +41,14 @@ final class SystemdNotifier {
     return new SystemdNotifier(loops, systemd, System::nanoTime);
   }
 
-  static Consumer<String> toSystemd(Map<String, String> environment) {
+  static Consumer<String> createSocketSender(Map<String, String> environment) {
     String socket = environment.getOrDefault("NOTIFY_SOCKET", "");
     // A lost message does no harm, because the next one follows in a second.
     return socket.isEmpty() ? _ -> {} : message -> Libc.sendDatagram(socket, message);
   }
 
   /** Returns what a loop has to call after each turn. */
-  Runnable loop(int number) {
+  Runnable createLoopHeartbeat(int number) {
     return () -> recordIteration(number);
   }
 

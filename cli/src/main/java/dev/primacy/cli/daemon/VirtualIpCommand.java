@@ -48,20 +48,20 @@ public final class VirtualIpCommand implements Runnable {
   @Override
   public void run() {
     DaemonCommand.startLog(config.file(), context);
-    Inet4Address wanted = address();
-    AgentSettings node = node();
+    Inet4Address wanted = parseAddress();
+    AgentSettings node = findAgentSettings();
 
-    ProcessLog.from(node.cluster().name(), node.node().name());
+    ProcessLog.setThreadContext(node.cluster().name(), node.node().name());
     try {
       new VirtualIp(node, wanted).run();
     } catch (IOException e) {
-      throw DaemonCommand.end(Exit.FAILED, String.valueOf(e.getMessage()));
+      throw DaemonCommand.buildExitFailure(Exit.FAILED, String.valueOf(e.getMessage()));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private static boolean bindsAbsentAddresses() {
+  private static boolean allowsNonlocalBind() {
     try {
       return Files.readAllLines(Path.of("/proc/sys/net/ipv4/ip_nonlocal_bind")).contains("1");
     } catch (IOException e) {
@@ -69,7 +69,7 @@ public final class VirtualIpCommand implements Runnable {
     }
   }
 
-  private Inet4Address address() {
+  private Inet4Address parseAddress() {
     String address = words.getLast();
     try {
       return Inet4Address.ofLiteral(address);
@@ -79,12 +79,12 @@ public final class VirtualIpCommand implements Runnable {
     }
   }
 
-  private AgentSettings node() {
+  private AgentSettings findAgentSettings() {
     String address = words.getLast();
     String cluster = words.size() == 1 ? "" : words.getFirst();
     List<AgentSettings> all =
-        DaemonCommand.settings(
-            HostConfiguration.agents(config.file(), context.environment()), context);
+        DaemonCommand.requireValidSettings(
+            HostConfiguration.readAgentSettings(config.file(), context.environment()), context);
     List<AgentSettings> named =
         all.stream()
             .filter(node -> cluster.isEmpty() || node.cluster().name().equals(cluster))
@@ -97,7 +97,7 @@ public final class VirtualIpCommand implements Runnable {
     }
     Address listen = named.getFirst().postgres().listen();
     List<String> hosts = named.getFirst().postgres().listenHosts();
-    if (hosts.contains(address) && !bindsAbsentAddresses()) {
+    if (hosts.contains(address) && !allowsNonlocalBind()) {
       throw new CommandFailure(
           Exit.CONFIGURATION,
           ("PostgreSQL cannot bind to %s while another host holds it; set"

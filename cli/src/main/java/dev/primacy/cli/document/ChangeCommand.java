@@ -33,30 +33,30 @@ abstract class ChangeCommand extends FormattedCommand {
     super(context);
   }
 
-  static ChangeConfigurationRequest.Builder replacement(
+  static ChangeConfigurationRequest.Builder buildReplaceRequest(
       String cluster, DocumentReader.Document document) {
     var request =
         ChangeConfigurationRequest.newBuilder()
             .setCluster(cluster)
             .setReplaceAll(true)
-            .addAllSettings(DocumentReader.forRequest(document.settings()));
+            .addAllSettings(DocumentReader.toRequestSettings(document.settings()));
     document.version().ifPresent(request::setIfVersion);
     return request;
   }
 
-  final void change(ManagerClient managers, ChangeConfigurationRequest.Builder request) {
+  final void previewAndApply(ManagerClient managers, ChangeConfigurationRequest.Builder request) {
     ChangeConfigurationRequest trial = request.clone().setDryRun(true).build();
     ChangeConfigurationResponse checked =
         managers.query(
             o -> o.withDeadlineAfter(CHECK_SECONDS, TimeUnit.SECONDS).changeConfiguration(trial));
     int mistakes = checked.getProblemsCount();
     if (mistakes > 0) {
-      throw DocumentReader.mistake(
+      throw DocumentReader.buildFailure(
           (mistakes == 1 ? "" : "there are " + mistakes + " mistakes\n  ")
               + String.join("\n  ", checked.getProblemsList()));
     }
     if (dryRun || !checked.getChanged()) {
-      report(checked, description(checked));
+      printResult(checked, describeChange(checked));
       return;
     }
     boolean asks =
@@ -64,7 +64,7 @@ abstract class ChangeCommand extends FormattedCommand {
             && (checked.getWarningsCount() > 0
                 || (request.getReplaceAll() && context.isTerminal()));
     if (asks) {
-      description(checked).forEach(context.err()::println);
+      describeChange(checked).forEach(context.err()::println);
       ConfirmationPrompt.ask(context, false, "Change " + request.getCluster() + "?");
     }
     // A confirmation holds for the diff that was shown. A whole document or list would undo what
@@ -79,14 +79,14 @@ abstract class ChangeCommand extends FormattedCommand {
     List<String> late =
         new AppliedVersion(managers, made.getCluster(), made.getVersion())
             .await(made.getNotesList());
-    report(made, asks ? List.of() : description(made));
-    late.forEach(context::say);
+    printResult(made, asks ? List.of() : describeChange(made));
+    late.forEach(context::printMessage);
   }
 
   private static ChangeConfigurationResponse send(
       ManagerClient managers, ChangeConfigurationRequest request) {
     try {
-      return managers.change(o -> o.changeConfiguration(request));
+      return managers.sendChange(o -> o.changeConfiguration(request));
     } catch (CommandFailure e) {
       throw e.exit() != Exit.STILL_RUNNING
           ? e
@@ -98,18 +98,20 @@ abstract class ChangeCommand extends FormattedCommand {
     }
   }
 
-  private static List<String> description(ChangeConfigurationResponse answer) {
+  private static List<String> describeChange(ChangeConfigurationResponse answer) {
     List<String> lines = new ArrayList<>(answer.getDiffList());
     answer.getWarningsList().forEach(warning -> lines.add("warning: " + warning));
     answer.getNotesList().forEach(note -> lines.add("note: " + note));
     return lines;
   }
 
-  private void report(ChangeConfigurationResponse answer, List<String> description) {
-    print(answer, () -> Stream.concat(description.stream(), Stream.of(outcome(answer))).toList());
+  private void printResult(ChangeConfigurationResponse answer, List<String> description) {
+    print(
+        answer,
+        () -> Stream.concat(description.stream(), Stream.of(describeOutcome(answer))).toList());
   }
 
-  private String outcome(ChangeConfigurationResponse answer) {
+  private String describeOutcome(ChangeConfigurationResponse answer) {
     if (answer.getChanged() && !dryRun) {
       return "the configuration of %s is now version %d"
           .formatted(answer.getCluster(), answer.getVersion());

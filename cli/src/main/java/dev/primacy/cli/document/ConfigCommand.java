@@ -44,13 +44,13 @@ public final class ConfigCommand implements Runnable {
         Exit.USAGE, "a command is missing: primacy config show, set, unset, edit or apply");
   }
 
-  static GetConfigurationResponse current(ManagerClient managers, String cluster) {
+  static GetConfigurationResponse fetchConfiguration(ManagerClient managers, String cluster) {
     var request = GetConfigurationRequest.newBuilder().setCluster(cluster).build();
-    return managers.leader(o -> o.getConfiguration(request));
+    return managers.queryLeader(o -> o.getConfiguration(request));
   }
 
   /** Returns the first word if it names a cluster and not a key. */
-  private static Optional<String> clusterIn(List<String> words) {
+  private static Optional<String> findClusterName(List<String> words) {
     return Optional.of(words.getFirst()).filter(first -> words.size() > 1 && Names.isName(first));
   }
 
@@ -68,9 +68,12 @@ public final class ConfigCommand implements Runnable {
 
     @Override
     public void run(ManagerClient managers) {
-      GetConfigurationResponse current = current(managers, cluster.nameFrom(managers));
+      GetConfigurationResponse current =
+          fetchConfiguration(managers, cluster.resolveName(managers));
       String text =
-          format == Format.JSON ? DocumentWriter.json(current) : DocumentWriter.yaml(current);
+          format == Format.JSON
+              ? DocumentWriter.formatJson(current)
+              : DocumentWriter.formatYaml(current);
       // In the encoding of a locale such as C, some characters would be lost.
       context.out().writeBytes(text.getBytes(UTF_8));
     }
@@ -99,14 +102,14 @@ public final class ConfigCommand implements Runnable {
 
     @Override
     public void run(ManagerClient managers) {
-      Optional<String> named = clusterIn(words);
+      Optional<String> named = findClusterName(words);
       List<Setting> settings =
-          DocumentReader.arguments(words.subList(named.isPresent() ? 1 : 0, words.size()));
-      change(
+          DocumentReader.parseArguments(words.subList(named.isPresent() ? 1 : 0, words.size()));
+      previewAndApply(
           managers,
           ChangeConfigurationRequest.newBuilder()
-              .setCluster(managers.cluster(named).getCluster())
-              .addAllSettings(DocumentReader.forRequest(settings)));
+              .setCluster(managers.resolveCluster(named).getCluster())
+              .addAllSettings(DocumentReader.toRequestSettings(settings)));
     }
   }
 
@@ -131,18 +134,18 @@ public final class ConfigCommand implements Runnable {
             Exit.USAGE, "a key is missing after the cluster's name, such as parameters.work_mem");
       }
       Optional<String> named =
-          clusterIn(words)
+          findClusterName(words)
               .filter(
                   first -> !ConfigurationKeys.isKeyOrSection(first) || isCluster(managers, first));
-      change(
+      previewAndApply(
           managers,
           ChangeConfigurationRequest.newBuilder()
-              .setCluster(managers.cluster(named).getCluster())
+              .setCluster(managers.resolveCluster(named).getCluster())
               .addAllUnset(words.subList(named.isPresent() ? 1 : 0, words.size())));
     }
 
     private static boolean isCluster(ManagerClient managers, String word) {
-      return managers.topology("").getClustersList().stream()
+      return managers.fetchTopology("").getClustersList().stream()
           .anyMatch(c -> c.getCluster().equals(word));
     }
   }
@@ -170,8 +173,8 @@ public final class ConfigCommand implements Runnable {
 
     @Override
     public void run(ManagerClient managers) {
-      DocumentReader.Document document = DocumentReader.file(file);
-      change(managers, replacement(cluster.nameFrom(managers), document));
+      DocumentReader.Document document = DocumentReader.readFile(file);
+      previewAndApply(managers, buildReplaceRequest(cluster.resolveName(managers), document));
     }
   }
 }

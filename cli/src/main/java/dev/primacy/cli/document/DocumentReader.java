@@ -58,24 +58,24 @@ public final class DocumentReader {
   }
 
   /** Reads a file, or standard input if the name is "-". */
-  public static Document file(String name) {
+  public static Document readFile(String name) {
     String source = name.equals("-") ? "standard input" : name;
     try (InputStream in = name.equals("-") ? System.in : new FileInputStream(name)) {
       byte[] bytes = in.readNBytes(LARGEST_FILE);
       if (bytes.length == LARGEST_FILE) {
-        throw mistake(source + " is too large for a configuration");
+        throw buildFailure(source + " is too large for a configuration");
       }
-      return text(source, new String(bytes, UTF_8));
+      return parseText(source, new String(bytes, UTF_8));
     } catch (IOException e) {
-      throw mistake("cannot read " + e.getMessage());
+      throw buildFailure("cannot read " + e.getMessage());
     }
   }
 
-  static Document text(String source, String yaml) {
+  static Document parseText(String source, String yaml) {
     DocumentReader reader = new DocumentReader(source);
     // An empty file often comes from a failed pipe. It must not reset everything.
-    if (!(reader.compose(yaml).orElse(null) instanceof MappingNode root)) {
-      throw mistake(
+    if (!(reader.parseYaml(yaml).orElse(null) instanceof MappingNode root)) {
+      throw buildFailure(
           source + " has no keys; write them as primacy config show does, or {} for all defaults");
     }
     reader.readSection("", root);
@@ -83,18 +83,18 @@ public final class DocumentReader {
   }
 
   /** Reads arguments of the form {@code KEY=VALUE}. */
-  public static List<Setting> arguments(List<String> arguments) {
+  public static List<Setting> parseArguments(List<String> arguments) {
     DocumentReader reader = new DocumentReader("");
     arguments.forEach(reader::readArgument);
     return List.copyOf(reader.settings);
   }
 
   /** Returns the settings for a request, unless a manager would not even read so large a one. */
-  public static List<ConfigurationSetting> forRequest(List<Setting> settings) {
+  public static List<ConfigurationSetting> toRequestSettings(List<Setting> settings) {
     List<ConfigurationSetting> written = ConfigurationMapper.writeSettings(settings);
     if (written.stream().mapToLong(ConfigurationSetting::getSerializedSize).sum()
         > 6L * ConfigurationEdit.LARGEST_BYTES) {
-      throw mistake(
+      throw buildFailure(
           "the configuration is too large; the limit is %d bytes"
               .formatted(ConfigurationEdit.LARGEST_BYTES));
     }
@@ -111,34 +111,34 @@ public final class DocumentReader {
     String key = Setting.of(argument.substring(0, equals)).key();
     String value = argument.substring(equals + 1);
     if (ConfigurationKeys.hasLines(key) && value.startsWith("[")) {
-      read(key, "", compose(value).orElseThrow());
+      read(key, "", parseYaml(value).orElseThrow());
     } else {
-      settings.add(Setting.of(key, PastedParameters.unquoted(value)));
+      settings.add(Setting.of(key, PastedParameters.unquote(value)));
     }
   }
 
-  private Optional<Node> compose(String yaml) {
+  private Optional<Node> parseYaml(String yaml) {
     try {
       return new Compose(LoadSettings.builder().build()).composeString(yaml);
     } catch (MarkedYamlEngineException e) {
-      String place = e.getProblemMark().map(mark -> place(mark.getLine())).orElse(source);
-      throw mistake(
+      String place = e.getProblemMark().map(mark -> formatLocation(mark.getLine())).orElse(source);
+      throw buildFailure(
           (place.isEmpty() ? "" : place + ": ") + "this is not valid YAML: " + e.getProblem());
     } catch (YamlEngineException e) {
-      throw mistake(source + " is not valid YAML: " + e.getMessage());
+      throw buildFailure(source + " is not valid YAML: " + e.getMessage());
     }
   }
 
   private void readSection(String prefix, MappingNode section) {
     Set<String> seen = new TreeSet<>();
     for (NodeTuple entry : section.getValue()) {
-      String place = place(line(entry.getKeyNode()));
+      String place = formatLocation(lineNumberOf(entry.getKeyNode()));
       if (!(entry.getKeyNode() instanceof ScalarNode name) || prefix.length() > LONGEST_KEY) {
-        throw mistake(place + ": this is not a key");
+        throw buildFailure(place + ": this is not a key");
       }
       String key = Setting.of(prefix + name.getValue()).key();
       if (!seen.add(key)) {
-        throw mistake(place + ": " + key + ": is written twice; remove one");
+        throw buildFailure(place + ": " + key + ": is written twice; remove one");
       }
       read(key, place, entry.getValueNode());
     }
@@ -161,7 +161,8 @@ public final class DocumentReader {
 
   private void readVersion(Setting at, Node value) {
     if (!(value instanceof ScalarNode number) || !number.getValue().matches("[0-9]{1,18}")) {
-      throw mistake(at.problem("write the number that primacy config show prints, or remove it"));
+      throw buildFailure(
+          at.formatProblem("write the number that primacy config show prints, or remove it"));
     }
     version = OptionalLong.of(Long.parseLong(number.getValue()));
   }
@@ -170,13 +171,14 @@ public final class DocumentReader {
     List<Setting> items = new ArrayList<>();
     for (Node item : list.getValue()) {
       if (!(item instanceof ScalarNode text)) {
-        throw mistake(
-            at.problem(
+        throw buildFailure(
+            at.formatProblem(
                 ConfigurationKeys.hasLines(at.key())
                     ? "write each line as one text, in quotes"
                     : "is not a list; remove the dashes"));
       }
-      items.add(new Setting(at.key(), List.of(text.getValue()), place(line(item))));
+      items.add(
+          new Setting(at.key(), List.of(text.getValue()), formatLocation(lineNumberOf(item))));
     }
     if (ConfigurationKeys.hasLines(at.key()) && !items.isEmpty()) {
       settings.addAll(items);
@@ -189,18 +191,18 @@ public final class DocumentReader {
 
   private void readText(Setting at, ScalarNode text) {
     if (ConfigurationKeys.hasLines(at.key())) {
-      settings.addAll(pastedLines(at, text));
+      settings.addAll(splitPastedLines(at, text));
     } else if (at.key().equals("parameters")) {
-      settings.addAll(PastedParameters.read(pastedLines(at, text)));
+      settings.addAll(PastedParameters.read(splitPastedLines(at, text)));
     } else {
       settings.add(new Setting(at.key(), List.of(text.getValue()), at.place()));
     }
   }
 
   /** Returns one setting for each line of a text block that is neither empty nor a comment. */
-  private List<Setting> pastedLines(Setting at, ScalarNode block) {
+  private List<Setting> splitPastedLines(Setting at, ScalarNode block) {
     if (block.getScalarStyle() == ScalarStyle.FOLDED) {
-      throw mistake(at.problem("> would join the lines; write | instead"));
+      throw buildFailure(at.formatProblem("> would join the lines; write | instead"));
     }
     List<String> lines = block.getValue().lines().map(String::strip).toList();
     boolean keepsLines = block.getScalarStyle() == ScalarStyle.LITERAL;
@@ -210,19 +212,19 @@ public final class DocumentReader {
             new Setting(
                 at.key(),
                 List.of(lines.get(i)),
-                keepsLines ? place(line(block) + 1 + i) : at.place()))
+                keepsLines ? formatLocation(lineNumberOf(block) + 1 + i) : at.place()))
         .toList();
   }
 
-  private static int line(Node node) {
+  private static int lineNumberOf(Node node) {
     return node.getStartMark().map(Mark::getLine).orElse(0);
   }
 
-  private String place(int linesBefore) {
+  private String formatLocation(int linesBefore) {
     return source.isEmpty() ? "" : source + ":" + (linesBefore + 1);
   }
 
-  static CommandFailure mistake(String what) {
+  static CommandFailure buildFailure(String what) {
     return new CommandFailure(Exit.FAILED, "nothing was changed: " + what);
   }
 }

@@ -21,33 +21,34 @@ final class DocumentWriter {
 
   private DocumentWriter() {}
 
-  static String yaml(GetConfigurationResponse configuration) {
+  static String formatYaml(GetConfigurationResponse configuration) {
     StringBuilder text = new StringBuilder();
-    tree(configuration)
+    buildTree(configuration)
         .forEach((key, value) -> {
           text.append(key).append(':');
           switch (value) {
             case Map<?, ?> section ->
                 section.forEach((name, item) ->
-                    text.append("\n  ").append(name).append(": ").append(scalar(item)));
-            case List<?> lines -> lines.forEach(line -> text.append("\n  - ").append(scalar(line)));
-            default -> text.append(' ').append(scalar(value));
+                    text.append("\n  ").append(name).append(": ").append(formatScalar(item)));
+            case List<?> lines ->
+                lines.forEach(line -> text.append("\n  - ").append(formatScalar(line)));
+            default -> text.append(' ').append(formatScalar(value));
           }
           text.append('\n');
         });
     return text.toString();
   }
 
-  static String json(GetConfigurationResponse configuration) {
+  static String formatJson(GetConfigurationResponse configuration) {
     return new GsonBuilder()
             .setPrettyPrinting()
             .disableHtmlEscaping()
             .create()
-            .toJson(tree(configuration))
+            .toJson(buildTree(configuration))
         + "\n";
   }
 
-  private static Map<String, Object> tree(GetConfigurationResponse configuration) {
+  private static Map<String, Object> buildTree(GetConfigurationResponse configuration) {
     Map<String, Object> tree = new LinkedHashMap<>();
     Map<String, Map<String, Object>> sections = new TreeMap<>();
     tree.put("version", configuration.getVersion());
@@ -57,24 +58,24 @@ final class DocumentWriter {
         tree.putIfAbsent("parameters", Map.of()); // shows where they belong
         tree.put(setting.getKey(), List.copyOf(setting.getValuesList()));
       } else if (path.length == 1) {
-        tree.put(setting.getKey(), typed(setting.getValues(0)));
+        tree.put(setting.getKey(), parseScalar(setting.getValues(0)));
       } else {
         Map<String, Object> section = sections.computeIfAbsent(path[0], _ -> new LinkedHashMap<>());
-        section.put(path[1], typed(setting.getValues(0)));
+        section.put(path[1], parseScalar(setting.getValues(0)));
         tree.put(path[0], section);
       }
     }
     return tree;
   }
 
-  private static Object typed(String text) {
+  private static Object parseScalar(String text) {
     if (WHOLE_NUMBER.matcher(text).matches()) {
       return Long.valueOf(text);
     }
     return text.equals("true") || text.equals("false") ? Boolean.valueOf(text) : text;
   }
 
-  private static String scalar(Object value) {
+  private static String formatScalar(Object value) {
     return value instanceof String text
             && (!PLAIN.matcher(text).matches() || SPECIAL.matcher(text).matches())
         ? "'" + text.replace("'", "''") + "'"

@@ -33,28 +33,28 @@ final class EditCommand extends ChangeCommand {
 
   @Override
   public void run(ManagerClient managers) {
-    String editor = editor();
-    String name = cluster.nameFrom(managers);
-    GetConfigurationResponse current = ConfigCommand.current(managers, name);
+    String editor = findEditor();
+    String name = cluster.resolveName(managers);
+    GetConfigurationResponse current = ConfigCommand.fetchConfiguration(managers, name);
     try {
       // Only its owner can read a temporary file.
       Path file = Files.createTempFile("primacy-" + name + "-", ".yaml");
-      Files.writeString(file, DocumentWriter.yaml(current));
+      Files.writeString(file, DocumentWriter.formatYaml(current));
       String kept =
           "your text is kept; to go on with it: primacy config apply %s --file %s"
               .formatted(name, file);
       try {
-        edit(editor, file);
+        runEditor(editor, file);
         // The version counts even if its line was changed or removed.
-        change(
+        previewAndApply(
             managers,
-            replacement(name, DocumentReader.file(file.toString()))
+            buildReplaceRequest(name, DocumentReader.readFile(file.toString()))
                 .setIfVersion(current.getVersion()));
       } catch (CommandFailure e) {
         throw new CommandFailure(e.exit(), e.getMessage() + "\n" + kept);
       }
       if (dryRun) {
-        context.say(kept);
+        context.printMessage(kept);
       } else {
         Files.deleteIfExists(file);
       }
@@ -64,7 +64,7 @@ final class EditCommand extends ChangeCommand {
     }
   }
 
-  private String editor() {
+  private String findEditor() {
     return Stream.of("VISUAL", "EDITOR")
         .map(variable -> context.environment().getOrDefault(variable, ""))
         .filter(command -> !command.isBlank())
@@ -76,13 +76,14 @@ final class EditCommand extends ChangeCommand {
                 "an editor needs a terminal; in a script, use primacy config set or apply"));
   }
 
-  private static void edit(String editor, Path file) throws IOException {
+  private static void runEditor(String editor, Path file) throws IOException {
     // The shell splits a command with options, such as "code --wait".
     int code =
         new ProgramRunner(List.of("sh", "-c", editor + " \"$1\"", "sh", file.toString()))
             .runOnTerminal();
     if (code != 0) {
-      throw DocumentReader.mistake("the editor '%s' exited with code %d".formatted(editor, code));
+      throw DocumentReader.buildFailure(
+          "the editor '%s' exited with code %d".formatted(editor, code));
     }
   }
 }

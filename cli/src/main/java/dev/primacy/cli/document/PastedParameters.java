@@ -29,7 +29,7 @@ final class PastedParameters {
         Setting parameter =
             new Setting(
                 ConfigurationKeys.PARAMETERS + parts.group(1),
-                List.of(unquoted(parts.group(2))),
+                List.of(unquote(parts.group(2))),
                 line.place());
         settings.removeIf(earlier ->
             earlier.key().equals(parameter.key()) && !parts.group(1).startsWith("include"));
@@ -42,15 +42,15 @@ final class PastedParameters {
   }
 
   /** Returns what a value in single quotes stands for, and any other value as it is. */
-  static String unquoted(String value) {
+  static String unquote(String value) {
     return value.matches(QUOTED)
         ? ESCAPE
             .matcher(value.substring(1, value.length() - 1))
-            .replaceAll(escape -> Matcher.quoteReplacement(unescaped(escape.group())))
+            .replaceAll(escape -> Matcher.quoteReplacement(unescape(escape.group())))
         : value;
   }
 
-  private static String unescaped(String escape) {
+  private static String unescape(String escape) {
     return escape.matches("\\\\([bfnrt]|[0-7]+)") ? escape.translateEscapes() : escape.substring(1);
   }
 }

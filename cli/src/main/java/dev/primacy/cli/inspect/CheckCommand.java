@@ -46,7 +46,7 @@ import picocli.CommandLine.Parameters;
     })
 public final class CheckCommand implements Callable<Integer> {
 
-  private static final Duration PAUSE = Duration.ofSeconds(1);
+  private static final Duration INTERVAL = Duration.ofSeconds(1);
 
   @Mixin private RemoteOptions remote;
 
@@ -100,47 +100,47 @@ public final class CheckCommand implements Callable<Integer> {
     CheckResult result =
         waitSeconds == 0
             ? check()
-            : new Poller(Duration.ofSeconds(waitSeconds), PAUSE)
-                .until(this::passedCheck)
+            : new Poller(Duration.ofSeconds(waitSeconds), INTERVAL)
+                .pollUntil(this::tryCheck)
                 .orElseGet(this::check);
     String text =
-        format.text(
+        format.render(
             result,
             () ->
                 result.getDiagnosticsList().stream()
-                    .map(each -> DiagnosticText.formatForCheck(each, remote.style()))
+                    .map(each -> DiagnosticText.formatForCheck(each, remote.terminalCapabilities()))
                     .toList());
     if (!text.isEmpty()) {
       context.out().println(text);
     }
     if (!result.getPassed() && !quiet) {
-      context.say("problems were found; for the state of each node: primacy status");
+      context.printMessage("problems were found; for the state of each node: primacy status");
     }
     return result.getPassed() ? Exit.DONE.code() : Exit.FAILED.code();
   }
 
   /** Returns nothing while there is a problem, or while no manager answers. */
-  private Optional<CheckResult> passedCheck() {
+  private Optional<CheckResult> tryCheck() {
     try {
       CheckResult result = check();
       if (!result.getPassed()) {
         Diagnostic first = result.getDiagnostics(0);
-        sayWhy(DiagnosticText.formatCluster(first) + Diagnostics.describe(first));
+        printProblemOnce(DiagnosticText.formatCluster(first) + Diagnostics.describe(first));
       }
       return Optional.of(result).filter(CheckResult::getPassed);
     } catch (CommandFailure e) {
       if (e.exit() == Exit.USAGE || e.exit() == Exit.CONFIGURATION) {
         throw e; // waiting does not mend it
       }
-      sayWhy(String.valueOf(e.getMessage()));
+      printProblemOnce(String.valueOf(e.getMessage()));
       return Optional.empty();
     }
   }
 
   /** Only once, because the figures in a problem change with each check. */
-  private void sayWhy(String problem) {
+  private void printProblemOnce(String problem) {
     if (!hasSaidWhy && !quiet) {
-      context.say("waiting up to %d s: %s".formatted(waitSeconds, problem));
+      context.printMessage("waiting up to %d s: %s".formatted(waitSeconds, problem));
     }
     hasSaidWhy = true;
   }
@@ -153,7 +153,7 @@ public final class CheckCommand implements Callable<Integer> {
             .build();
     // A new client each time, because gRPC waits ever longer before it connects again.
     try (ManagerClient managers = remote.connect()) {
-      StatusResponse status = managers.leader(operator -> operator.status(request));
+      StatusResponse status = managers.queryLeader(operator -> operator.status(request));
       return applyOptions(status);
     }
   }

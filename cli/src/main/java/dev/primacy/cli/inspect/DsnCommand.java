@@ -55,7 +55,7 @@ public final class DsnCommand extends RemoteCommand {
 
   @Override
   public void run(ManagerClient managers) {
-    Topology topology = managers.cluster(cluster.name());
+    Topology topology = managers.resolveCluster(cluster.name());
     if (topology.getNodesCount() == 0) {
       throw new CommandFailure(
           Exit.FAILED,
@@ -63,48 +63,54 @@ public final class DsnCommand extends RemoteCommand {
               .formatted(topology.getCluster()));
     }
     ConnectionString dsn = ConnectionString.of(topology);
-    ConnectionString login = remote.playground().map(marker -> loggedIn(dsn, marker)).orElse(dsn);
+    ConnectionString login =
+        remote.findPlayground().map(marker -> addPlaygroundLogin(dsn, marker)).orElse(dsn);
     context
         .out()
         .println(
-            text(database.isEmpty() ? login : login.as(login.user(), database, login.password())));
+            formatForDriver(
+                database.isEmpty()
+                    ? login
+                    : login.withLogin(login.user(), database, login.password())));
   }
 
-  private String text(ConnectionString dsn) {
+  private String formatForDriver(ConnectionString dsn) {
     if (driver == Driver.NODE) {
-      context.say(
+      context.printMessage(
           "node-postgres takes several hosts only with pg-native; without it, connect through a pooler");
     }
     if (driver == Driver.JDBC) {
-      context.say(
+      context.printMessage(
           "an open JDBC connection waits long for a silent host: add &socketTimeout=SECONDS, longer"
               + " than your longest query, or use PrimacyDataSource");
     }
     if (driver == Driver.GO) {
-      context.say("pgx waits long for a silent host: give each query a context with a deadline");
+      context.printMessage(
+          "pgx waits long for a silent host: give each query a context with a deadline");
     }
     String text =
         switch (driver) {
           case LIBPQ, NODE -> dsn.toString();
-          case JDBC -> dsn.jdbc();
-          case SQLALCHEMY -> dsn.sqlAlchemy();
-          case URI -> dsn.uri();
-          case GO -> dsn.pgx();
+          case JDBC -> dsn.toJdbcUrl();
+          case SQLALCHEMY -> dsn.toSqlAlchemyUrl();
+          case URI -> dsn.toUri();
+          case GO -> dsn.toPgxUri();
         };
     return caFile.isEmpty()
         ? text
         : text
-            + ConnectionString.verification(
+            + ConnectionString.formatTlsOptions(
                 caFile, driver != Driver.LIBPQ && driver != Driver.NODE);
   }
 
-  private ConnectionString loggedIn(ConnectionString dsn, PlaygroundDiscoveryFile marker) {
-    Optional<String> password = marker.password();
+  private ConnectionString addPlaygroundLogin(
+      ConnectionString dsn, PlaygroundDiscoveryFile marker) {
+    Optional<String> password = marker.readPassword();
     if (password.isEmpty()) {
-      context.say(
+      context.printMessage(
           "the connection string has no password, because this user may not read %s"
               .formatted(marker.passwordFile()));
     }
-    return dsn.as(marker.user(), marker.database(), password.orElse(""));
+    return dsn.withLogin(marker.user(), marker.database(), password.orElse(""));
   }
 }

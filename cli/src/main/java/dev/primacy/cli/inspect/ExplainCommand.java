@@ -53,18 +53,18 @@ public final class ExplainCommand extends FormattedCommand {
 
   @Override
   public void run(ManagerClient managers) {
-    String name = managers.cluster(Optional.ofNullable(cluster)).getCluster();
+    String name = managers.resolveCluster(Optional.ofNullable(cluster)).getCluster();
     StatusRequest ofCluster = StatusRequest.newBuilder().setCluster(name).build();
-    StatusResponse status = managers.leader(operator -> operator.status(ofCluster));
+    StatusResponse status = managers.queryLeader(operator -> operator.status(ofCluster));
     ExplainRequest request =
         ExplainRequest.newBuilder().setCluster(name).setOperation(operation).build();
-    ExplainResponse answer = managers.leader(operator -> operator.explain(request));
+    ExplainResponse answer = managers.queryLeader(operator -> operator.explain(request));
     if (operation != 0 && !answer.hasOperation()) {
       throw new CommandFailure(
           Exit.FAILED,
           "the managers have no operation %1$d of %2$s; to list all: primacy history %2$s"
               .formatted(operation, answer.getCluster()));
     }
-    print(answer, () -> ExplainText.of(answer, status, remote.style()));
+    print(answer, () -> ExplainText.format(answer, status, remote.terminalCapabilities()));
   }
 }

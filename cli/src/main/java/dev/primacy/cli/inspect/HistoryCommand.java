@@ -25,9 +25,11 @@ public final class HistoryCommand extends FormattedCommand {
 
   @Override
   public void run(ManagerClient managers) {
-    String name = cluster.name().orElseGet(() -> cluster.nameFrom(managers));
+    String name = cluster.name().orElseGet(() -> cluster.resolveName(managers));
     HistoryRequest request = HistoryRequest.newBuilder().setCluster(name).build();
-    HistoryResponse history = managers.leader(operator -> operator.history(request));
-    print(history, () -> HistoryText.of(history, remote.style(), ZoneId.systemDefault()));
+    HistoryResponse history = managers.queryLeader(operator -> operator.history(request));
+    print(
+        history,
+        () -> HistoryText.format(history, remote.terminalCapabilities(), ZoneId.systemDefault()));
   }
 }

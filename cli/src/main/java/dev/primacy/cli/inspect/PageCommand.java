@@ -44,11 +44,11 @@ public final class PageCommand extends RemoteCommand {
   @Override
   public void run(ManagerClient managers) {
     String name = cluster.name().orElse("");
-    StatusResponse _ = status(managers, name); // a mistake shows here, not in the browser
+    StatusResponse _ = fetchStatus(managers, name); // a mistake shows here, not in the browser
     // Other users of this computer, and scripts of other web pages, cannot guess this path.
     String root = "/" + UUID.randomUUID() + "/";
-    HttpServer server = open();
-    server.createContext(root, page(managers));
+    HttpServer server = openHttpServer();
+    server.createContext(root, createPage(managers));
     server.start();
     String address =
         "http://127.0.0.1:%d%s%s"
@@ -56,11 +56,11 @@ public final class PageCommand extends RemoteCommand {
     // printf would write it in pieces, and a script could read half an address.
     context.out().println(address);
     context.out().flush();
-    context.say("open this address in your browser; Ctrl-C ends the page");
+    context.printMessage("open this address in your browser; Ctrl-C ends the page");
     new Semaphore(0).acquireUninterruptibly();
   }
 
-  private HttpServer open() {
+  private HttpServer openHttpServer() {
     try {
       return HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), port), 0);
     } catch (IOException | IllegalArgumentException e) {
@@ -71,26 +71,26 @@ public final class PageCommand extends RemoteCommand {
     }
   }
 
-  private static StatusPage page(ManagerClient managers) {
+  private static StatusPage createPage(ManagerClient managers) {
     return new StatusPage(
-        name -> statusOrAll(managers, name),
+        name -> fetchStatusOrAll(managers, name),
         name ->
             managers.query(operator ->
                 operator.history(HistoryRequest.newBuilder().setCluster(name).build())));
   }
 
-  private static StatusResponse statusOrAll(ManagerClient managers, String cluster) {
+  private static StatusResponse fetchStatusOrAll(ManagerClient managers, String cluster) {
     try {
-      return status(managers, cluster);
+      return fetchStatus(managers, cluster);
     } catch (CommandFailure e) {
       if (cluster.isEmpty() || e.exit() != Exit.FAILED) {
         throw e;
       }
-      return status(managers, ""); // the cluster may have been deleted
+      return fetchStatus(managers, ""); // the cluster may have been deleted
     }
   }
 
-  private static StatusResponse status(ManagerClient managers, String cluster) {
+  private static StatusResponse fetchStatus(ManagerClient managers, String cluster) {
     return managers.query(operator ->
         operator.status(StatusRequest.newBuilder().setCluster(cluster).setSummarize(true).build()));
   }

@@ -61,14 +61,16 @@ public final class StatusCommand extends FormattedCommand {
             .setSummarize(format == Format.TABLE && !nodes)
             .build();
     if (watch) {
-      new StatusWatch(context, format, remote.style())
+      new StatusWatch(context, format, remote.terminalCapabilities())
           .run(
-              () -> managers.leader(operator -> operator.status(request)),
+              () -> managers.queryLeader(operator -> operator.status(request)),
               Duration.ofSeconds(Math.max(1, interval)));
       return;
     }
     StatusResponse status = fetch(managers, request);
-    print(status, () -> StatusText.of(status, remote.style(), context.isTerminal()));
+    print(
+        status,
+        () -> StatusText.format(status, remote.terminalCapabilities(), context.isTerminal()));
   }
 
   /**
@@ -76,12 +78,13 @@ public final class StatusCommand extends FormattedCommand {
    * cluster could look steady while {@code check} fails.
    */
   private StatusResponse fetch(ManagerClient managers, StatusRequest request) {
-    StatusResponse status = managers.leader(operator -> operator.status(request));
+    StatusResponse status = managers.queryLeader(operator -> operator.status(request));
     boolean looksSteady =
         status.getClustersCount() == 1
             && Diagnostics.listAll(status).stream().noneMatch(Diagnostics::isProblem);
     return looksSteady && format == Format.TABLE
-        ? managers.leader(operator -> operator.status(request.toBuilder().setInspect(true).build()))
+        ? managers.queryLeader(
+            operator -> operator.status(request.toBuilder().setInspect(true).build()))
         : status;
   }
 }

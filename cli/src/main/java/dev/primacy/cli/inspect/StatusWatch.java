@@ -20,12 +20,14 @@ record StatusWatch(CommandContext context, Format format, TerminalCapabilities s
   private static final String CLEAR_SCREEN = "\033[H\033[J";
 
   /** Runs until nobody reads the output. */
-  void run(Supplier<StatusResponse> question, Duration pause) {
+  void run(Supplier<StatusResponse> question, Duration interval) {
     boolean isFirst = true;
     while (!Thread.currentThread().isInterrupted()) {
       try {
         StatusResponse status = question.get();
-        show(format.event(status, () -> StatusText.of(status, style, context.isTerminal())));
+        show(
+            format.renderEvent(
+                status, () -> StatusText.format(status, style, context.isTerminal())));
       } catch (CommandFailure e) {
         if (isFirst && e.exit() != Exit.NO_MANAGER) {
           throw e; // probably a wrong name. Later, it is a manager that has just started
@@ -37,7 +39,7 @@ record StatusWatch(CommandContext context, Format format, TerminalCapabilities s
       }
       isFirst = false;
       try {
-        Thread.sleep(pause);
+        Thread.sleep(interval);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }
@@ -47,9 +49,9 @@ record StatusWatch(CommandContext context, Format format, TerminalCapabilities s
   /** On a terminal it replaces the last status, which may be wrong by now. */
   private void showFailure(String sentence) {
     if (format == Format.TABLE) {
-      show(style.paint(Tone.BAD, sentence));
+      show(style.colorize(Tone.BAD, sentence));
     } else {
-      context.say(sentence);
+      context.printMessage(sentence);
     }
   }
 

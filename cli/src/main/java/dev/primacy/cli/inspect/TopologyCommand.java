@@ -44,29 +44,31 @@ public final class TopologyCommand extends FormattedCommand {
   public void run(ManagerClient managers) {
     String wanted = cluster == null ? "" : cluster;
     // With --watch too: it would wait forever for a cluster that does not exist.
-    GetTopologyResponse now = managers.topology(wanted);
+    GetTopologyResponse now = managers.fetchTopology(wanted);
     if (watch) {
       managers.close(); // the subscription has connections of its own
       watch(managers.addresses(), wanted);
     } else {
-      print(now, () -> TopologyText.of(now.getClustersList(), remote.style()));
+      print(now, () -> TopologyText.format(now.getClustersList(), remote.terminalCapabilities()));
     }
   }
 
   private void watch(List<Address> addresses, String wanted) {
     TopologyClient.Builder builder =
         TopologyClient.at(addresses.stream().map(Address::toString).toArray(String[]::new));
-    remote.certificate().ifPresent(builder::tls);
+    remote.openCertificate().ifPresent(builder::tls);
     try (TopologyClient client = (wanted.isEmpty() ? builder : builder.cluster(wanted)).connect();
         TopologyClient.Listening _ =
-            client.listen(topology -> print(TopologyMessageWriter.of(topology)))) {
+            client.listen(topology -> print(TopologyMessageWriter.write(topology)))) {
       followUntilNobodyReads(client);
     }
   }
 
   private void print(dev.primacy.api.v1.Topology topology) {
     String text =
-        format.event(topology, () -> List.of(TopologyText.line(topology, remote.style())));
+        format.renderEvent(
+            topology,
+            () -> List.of(TopologyText.formatLine(topology, remote.terminalCapabilities())));
     context.out().println(text);
     context.out().flush();
   }
@@ -79,11 +81,11 @@ public final class TopologyCommand extends FormattedCommand {
     while (!context.out().checkError()) {
       Optional<String> manager = client.manager();
       if (before.isPresent() && manager.isEmpty()) {
-        context.say(
+        context.printMessage(
             "no manager answers, so the topology above may be out of date: "
-                + client.trouble().orElse("the stream ended"));
+                + client.lastProblem().orElse("the stream ended"));
       } else if (before.isEmpty() && manager.isPresent()) {
-        context.say("receiving the topology from manager " + manager.get());
+        context.printMessage("receiving the topology from manager " + manager.get());
       }
       before = manager;
       try {

@@ -22,7 +22,7 @@ final class HarmlessRatisErrors extends Filter<ILoggingEvent> {
     return event.getLoggerName().startsWith(ProcessLog.RATIS)
             && event.getThrowableProxy() instanceof ThrowableProxy thrown
             && HARMLESS.contains(
-                FailureText.rootCause(thrown.getThrowable()).getClass().getSimpleName())
+                FailureText.findRootCause(thrown.getThrowable()).getClass().getSimpleName())
         ? FilterReply.DENY
         : FilterReply.NEUTRAL;
   }

@@ -50,20 +50,20 @@ final class LineLayout extends LayoutBase<ILoggingEvent> {
     }
     fields.values().removeIf(String::isEmpty);
     String priority = isJournal ? "<" + LevelToSyslogSeverity.convert(event) + ">" : "";
-    String text = isJson ? json(event, fields) : text(event, fields);
+    String text = isJson ? formatJson(event, fields) : formatText(event, fields);
     return priority + text.replace("\n", "\n" + priority) + "\n";
   }
 
-  private String text(ILoggingEvent event, Map<String, String> fields) {
+  private String formatText(ILoggingEvent event, Map<String, String> fields) {
     String start =
         isJournal ? "" : "%s %-5s ".formatted(TIME.format(event.getInstant()), event.getLevel());
     String cluster = fields.containsKey("cluster") ? fields.get("cluster") + ": " : "";
     return start
-        + CONTROL.matcher(cluster + message(event)).replaceAll(" ")
-        + stackTrace(event).map(trace -> "\n" + trace).orElse("");
+        + CONTROL.matcher(cluster + formatMessage(event)).replaceAll(" ")
+        + formatStackTrace(event).map(trace -> "\n" + trace).orElse("");
   }
 
-  private static String json(ILoggingEvent event, Map<String, String> fields) {
+  private static String formatJson(ILoggingEvent event, Map<String, String> fields) {
     JsonObject line = new JsonObject();
     line.addProperty("time", TIME.format(event.getInstant()));
     line.addProperty(
@@ -71,27 +71,27 @@ final class LineLayout extends LayoutBase<ILoggingEvent> {
         event.getLevel().equals(Level.WARN)
             ? "warning"
             : event.getLevel().toString().toLowerCase(Locale.ROOT));
-    line.addProperty("message", message(event));
+    line.addProperty("message", formatMessage(event));
     fields.forEach(line::addProperty);
-    stackTrace(event).ifPresent(trace -> line.addProperty("stack_trace", trace));
+    formatStackTrace(event).ifPresent(trace -> line.addProperty("stack_trace", trace));
     return line.toString();
   }
 
-  private static String message(ILoggingEvent event) {
+  private static String formatMessage(ILoggingEvent event) {
     String message = String.valueOf(event.getFormattedMessage());
     return (event.getLoggerName().startsWith(ProcessLog.RATIS)
-            ? "the Raft library reports: " + FailureText.plain(message)
+            ? "the Raft library reports: " + FailureText.stripJargon(message)
             : message)
         + (event.getThrowableProxy() instanceof ThrowableProxy thrown
-            ? ": " + FailureText.of(thrown.getThrowable())
+            ? ": " + FailureText.describe(thrown.getThrowable())
             : "");
   }
 
-  private static Optional<String> stackTrace(ILoggingEvent event) {
+  private static Optional<String> formatStackTrace(ILoggingEvent event) {
     if (!(event.getThrowableProxy() instanceof ThrowableProxy thrown)) {
       return Optional.empty();
     }
-    Throwable cause = FailureText.rootCause(thrown.getThrowable());
+    Throwable cause = FailureText.findRootCause(thrown.getThrowable());
     return cause instanceof RuntimeException
             || cause instanceof Error
             || event.getLevel().equals(Level.DEBUG)

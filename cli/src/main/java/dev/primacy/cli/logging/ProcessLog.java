@@ -37,7 +37,7 @@ public final class ProcessLog extends ContextAwareBase implements Configurator {
     appender.setContext(loggers);
     appender.setName("stderr");
     appender.setTarget("System.err");
-    appender.setEncoder(encoder(false));
+    appender.setEncoder(createEncoder(false));
     appender.addFilter(new HarmlessRatisErrors());
     appender.start();
     loggers.getLogger(Logger.ROOT_LOGGER_NAME).addAppender(appender);
@@ -46,12 +46,12 @@ public final class ProcessLog extends ContextAwareBase implements Configurator {
   }
 
   /** Applies the settings of a manager, an agent or an adapter. May be called again. */
-  public static void use(LogSettings settings, Map<String, String> environment) {
+  public static void configure(LogSettings settings, Map<String, String> environment) {
     LoggerContext loggers = (LoggerContext) LoggerFactory.getILoggerFactory();
     isJson = settings.isJson();
     if (loggers.getLogger(Logger.ROOT_LOGGER_NAME).getAppender("stderr")
         instanceof ConsoleAppender<ILoggingEvent> appender) {
-      appender.setEncoder(encoder(isJournal(environment)));
+      appender.setEncoder(createEncoder(isJournal(environment)));
     }
     setLevels(loggers, Level.toLevel(settings.level(), Level.WARN));
     JavaLoggingBridge.install();
@@ -65,7 +65,7 @@ public final class ProcessLog extends ContextAwareBase implements Configurator {
    * Names the source of the lines of this thread, and of the threads that it starts. An empty name
    * is left out.
    */
-  public static void from(String cluster, String node) {
+  public static void setThreadContext(String cluster, String node) {
     Map<String, String> source = Map.of("cluster", cluster, "node", node);
     SOURCE.set(source);
     if (firstSource.isEmpty()) {
@@ -78,7 +78,7 @@ public final class ProcessLog extends ContextAwareBase implements Configurator {
     return isJson;
   }
 
-  private static LayoutWrappingEncoder<ILoggingEvent> encoder(boolean isJournal) {
+  private static LayoutWrappingEncoder<ILoggingEvent> createEncoder(boolean isJournal) {
     LayoutWrappingEncoder<ILoggingEvent> encoder = new LayoutWrappingEncoder<>();
     encoder.setLayout(
         new LineLayout(

@@ -43,7 +43,7 @@ final class ManagerChangeCommands {
     /** Waits until the group counts the manager at this address. */
     private void awaitMember(ManagerClient managers, String manager, String address) {
       Poller poller = new Poller(Duration.ofSeconds(seconds));
-      if (poller.until(() -> find(managers, manager, address)).isEmpty()) {
+      if (poller.pollUntil(() -> findMember(managers, manager, address)).isEmpty()) {
         throw new CommandFailure(
             Exit.STILL_RUNNING,
             "%s does not take part in the group yet. Its log and the leader's log say why."
@@ -52,8 +52,8 @@ final class ManagerChangeCommands {
       }
     }
 
-    private static Optional<?> find(ManagerClient managers, String manager, String address) {
-      return ManagersCommand.status(managers).getManagersList().stream()
+    private static Optional<?> findMember(ManagerClient managers, String manager, String address) {
+      return ManagersCommand.fetchStatus(managers).getManagersList().stream()
           .filter(m -> m.getId().equals(manager))
           .filter(m -> address.isEmpty() || m.getAddress().equals(address))
           .filter(m ->
@@ -89,7 +89,7 @@ final class ManagerChangeCommands {
     public void run(ManagerClient managers) {
       AddManagerRequest request = AddManagerRequest.newBuilder().setAddress(address).build();
       // This request may be repeated, so a lost answer does not matter.
-      AddManagerResponse begun = managers.recovery(r -> r.addManager(request));
+      AddManagerResponse begun = managers.sendRecovery(r -> r.addManager(request));
       if (begun.getTakesPart()) {
         context
             .out()
@@ -122,7 +122,7 @@ final class ManagerChangeCommands {
     public void run(ManagerClient managers) {
       RemoveManagerRequest request = RemoveManagerRequest.newBuilder().setManager(manager).build();
       // Repeating this request does no harm either.
-      RemoveManagerResponse done = managers.recovery(r -> r.removeManager(request));
+      RemoveManagerResponse done = managers.sendRecovery(r -> r.removeManager(request));
       context
           .out()
           .println(
@@ -168,7 +168,7 @@ final class ManagerChangeCommands {
               .setAddress(address == null ? "" : address)
               .build();
       // This request may be repeated, so a lost answer does not matter.
-      ReplaceManagerResponse begun = managers.recovery(r -> r.replaceManager(request));
+      ReplaceManagerResponse begun = managers.sendRecovery(r -> r.replaceManager(request));
       if (begun.getTakesPart()) {
         context.out().println(manager + " already takes part in the group; nothing was done");
         return;

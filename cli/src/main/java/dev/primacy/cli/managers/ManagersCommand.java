@@ -30,11 +30,11 @@ public final class ManagersCommand extends FormattedCommand {
 
   @Override
   public void run(ManagerClient managers) {
-    StatusResponse status = status(managers);
-    print(status, () -> ManagersText.of(status, remote.style()));
+    StatusResponse status = fetchStatus(managers);
+    print(status, () -> ManagersText.format(status, remote.terminalCapabilities()));
   }
 
-  static StatusResponse status(ManagerClient managers) {
-    return managers.leader(operator -> operator.status(StatusRequest.getDefaultInstance()));
+  static StatusResponse fetchStatus(ManagerClient managers) {
+    return managers.queryLeader(operator -> operator.status(StatusRequest.getDefaultInstance()));
   }
 }

@@ -85,11 +85,11 @@ final class RecoverManagersCommand extends RemoteCommand {
 
   @Override
   public void run(ManagerClient managers) {
-    Optional<LeaveGroupResponse> old = lostGroup(managers);
+    Optional<LeaveGroupResponse> old = findLostGroup(managers);
     if (old.isPresent() && !bootstrapGroup(managers, old.get())) {
       return;
     }
-    List<String> lost = lost(managers);
+    List<String> lost = awaitLostClusters(managers);
     if (lost.isEmpty()) {
       context
           .out()
@@ -107,27 +107,27 @@ final class RecoverManagersCommand extends RemoteCommand {
     recover(managers, lost);
   }
 
-  private static StatusResponse status(ManagerClient managers) {
-    return managers.leader(operator -> operator.status(StatusRequest.getDefaultInstance()));
+  private static StatusResponse fetchStatus(ManagerClient managers) {
+    return managers.queryLeader(operator -> operator.status(StatusRequest.getDefaultInstance()));
   }
 
   /**
    * Returns the remaining members of the old group; empty if the managers have a leader. Managers
    * that are still starting or electing a leader get some seconds for it.
    */
-  private Optional<LeaveGroupResponse> lostGroup(ManagerClient managers) {
+  private Optional<LeaveGroupResponse> findLostGroup(ManagerClient managers) {
     boolean isSettled =
         new Poller(SETTLING)
-            .until(() -> Optional.of(true).filter(_ -> hasLeader(managers) || isLost(managers)))
+            .pollUntil(() -> Optional.of(true).filter(_ -> hasLeader(managers) || isLost(managers)))
             .isPresent();
     return isSettled && hasLeader(managers)
         ? Optional.empty()
-        : Optional.of(managers.recoveryDryRun(r -> r.leaveGroup(leave(true))));
+        : Optional.of(managers.sendRecoveryDryRun(r -> r.leaveGroup(buildLeaveRequest(true))));
   }
 
   private boolean isLost(ManagerClient managers) {
     try {
-      var _ = managers.recoveryDryRun(r -> r.leaveGroup(leave(true)));
+      var _ = managers.sendRecoveryDryRun(r -> r.leaveGroup(buildLeaveRequest(true)));
       return true;
     } catch (CommandFailure e) {
       return false;
@@ -156,9 +156,9 @@ final class RecoverManagersCommand extends RemoteCommand {
       return false;
     }
     ConfirmationPrompt.ask(context, yes, "Form a new group of managers?");
-    var _ = managers.recovery(r -> r.leaveGroup(leave(false)));
+    var _ = managers.sendRecovery(r -> r.leaveGroup(buildLeaveRequest(false)));
     if (new Poller(NEW_GROUP)
-        .until(() -> Optional.of(true).filter(_ -> hasLeader(managers)))
+        .pollUntil(() -> Optional.of(true).filter(_ -> hasLeader(managers)))
         .isEmpty()) {
       throw new CommandFailure(
           Exit.STILL_RUNNING,
@@ -171,24 +171,24 @@ final class RecoverManagersCommand extends RemoteCommand {
   /** Whether the managers have a leader. While all of them restart, none of them answers. */
   private static boolean hasLeader(ManagerClient managers) {
     try {
-      return !NO_LEADER.isIn(status(managers).getDiagnosticsList());
+      return !NO_LEADER.isIn(fetchStatus(managers).getDiagnosticsList());
     } catch (CommandFailure e) {
       return false;
     }
   }
 
-  private LeaveGroupRequest leave(boolean only) {
+  private LeaveGroupRequest buildLeaveRequest(boolean only) {
     return LeaveGroupRequest.newBuilder().setDryRun(only).addAllLostManagers(lostManagers).build();
   }
 
-  private List<String> lost(ManagerClient managers) {
+  private List<String> awaitLostClusters(ManagerClient managers) {
     return new Poller(AGENTS)
-        .until(() -> Optional.of(lostNow(managers)).filter(found -> !found.isEmpty()))
+        .pollUntil(() -> Optional.of(listLostClusters(managers)).filter(found -> !found.isEmpty()))
         .orElse(List.of());
   }
 
-  private List<String> lostNow(ManagerClient managers) {
-    return status(managers).getLostList().stream()
+  private List<String> listLostClusters(ManagerClient managers) {
+    return fetchStatus(managers).getLostList().stream()
         .map(LostCluster::getName)
         .filter(name -> cluster == null || cluster.equals(name))
         .toList();
@@ -197,8 +197,8 @@ final class RecoverManagersCommand extends RemoteCommand {
   private void recover(ManagerClient managers, List<String> lost) {
     List<String> left = new ArrayList<>();
     for (String name : lost) {
-      RecoverClusterResponse plan = plan(managers, name);
-      RecoveryText.of(plan, ZoneId.systemDefault()).forEach(context.out()::println);
+      RecoverClusterResponse plan = fetchPlan(managers, name);
+      RecoveryText.format(plan, ZoneId.systemDefault()).forEach(context.out()::println);
       boolean possible = RecoveryText.isCertain(plan) || gone.containsAll(plan.getMissingList());
       if (!possible) {
         left.add(
@@ -217,9 +217,9 @@ final class RecoverManagersCommand extends RemoteCommand {
   }
 
   /** Returns what is known about the cluster, after its agents had some time to reconnect. */
-  private RecoverClusterResponse plan(ManagerClient managers, String name) {
+  private RecoverClusterResponse fetchPlan(ManagerClient managers, String name) {
     return new Poller(AGENTS)
-        .until(() ->
+        .pollUntil(() ->
             Optional.of(send(managers, name, true))
                 .filter(plan -> gone.containsAll(plan.getMissingList())))
         .orElseGet(() -> send(managers, name, true));
@@ -229,15 +229,15 @@ final class RecoverManagersCommand extends RemoteCommand {
     ConfirmationPrompt.ask(context, yes, "Take over cluster %s?".formatted(name));
     RecoverClusterResponse done = send(managers, name, false);
     if (!done.getRecovered()) {
-      RecoveryText.of(done, ZoneId.systemDefault()).forEach(context.out()::println);
+      RecoveryText.format(done, ZoneId.systemDefault()).forEach(context.out()::println);
       throw new CommandFailure(
           Exit.FAILED,
           name + " was not taken over, because its state has just changed; repeat this command");
     }
     boolean isPaused =
         new Poller(SETTLING)
-            .until(() ->
-                status(managers).getClustersList().stream()
+            .pollUntil(() ->
+                fetchStatus(managers).getClustersList().stream()
                     .filter(c -> c.getName().equals(name))
                     .findFirst())
             .filter(PauseDiagnostics::isPaused)
@@ -258,7 +258,7 @@ final class RecoverManagersCommand extends RemoteCommand {
             .setRequestedBy(System.getProperty("user.name", "unknown"))
             .build();
     return only
-        ? managers.recoveryDryRun(r -> r.recoverCluster(request))
-        : managers.recovery(r -> r.recoverCluster(request));
+        ? managers.sendRecoveryDryRun(r -> r.recoverCluster(request))
+        : managers.sendRecovery(r -> r.recoverCluster(request));
   }
 }

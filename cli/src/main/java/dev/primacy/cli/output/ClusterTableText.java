@@ -20,14 +20,15 @@ final class ClusterTableText {
 
   private ClusterTableText() {}
 
-  static List<String> of(StatusResponse status, TerminalCapabilities style, boolean isForScreen) {
+  static List<String> format(
+      StatusResponse status, TerminalCapabilities style, boolean isForScreen) {
     List<ClusterSummary> all = status.getSummariesList();
     int shown = isForScreen ? Math.min(all.size(), ROWS_ON_SCREEN) : all.size();
     Columns columns =
         new Columns(style, "")
-            .head("CLUSTER", "WRITES", "PRIMARY", "NODES", "LAG", "FIRST PROBLEM");
-    all.subList(0, shown).forEach(cluster -> columns.row(cells(cluster, style)));
-    List<String> lines = new ArrayList<>(columns.lines());
+            .addHeader("CLUSTER", "WRITES", "PRIMARY", "NODES", "LAG", "FIRST PROBLEM");
+    all.subList(0, shown).forEach(cluster -> columns.addRow(buildCells(cluster, style)));
+    List<String> lines = new ArrayList<>(columns.render());
     if (shown < all.size()) {
       lines.add("and %d more; to see all: primacy status | less".formatted(all.size() - shown));
     }
@@ -37,31 +38,34 @@ final class ClusterTableText {
         "%d clusters, %s with problems; to see one with its nodes: primacy status %s"
             .formatted(all.size(), troubled == 0 ? "none" : troubled, all.getFirst().getName()));
     if (NO_LEADER.isIn(status.getDiagnosticsList())) {
-      lines.add(style.paint(Tone.BAD, StatusText.NO_FAILOVER + " in any cluster"));
+      lines.add(style.colorize(Tone.BAD, StatusText.NO_FAILOVER + " in any cluster"));
     }
     lines.add("");
     return lines;
   }
 
-  private static Cell[] cells(ClusterSummary cluster, TerminalCapabilities style) {
+  private static Cell[] buildCells(ClusterSummary cluster, TerminalCapabilities style) {
     return new Cell[] {
       Cell.of(cluster.getName(), Tone.STRONG),
-      writes(cluster),
-      Cell.of(cluster.getPrimary().isEmpty() ? style.unknown() : cluster.getPrimary()),
+      buildWritesCell(cluster),
+      Cell.of(cluster.getPrimary().isEmpty() ? style.unknownSymbol() : cluster.getPrimary()),
       Cell.of("%d of %d".formatted(cluster.getWorkingNodes(), cluster.getNodes())),
-      Cell.number(cluster.hasLagBytes() ? Amounts.bytes(cluster.getLagBytes()) : style.unknown()),
-      problem(cluster, style)
+      Cell.ofNumber(
+          cluster.hasLagBytes()
+              ? Amounts.formatBytes(cluster.getLagBytes())
+              : style.unknownSymbol()),
+      buildProblemCell(cluster, style)
     };
   }
 
-  private static Cell writes(ClusterSummary cluster) {
+  private static Cell buildWritesCell(ClusterSummary cluster) {
     if (!cluster.hasTakesWrites()) {
       return Cell.of("unknown", Tone.UNSETTLED);
     }
     return cluster.getTakesWrites() ? Cell.of("work", Tone.GOOD) : Cell.of("fail", Tone.BAD);
   }
 
-  private static Cell problem(ClusterSummary cluster, TerminalCapabilities style) {
+  private static Cell buildProblemCell(ClusterSummary cluster, TerminalCapabilities style) {
     if (cluster.getProblems() == 0) {
       return Cell.of(
           cluster.getPhase() == Phase.PHASE_OBSERVING ? "only observed" : "", Tone.FAINT);
@@ -69,7 +73,7 @@ final class ClusterTableText {
     String more =
         cluster.getProblems() > 1 ? " (and %d more)".formatted(cluster.getProblems() - 1) : "";
     return Cell.of(
-        style.plain(cluster.getFirstProblem()) + more,
+        style.replaceUnsupportedCharacters(cluster.getFirstProblem()) + more,
         cluster.getTakesWrites() ? Tone.UNSETTLED : Tone.BAD);
   }
 }

@@ -21,8 +21,9 @@ public final class DiagnosticText {
 
   /** Returns one line that begins with the severity. */
   public static String formatForCheck(Diagnostic found, TerminalCapabilities style) {
-    return style.paint(chooseTone(found), "%-9s".formatted(EnumText.of(found.getSeverity())))
-        + style.plain(formatCluster(found) + Diagnostics.describe(found));
+    return style.colorize(
+            chooseTone(found), "%-9s".formatted(EnumText.describe(found.getSeverity())))
+        + style.replaceUnsupportedCharacters(formatCluster(found) + Diagnostics.describe(found));
   }
 
   /** Returns an indented line. After a long message, the remedy gets a line of its own. */
@@ -34,7 +35,9 @@ public final class DiagnosticText {
         whole.length() <= LONG_LINE || found.getRemedy().isEmpty()
             ? Stream.of(whole)
             : Stream.of(start + found.getMessage(), "    " + found.getRemedy());
-    return lines.map(line -> style.paint(tone, style.plain(line))).toList();
+    return lines
+        .map(line -> style.colorize(tone, style.replaceUnsupportedCharacters(line)))
+        .toList();
   }
 
   public static String formatCluster(Diagnostic found) {

@@ -46,45 +46,47 @@ public final class ExplainText {
   /**
    * @param status says what else is wrong now
    */
-  public static List<String> of(
+  public static List<String> format(
       ExplainResponse answer, StatusResponse status, TerminalCapabilities style) {
     ExplainText text = new ExplainText(style);
-    text.lines.addAll(of(answer, style));
+    text.lines.addAll(format(answer, style));
     for (Diagnostic found : Diagnostics.listAll(status)) {
       if (found.getSeverity() != SEVERITY_OK
           && text.lines.stream().noneMatch(line -> line.contains(found.getMessage()))) {
-        text.title(EnumText.of(found.getSeverity()), Diagnostics.describe(found));
+        text.addTitledLine(EnumText.describe(found.getSeverity()), Diagnostics.describe(found));
       }
     }
     return List.copyOf(text.lines);
   }
 
-  static List<String> of(ExplainResponse answer, TerminalCapabilities style) {
+  static List<String> format(ExplainResponse answer, TerminalCapabilities style) {
     ExplainText text = new ExplainText(style);
     if (answer.hasOperation()) {
-      text.add(answer.getCluster(), answer.getOperation());
+      text.addOperation(answer.getCluster(), answer.getOperation());
     } else {
       text.lines.add(answer.getCluster() + ": no change of primary is recorded");
     }
-    text.addNow(answer);
-    answer.getFencesList().forEach(found -> text.title("fencing", Diagnostics.describe(found)));
+    text.addCurrentState(answer);
+    answer
+        .getFencesList()
+        .forEach(found -> text.addTitledLine("fencing", Diagnostics.describe(found)));
     return List.copyOf(text.lines);
   }
 
-  private void add(String cluster, OperationRecord operation) {
+  private void addOperation(String cluster, OperationRecord operation) {
     lines.add(
-        style.paint(Tone.STRONG, "%s, epoch %d".formatted(cluster, operation.getEpoch()))
+        style.colorize(Tone.STRONG, "%s, epoch %d".formatted(cluster, operation.getEpoch()))
             + ": "
-            + outcome(operation));
+            + describeOutcome(operation));
     if (operation.hasCause()) {
       List<Observation> evidence = operation.getCause().getEvidenceList();
       boolean isClean =
           evidence.stream().anyMatch(one -> one.getSeen() == Seen.SEEN_CLEAN_STOP_REPORTED);
-      title(
+      addTitledLine(
           "why",
           operation.getCause().getNode()
               + ": "
-              + (isClean ? "shut down" : EnumText.of(operation.getCause().getVerdict())));
+              + (isClean ? "shut down" : EnumText.describe(operation.getCause().getVerdict())));
       evidence.stream()
           .map(Observation::getCrashCause)
           .filter(cause -> !cause.isEmpty())
@@ -95,28 +97,30 @@ public final class ExplainText {
             Stream.of(operation.getProblem().getHeldUpBy()),
             operation.getCause().getEvidenceList().stream().map(Observation::getHeldUpBy))
         .filter(words -> !words.isEmpty())
-        .forEach(words -> title("stop", "held up by " + words));
+        .forEach(words -> addTitledLine("stop", "held up by " + words));
     if (operation.hasForced()) {
-      title(
+      addTitledLine(
           "requested",
           "by %s: failover to %s"
               .formatted(operation.getForced().getRequestedBy(), operation.getForced().getTo()));
-      ForcedFailoverText.statements(operation.getForced())
+      ForcedFailoverText.listConfirmations(operation.getForced())
           .forEach(line -> lines.add("    " + line));
     }
     if (operation.hasChoice()) {
       addChoice(operation.getChoice());
     }
     if (operation.getLossesCount() > 0) {
-      title("lost", "commits that the new primary may lack");
-      operation.getLossesList().forEach(loss -> lines.add("    " + ForcedFailoverText.loss(loss)));
+      addTitledLine("lost", "commits that the new primary may lack");
+      operation
+          .getLossesList()
+          .forEach(loss -> lines.add("    " + ForcedFailoverText.describeLoss(loss)));
     }
     addPhases(
         operation.hasPlanned() ? "time since the order to stop" : "time since the first suspicion",
         operation.getPhaseTimesList());
   }
 
-  private static String outcome(OperationRecord operation) {
+  private static String describeOutcome(OperationRecord operation) {
     String candidate = operation.getChoice().getCandidate();
     return switch (operation.getOutcome()) {
       case OUTCOME_UNDER_WAY ->
@@ -124,8 +128,11 @@ public final class ExplainText {
               ? "no new primary is chosen yet"
               : candidate + " is chosen, but not confirmed yet";
       case OUTCOME_CONFIRMED ->
-          candidate.isEmpty() ? OperationProblemText.of(operation) : candidate + " became primary";
-      case OUTCOME_ABORTED -> "the switchover was aborted: " + OperationProblemText.of(operation);
+          candidate.isEmpty()
+              ? OperationProblemText.describe(operation)
+              : candidate + " became primary";
+      case OUTCOME_ABORTED ->
+          "the switchover was aborted: " + OperationProblemText.describe(operation);
       case OUTCOME_SUPERSEDED ->
           candidate.isEmpty()
               ? "a later epoch replaced this one before a node was chosen"
@@ -141,39 +148,42 @@ public final class ExplainText {
         "    %s: %s, %s before the decision"
             .formatted(
                 observation.getObserver(),
-                EnumText.of(observation.getSeen()),
-                Amounts.millis(observation.getMillisAgo())));
+                EnumText.describe(observation.getSeen()),
+                Amounts.formatMillis(observation.getMillisAgo())));
   }
 
   private void addChoice(Choice choice) {
-    title(
+    addTitledLine(
         "chosen",
         "%s, %s, with WAL up to %s"
             .formatted(
                 choice.getCandidate(),
-                EnumText.of(choice.getOrigin()),
-                position(choice.getPosition())));
+                EnumText.describe(choice.getOrigin()),
+                formatPosition(choice.getPosition())));
     int first = choice.getPosition().getTimeline().getNumber() + 1;
     int last = choice.getTimeline() - 1;
     if (first <= last) {
-      title(
+      addTitledLine(
           "timeline",
           "%d, because another promotion may have taken %s"
               .formatted(choice.getTimeline(), first == last ? first : first + " to " + last));
     }
     if (choice.getFencesCount() > 0) {
-      title("fenced", "no earlier primary can acknowledge a commit that the chosen node lacks");
-      choice.getFencesList().forEach(fence -> lines.add("    " + fence(fence)));
+      addTitledLine(
+          "fenced", "no earlier primary can acknowledge a commit that the chosen node lacks");
+      choice.getFencesList().forEach(fence -> lines.add("    " + describeFence(fence)));
     }
     if (choice.getCompletenessCount() > 0) {
-      title("complete", promise(choice));
-      choice.getCompletenessList().forEach(proof -> lines.add("    " + completeness(proof)));
+      addTitledLine("complete", describeGuarantee(choice));
+      choice
+          .getCompletenessList()
+          .forEach(proof -> lines.add("    " + describeCompleteness(proof)));
     }
     if (choice.getRankingCount() > 0) {
-      title("ranking", "best node first");
+      addTitledLine("ranking", "best node first");
       addRanking(choice.getRankingList());
     }
-    title(
+    addTitledLine(
         "durability",
         choice.getRequired() == 0
             ? "at first, commits wait for no standby"
@@ -183,7 +193,7 @@ public final class ExplainText {
                     .formatted(choice.getRequired(), String.join(" ", choice.getFollowersList())));
   }
 
-  private static String promise(Choice choice) {
+  private static String describeGuarantee(Choice choice) {
     boolean accepted =
         choice.getCompletenessList().stream()
             .anyMatch(c -> c.getKind() == CompletenessKind.COMPLETENESS_KIND_LOSS_ACCEPTED);
@@ -196,26 +206,29 @@ public final class ExplainText {
         : "the chosen node holds every commit that waited for a standby";
   }
 
-  static String knownAndPossibleLoss(Completeness proof) {
+  static String describeKnownAndPossibleLoss(Completeness proof) {
     return "known loss: %s of WAL; possible loss: %s"
         .formatted(
-            Amounts.bytes(proof.getDistanceBytes()),
+            Amounts.formatBytes(proof.getDistanceBytes()),
             proof.getUnseenUnknown()
                 ? "also all that the primary wrote after its last report, an unknown amount"
                 : proof.getUnseenBytes() == 0
                     ? "also what the primary wrote just after its last report"
                     : "about %s, if the primary wrote on until it was fenced"
                         .formatted(
-                            Amounts.bytes(proof.getDistanceBytes() + proof.getUnseenBytes())));
+                            Amounts.formatBytes(
+                                proof.getDistanceBytes() + proof.getUnseenBytes())));
   }
 
-  private static String fence(FencingEvidence fence) {
+  private static String describeFence(FencingEvidence fence) {
     String prefix = "epoch %d, %s: ".formatted(fence.getEpoch(), fence.getPrimary());
     return prefix
         + switch (fence.getKind()) {
           case FENCING_EVIDENCE_KIND_QUORUM_DETACHED ->
               "enough synchronous standbys are detached, "
-                  + fence.getCountsList().stream().map(ExplainText::count).collect(joining("; "));
+                  + fence.getCountsList().stream()
+                      .map(ExplainText::describeQuorumCount)
+                      .collect(joining("; "));
           case FENCING_EVIDENCE_KIND_AGENT_CONFIRMED ->
               "its agent confirmed that the server has exited";
           case FENCING_EVIDENCE_KIND_SELF_CHOSEN -> "it is the chosen node itself";
@@ -225,7 +238,9 @@ public final class ExplainText {
               (fence.getWatchdog()
                       ? "its lease has expired, which makes its agent stop it or the watchdog has reset its host"
                       : "its lease has expired, which makes its agent stop it; no watchdog enforced this")
-                  + fence.getCountsList().stream().map(c -> "; " + count(c)).collect(joining());
+                  + fence.getCountsList().stream()
+                      .map(c -> "; " + describeQuorumCount(c))
+                      .collect(joining());
           case FENCING_EVIDENCE_KIND_HOST_OFF -> "the fence command confirmed that its host is off";
           case FENCING_EVIDENCE_KIND_EARLIER -> "already fenced in an earlier failover";
           case FENCING_EVIDENCE_KIND_UNSPECIFIED, UNRECOGNIZED ->
@@ -233,28 +248,28 @@ public final class ExplainText {
         };
   }
 
-  static String rule(long number) {
+  static String describeRule(long number) {
     return number == 0 ? "during the change of rules" : "rule " + number;
   }
 
-  private static String count(Count count) {
+  private static String describeQuorumCount(Count count) {
     return count.getNeeded() == 0
-        ? rule(count.getRule()) + ": none needed"
+        ? describeRule(count.getRule()) + ": none needed"
         : "%s: %d needed, %d found (%s)"
             .formatted(
-                rule(count.getRule()),
+                describeRule(count.getRule()),
                 count.getNeeded(),
                 count.getCountedCount(),
                 String.join(" ", count.getCountedList()));
   }
 
-  private static String completeness(Completeness proof) {
+  private static String describeCompleteness(Completeness proof) {
     String candidate = proof.getCandidate();
     return "epoch %d: ".formatted(proof.getEpoch())
         + switch (proof.getKind()) {
           case COMPLETENESS_KIND_QUORUM_INTACT ->
               "enough synchronous standbys still hold what they acknowledged, "
-                  + count(proof.getCount());
+                  + describeQuorumCount(proof.getCount());
           case COMPLETENESS_KIND_LATER_TIMELINE ->
               "%s holds WAL of the later epoch %d".formatted(candidate, proof.getLaterEpoch());
           case COMPLETENESS_KIND_LATER_POSITION ->
@@ -267,10 +282,10 @@ public final class ExplainText {
               candidate + " was its primary, and its data are unchanged";
           case COMPLETENESS_KIND_FINAL_POSITION ->
               "%s holds all WAL up to %s, where its primary was stopped"
-                  .formatted(candidate, position(proof.getPosition()));
+                  .formatted(candidate, formatPosition(proof.getPosition()));
           case COMPLETENESS_KIND_FLOOR_HELD ->
               "rule %d waits for no standby; %s"
-                  .formatted(proof.getRule(), knownAndPossibleLoss(proof));
+                  .formatted(proof.getRule(), describeKnownAndPossibleLoss(proof));
           case COMPLETENESS_KIND_LOSS_ACCEPTED ->
               "not proven; %s lacks %s, and %s accepted a loss of %d bytes"
                   .formatted(
@@ -288,15 +303,15 @@ public final class ExplainText {
   private void addRanking(List<Ranked> ranking) {
     Columns columns = new Columns(style, "    ");
     for (Ranked ranked : ranking) {
-      columns.row(
+      columns.addRow(
           Cell.of(ranked.getNode()),
-          Cell.of(position(ranked.getPosition())),
-          Cell.of(EnumText.of(ranked.getStanding())));
+          Cell.of(formatPosition(ranked.getPosition())),
+          Cell.of(EnumText.describe(ranked.getStanding())));
     }
-    lines.addAll(columns.lines());
+    lines.addAll(columns.render());
   }
 
-  private static String position(Position position) {
+  private static String formatPosition(Position position) {
     return "timeline %d, %s".formatted(position.getTimeline().getNumber(), position.getLsn());
   }
 
@@ -304,30 +319,30 @@ public final class ExplainText {
     if (marks.isEmpty()) {
       return;
     }
-    title("phases", since);
+    addTitledLine("phases", since);
     Columns columns = new Columns(style, "    ");
     long before = marks.getFirst().getMillis();
     for (PhaseTime mark : marks) {
-      columns.row(
-          Cell.of(EnumText.of(mark.getPhase())),
-          Cell.number(Amounts.millis(mark.getMillis())),
-          Cell.number("+" + Amounts.millis(mark.getMillis() - before)));
+      columns.addRow(
+          Cell.of(EnumText.describe(mark.getPhase())),
+          Cell.ofNumber(Amounts.formatMillis(mark.getMillis())),
+          Cell.ofNumber("+" + Amounts.formatMillis(mark.getMillis() - before)));
       before = mark.getMillis();
     }
-    lines.addAll(columns.lines());
+    lines.addAll(columns.render());
   }
 
-  private void addNow(ExplainResponse answer) {
+  private void addCurrentState(ExplainResponse answer) {
     String waiting = NoActionText.describe(answer.getWaiting(), answer.getCluster());
     if (!waiting.isEmpty()) {
-      title("now", waiting);
+      addTitledLine("now", waiting);
       answer.getEvidenceList().forEach(this::addEvidence);
     } else if (answer.getOperation().getOutcome() == Outcome.OUTCOME_CONFIRMED) {
-      title("now", "nothing to do");
+      addTitledLine("now", "nothing to do");
     }
     if (answer.hasBestLeft()) {
-      title("missing", "for a failover to the remaining node with the most data");
-      ForcedFailoverText.of(answer.getCluster(), answer.getBestLeft())
+      addTitledLine("missing", "for a failover to the remaining node with the most data");
+      ForcedFailoverText.format(answer.getCluster(), answer.getBestLeft())
           .forEach(line -> lines.add("    " + line));
       lines.add(
           "    to see the complete command: primacy failover %s --to %s --dry-run"
@@ -335,7 +350,7 @@ public final class ExplainText {
     }
   }
 
-  private void title(String title, String text) {
-    lines.add("  " + style.paint(Tone.FAINT, title) + " ".repeat(12 - title.length()) + text);
+  private void addTitledLine(String title, String text) {
+    lines.add("  " + style.colorize(Tone.FAINT, title) + " ".repeat(12 - title.length()) + text);
   }
 }

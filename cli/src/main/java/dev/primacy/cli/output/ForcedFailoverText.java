@@ -17,21 +17,21 @@ public final class ForcedFailoverText {
   private ForcedFailoverText() {}
 
   /** Returns what prevents the failover, what the operator must confirm, and what would be lost. */
-  public static List<String> of(String cluster, FailoverResponse plan) {
+  public static List<String> format(String cluster, FailoverResponse plan) {
     List<String> lines = new ArrayList<>();
     lines.add("%s: make %s primary instead of %s".formatted(cluster, plan.getTo(), plan.getFrom()));
     for (FailoverFinding finding : plan.getFindingsList()) {
       lines.add("  %s  %s".formatted(finding.getPassed() ? "ok" : "NO", finding.getFound()));
     }
-    lines.add("  " + fencing(plan));
+    lines.add("  " + describeFencing(plan));
     for (UnprovenRule gap : plan.getGapsList()) {
-      lines.add("  ??  " + gap(gap, plan));
+      lines.add("  ??  " + describeGap(gap, plan));
     }
-    lines.addAll(loss(plan));
+    lines.addAll(describeLoss(plan));
     return List.copyOf(lines);
   }
 
-  private static String fencing(FailoverResponse plan) {
+  private static String describeFencing(FailoverResponse plan) {
     String from = plan.getFrom();
     return switch (plan.getFencing()) {
       case FENCING_PROVABLE ->
@@ -46,7 +46,7 @@ public final class ForcedFailoverText {
     };
   }
 
-  private static String gap(UnprovenRule gap, FailoverResponse plan) {
+  private static String describeGap(UnprovenRule gap, FailoverResponse plan) {
     String node = plan.getTo();
     if (gap.getRule().equals("nobody")) {
       return "epoch %d, rule %d: commits may have waited for no standby; an automatic failover may lose %s"
@@ -55,7 +55,7 @@ public final class ForcedFailoverText {
     return "epoch %1$d, %2$s, %3$s: the proof needs %5$d of these standbys, available: %4$s"
             .formatted(
                 gap.getEpoch(),
-                ExplainText.rule(gap.getNumber()),
+                ExplainText.describeRule(gap.getNumber()),
                 gap.getRule(),
                 gap.getIntactStandbysCount() == 0
                     ? "none"
@@ -64,12 +64,12 @@ public final class ForcedFailoverText {
         + "; so %s may lack acknowledged commits".formatted(node);
   }
 
-  private static List<String> loss(FailoverResponse plan) {
+  private static List<String> describeLoss(FailoverResponse plan) {
     String from = plan.getFrom();
     if (plan.getGapsCount() == 0 && plan.hasAllowedLoss()) {
       return List.of(
           "  ok  commits may be lost, as the policy allows; "
-              + ExplainText.knownAndPossibleLoss(plan.getAllowedLoss()));
+              + ExplainText.describeKnownAndPossibleLoss(plan.getAllowedLoss()));
     }
     if (plan.getGapsCount() == 0) {
       return List.of("  ok  nothing would be lost");
@@ -82,23 +82,23 @@ public final class ForcedFailoverText {
     }
     return List.of(
         "  ??  up to %1$d bytes of the WAL of %2$s would be lost: %2$s was at %3$s"
-                .formatted(plan.getLacksBytes(), from, position(plan.getSeen()))
+                .formatted(plan.getLacksBytes(), from, formatPosition(plan.getSeen()))
             + (plan.hasSeenMillisAgo()
-                ? ", last heard from " + Amounts.millis(plan.getSeenMillisAgo()) + " ago"
+                ? ", last heard from " + Amounts.formatMillis(plan.getSeenMillisAgo()) + " ago"
                 : "")
-            + ", %s is at %s".formatted(plan.getTo(), position(plan.getHeld())),
+            + ", %s is at %s".formatted(plan.getTo(), formatPosition(plan.getHeld())),
         "      anything that it wrote later would be lost too, and is not included"
             + (plan.getUnseenBytes() == 0
                 ? ""
-                : ": possibly %s more".formatted(Amounts.bytes(plan.getUnseenBytes()))));
+                : ": possibly %s more".formatted(Amounts.formatBytes(plan.getUnseenBytes()))));
   }
 
-  private static String position(Position position) {
+  private static String formatPosition(Position position) {
     return "timeline %d, %s".formatted(position.getTimeline().getNumber(), position.getLsn());
   }
 
   /** Returns the result of a forced failover in one sentence. */
-  public static String outcome(OperationRecord ended) {
+  public static String describeOutcome(OperationRecord ended) {
     String move = "%s -> %s".formatted(ended.getForced().getFrom(), ended.getForced().getTo());
     return switch (ended.getOutcome()) {
       case OUTCOME_CONFIRMED ->
@@ -106,13 +106,14 @@ public final class ForcedFailoverText {
               .formatted(move, ended.getChoice().getCandidate(), ended.getEpoch());
       case OUTCOME_SUPERSEDED ->
           move + ": the chosen node failed, and a later epoch replaced this one";
-      case OUTCOME_ABORTED -> "%s: aborted: %s".formatted(move, OperationProblemText.of(ended));
+      case OUTCOME_ABORTED ->
+          "%s: aborted: %s".formatted(move, OperationProblemText.describe(ended));
       case OUTCOME_UNDER_WAY, OUTCOME_UNSPECIFIED, UNRECOGNIZED -> move;
     };
   }
 
   /** Returns what the operator confirmed when ordering the failover. */
-  static List<String> statements(ForcedFailover request) {
+  static List<String> listConfirmations(ForcedFailover request) {
     List<String> lines = new ArrayList<>();
     if (request.getFromIsDown()) {
       lines.add(
@@ -128,18 +129,18 @@ public final class ForcedFailoverText {
                       ? " of the WAL of "
                           + request.getFrom()
                           + " up to "
-                          + position(request.getSeen())
+                          + formatPosition(request.getSeen())
                       : ", while the real loss was unknown"));
     }
     return lines;
   }
 
   /** Returns how much WAL only the old primary had. */
-  static String loss(Loss loss) {
+  static String describeLoss(Loss loss) {
     return loss.hasBytes()
         ? "%s came back with %d bytes of WAL after %s that no other node has"
-            .formatted(loss.getPrimary(), loss.getBytes(), position(loss.getKept()))
+            .formatted(loss.getPrimary(), loss.getBytes(), formatPosition(loss.getKept()))
         : "all that %1$s wrote after %2$s; the amount is known when %1$s is back"
-            .formatted(loss.getPrimary(), position(loss.getKept()));
+            .formatted(loss.getPrimary(), formatPosition(loss.getKept()));
   }
 }

@@ -22,24 +22,25 @@ public enum Format {
       JsonFormat.printer().preservingProtoFieldNames().alwaysPrintFieldsWithNoPresence();
 
   /** Returns the text to print, without a final line break. */
-  public String text(Message message, Supplier<List<String>> table) {
+  public String render(Message message, Supplier<List<String>> table) {
     return switch (this) {
       case TABLE -> String.join("\n", table.get()).stripTrailing();
-      case JSON -> json(PRINTER, message);
-      case YAML -> yaml(message);
+      case JSON -> toJson(PRINTER, message);
+      case YAML -> toYaml(message);
     };
   }
 
   /**
-   * Like {@link #text}, for one of many messages. JSON takes one line, so that a shell can read it.
+   * Like {@link #render}, for one of many messages. JSON takes one line, so that a shell can read
+   * it.
    */
-  public String event(Message message, Supplier<List<String>> table) {
+  public String renderEvent(Message message, Supplier<List<String>> table) {
     return this == JSON
-        ? json(PRINTER.omittingInsignificantWhitespace(), message)
-        : text(message, table);
+        ? toJson(PRINTER.omittingInsignificantWhitespace(), message)
+        : render(message, table);
   }
 
-  private static String json(JsonFormat.Printer printer, Message message) {
+  private static String toJson(JsonFormat.Printer printer, Message message) {
     try {
       return printer.print(message);
     } catch (InvalidProtocolBufferException e) {
@@ -47,12 +48,12 @@ public enum Format {
     }
   }
 
-  private static String yaml(Message message) {
+  private static String toYaml(Message message) {
     Object tree =
         new GsonBuilder()
             .setObjectToNumberStrategy(ToNumberPolicy.LONG_OR_DOUBLE)
             .create()
-            .fromJson(json(PRINTER, message), Object.class);
+            .fromJson(toJson(PRINTER, message), Object.class);
     DumpSettings settings =
         DumpSettings.builder()
             .setDefaultFlowStyle(FlowStyle.BLOCK)

@@ -29,54 +29,55 @@ public final class HistoryText {
 
   private HistoryText() {}
 
-  public static List<String> of(HistoryResponse history, TerminalCapabilities style, ZoneId zone) {
-    List<String> lines = new ArrayList<>(operations(history, style, zone));
+  public static List<String> format(
+      HistoryResponse history, TerminalCapabilities style, ZoneId zone) {
+    List<String> lines = new ArrayList<>(formatOperations(history, style, zone));
     if (history.getRequestsCount() > 0) {
-      Columns columns = new Columns(style, "").head("REQUESTED", "BY", "REQUEST", "ANSWER");
+      Columns columns = new Columns(style, "").addHeader("REQUESTED", "BY", "REQUEST", "ANSWER");
       for (RequestRecord request : history.getRequestsList()) {
-        columns.row(
+        columns.addRow(
             Cell.of(TIME.format(Instant.ofEpochMilli(request.getAtMillis()).atZone(zone))),
             Cell.of(request.getBy()),
             Cell.of(request.getRequest()),
             Cell.of(request.getAnswer()));
       }
       lines.add("");
-      lines.addAll(columns.lines());
+      lines.addAll(columns.render());
     }
     return List.copyOf(lines);
   }
 
-  private static List<String> operations(
+  private static List<String> formatOperations(
       HistoryResponse history, TerminalCapabilities style, ZoneId zone) {
     if (history.getOperationsCount() == 0) {
       return List.of(history.getCluster() + ": no change of primary is recorded");
     }
     Columns columns =
-        new Columns(style, "").head("OPERATION", "EPOCH", "BEGUN", "TOOK", "WHY", "OUTCOME");
+        new Columns(style, "").addHeader("OPERATION", "EPOCH", "BEGUN", "TOOK", "WHY", "OUTCOME");
     for (OperationRecord operation : history.getOperationsList()) {
-      columns.row(
-          Cell.number("" + operation.getId()),
-          Cell.number("" + operation.getEpoch()),
-          Cell.of(time(operation, zone)),
-          Cell.number(took(operation, style)),
-          Cell.of(why(operation, style)),
-          Cell.of(outcome(operation, style)));
+      columns.addRow(
+          Cell.ofNumber("" + operation.getId()),
+          Cell.ofNumber("" + operation.getEpoch()),
+          Cell.of(formatStartTime(operation, zone)),
+          Cell.ofNumber(formatDuration(operation, style)),
+          Cell.of(describeCause(operation, style)),
+          Cell.of(describeOutcome(operation, style)));
     }
-    return columns.lines();
+    return columns.render();
   }
 
-  private static String time(OperationRecord operation, ZoneId zone) {
+  private static String formatStartTime(OperationRecord operation, ZoneId zone) {
     return TIME.format(Instant.ofEpochMilli(operation.getBegunAtMillis()).atZone(zone));
   }
 
   /** Uses the phase times: the wall-clock times may come from the clocks of two managers. */
-  private static String took(OperationRecord operation, TerminalCapabilities style) {
+  private static String formatDuration(OperationRecord operation, TerminalCapabilities style) {
     return operation.getPhaseTimesCount() == 0
-        ? style.unknown()
-        : Amounts.millis(operation.getPhaseTimesList().getLast().getMillis());
+        ? style.unknownSymbol()
+        : Amounts.formatMillis(operation.getPhaseTimesList().getLast().getMillis());
   }
 
-  private static String why(OperationRecord operation, TerminalCapabilities style) {
+  private static String describeCause(OperationRecord operation, TerminalCapabilities style) {
     if (operation.hasPlanned()) {
       boolean isRestart = operation.getPlanned().getTo().equals(operation.getPlanned().getFrom());
       return "%s %s by %s"
@@ -94,20 +95,22 @@ public final class HistoryText {
       return operation.getCause().getNode() + " shut down";
     }
     return operation.hasCause()
-        ? operation.getCause().getNode() + " " + EnumText.of(operation.getCause().getVerdict())
-        : style.unknown();
+        ? operation.getCause().getNode()
+            + " "
+            + EnumText.describe(operation.getCause().getVerdict())
+        : style.unknownSymbol();
   }
 
-  private static String outcome(OperationRecord operation, TerminalCapabilities style) {
+  private static String describeOutcome(OperationRecord operation, TerminalCapabilities style) {
     String candidate = operation.getChoice().getCandidate();
-    return EnumText.of(operation.getOutcome())
-        + (candidate.isEmpty() ? "" : " " + style.arrow() + " " + candidate)
-        + (operation.hasProblem() ? ": " + OperationProblemText.of(operation) : "")
-        + lost(operation);
+    return EnumText.describe(operation.getOutcome())
+        + (candidate.isEmpty() ? "" : " " + style.arrowSymbol() + " " + candidate)
+        + (operation.hasProblem() ? ": " + OperationProblemText.describe(operation) : "")
+        + describeLoss(operation);
   }
 
   /** Returns how much was lost; empty if nothing can have been. */
-  private static String lost(OperationRecord operation) {
+  private static String describeLoss(OperationRecord operation) {
     if (operation.getLossesCount() == 0) {
       return "";
     }

@@ -21,18 +21,18 @@ public final class ManagersText {
 
   private ManagersText() {}
 
-  public static List<String> of(StatusResponse status, TerminalCapabilities style) {
-    Columns columns = new Columns(style, "  ").head("MANAGER", "ADDRESS", "ROLE", "VERSION");
+  public static List<String> format(StatusResponse status, TerminalCapabilities style) {
+    Columns columns = new Columns(style, "  ").addHeader("MANAGER", "ADDRESS", "ROLE", "VERSION");
     for (ManagerStatus manager : status.getManagersList()) {
-      columns.row(
+      columns.addRow(
           Cell.of(manager.getId()),
           Cell.of(manager.getAddress()),
-          Cell.of(EnumText.of(manager.getRole()), tone(manager.getRole())),
+          Cell.of(EnumText.describe(manager.getRole()), chooseTone(manager.getRole())),
           Cell.of(manager.getVersion().isEmpty() ? "-" : manager.getVersion()));
     }
     List<String> lines = new ArrayList<>();
-    lines.add(style.paint(Tone.STRONG, "managers"));
-    lines.addAll(columns.lines());
+    lines.add(style.colorize(Tone.STRONG, "managers"));
+    lines.addAll(columns.render());
     status.getDiagnosticsList().stream()
         .filter(each -> !MANAGERS_READY.matches(each))
         .forEach(each ->
@@ -41,7 +41,7 @@ public final class ManagersText {
     return lines;
   }
 
-  private static Tone tone(ManagerRole role) {
+  private static Tone chooseTone(ManagerRole role) {
     return switch (role) {
       case MANAGER_ROLE_LEADER -> Tone.STRONG;
       case MANAGER_ROLE_FOLLOWER -> Tone.PLAIN;

@@ -11,7 +11,7 @@ public final class OperationProblemText {
   private OperationProblemText() {}
 
   /** Why an operation was aborted, or what went wrong in it. */
-  public static String of(OperationRecord operation) {
+  public static String describe(OperationRecord operation) {
     OperationProblem problem = operation.getProblem();
     String primary = operation.getPlanned().getFrom();
     String target = operation.getPlanned().getTo();
@@ -21,7 +21,7 @@ public final class OperationProblemText {
     return switch (problem.getKind()) {
       case OPERATION_PROBLEM_KIND_OTHER_OPERATION -> "another operation was under way";
       case OPERATION_PROBLEM_KIND_PRIMARY_NOT_HEALTHY ->
-          "%s was not healthy: %s".formatted(primary, EnumText.of(problem.getVerdict()));
+          "%s was not healthy: %s".formatted(primary, EnumText.describe(problem.getVerdict()));
       case OPERATION_PROBLEM_KIND_TARGET_NOT_STANDBY -> target + " is no standby";
       case OPERATION_PROBLEM_KIND_TARGET_MUST_NOT_BE_PRIMARY ->
           "the settings of %s forbid its promotion".formatted(target);
@@ -47,8 +47,8 @@ public final class OperationProblemText {
               .formatted(primary);
       case OPERATION_PROBLEM_KIND_CHECKPOINT_TOO_SLOW ->
           "the checkpoint on %s took too long".formatted(primary);
-      case OPERATION_PROBLEM_KIND_PRIMARY_AGENT_SILENT -> silent(primary);
-      case OPERATION_PROBLEM_KIND_TARGET_AGENT_SILENT -> silent(target);
+      case OPERATION_PROBLEM_KIND_PRIMARY_AGENT_SILENT -> describeSilentAgent(primary);
+      case OPERATION_PROBLEM_KIND_TARGET_AGENT_SILENT -> describeSilentAgent(target);
       case OPERATION_PROBLEM_KIND_PRIMARY_NOT_STOPPED -> primary + " did not stop in time";
       case OPERATION_PROBLEM_KIND_PRIMARY_NOT_STOPPED_CLEANLY -> primary + " did not stop cleanly";
       case OPERATION_PROBLEM_KIND_PRIMARY_STOPPED_SLOWLY -> primary + " stopped slowly";
@@ -62,12 +62,12 @@ public final class OperationProblemText {
     };
   }
 
-  private static String silent(String node) {
+  private static String describeSilentAgent(String node) {
     return "the agent of %s fell silent".formatted(node);
   }
 
   /** Why a node is being rebuilt. */
-  static String of(RebuildReason reason) {
+  static String describe(RebuildReason reason) {
     return switch (reason) {
       case REBUILD_REASON_NO_DATA -> "no data";
       case REBUILD_REASON_DIVERGED -> "diverged";

@@ -34,53 +34,54 @@ public record PlaygroundView(
   private static final int WIDTH = 78;
 
   /** Returns the lines of the screen, from top to bottom. */
-  public List<String> lines(TerminalCapabilities style, ZoneId zone) {
+  public List<String> render(TerminalCapabilities style, ZoneId zone) {
     List<String> lines = new ArrayList<>();
-    lines.add(style.paint(Tone.STRONG, "Primacy playground") + "   Ctrl-C stops it");
-    lines.add(style.paint(Tone.FAINT, style.rule(WIDTH)));
+    lines.add(style.colorize(Tone.STRONG, "Primacy playground") + "   Ctrl-C stops it");
+    lines.add(style.colorize(Tone.FAINT, style.drawHorizontalLine(WIDTH)));
     lines.addAll(StatusText.formatClusters(status, style));
-    lines.add(title("managers", style) + managers(style));
-    lines.add(title("writer", style) + writer(style));
+    lines.add(formatTitle("managers", style) + formatManagers(style));
+    lines.add(formatTitle("writer", style) + formatWriterStatus(style));
     addEvents(lines, style, zone);
     lines.add("");
-    lines.add(title("try", style) + attempt());
-    lines.add(title("", style) + program + " explain");
-    lines.add(title("connect", style) + "psql \"" + dsn + "\"");
+    lines.add(formatTitle("try", style) + suggestKillCommand());
+    lines.add(formatTitle("", style) + program + " explain");
+    lines.add(formatTitle("connect", style) + "psql \"" + dsn + "\"");
     return lines;
   }
 
-  private String attempt() {
+  private String suggestKillCommand() {
     return postmaster.isPresent()
         ? "kill -9 %d    # the primary's postmaster".formatted(postmaster.getAsLong())
         : "(the primary is not running now)";
   }
 
-  private String managers(TerminalCapabilities style) {
+  private String formatManagers(TerminalCapabilities style) {
     return status.getManagersList().stream()
-        .map(manager -> manager(manager, style))
+        .map(manager -> formatManager(manager, style))
         .collect(Collectors.joining("  "));
   }
 
-  private static String manager(ManagerStatus manager, TerminalCapabilities style) {
+  private static String formatManager(ManagerStatus manager, TerminalCapabilities style) {
     return switch (manager.getRole()) {
-      case MANAGER_ROLE_LEADER -> style.paint(Tone.STRONG, manager.getId() + " leads");
+      case MANAGER_ROLE_LEADER -> style.colorize(Tone.STRONG, manager.getId() + " leads");
       case MANAGER_ROLE_FOLLOWER -> manager.getId() + " follows";
       case MANAGER_ROLE_WAITING ->
-          style.paint(Tone.UNSETTLED, manager.getId() + " does not take part: primacy managers");
-      case MANAGER_ROLE_UNREACHABLE -> style.paint(Tone.BAD, manager.getId() + " is unreachable");
+          style.colorize(Tone.UNSETTLED, manager.getId() + " does not take part: primacy managers");
+      case MANAGER_ROLE_UNREACHABLE ->
+          style.colorize(Tone.BAD, manager.getId() + " is unreachable");
       case MANAGER_ROLE_UNSPECIFIED, UNRECOGNIZED -> manager.getId();
     };
   }
 
-  private String writer(TerminalCapabilities style) {
+  private String formatWriterStatus(TerminalCapabilities style) {
     return failovers.isEmpty()
         ? "%d rows acknowledged, no write gap yet".formatted(acknowledged)
         : "%d rows acknowledged; last %s"
-            .formatted(acknowledged, sentence(failovers.getLast(), style));
+            .formatted(acknowledged, describeFailover(failovers.getLast(), style));
   }
 
   private void addEvents(List<String> lines, TerminalCapabilities style, ZoneId zone) {
-    List<String> events = HistoryText.of(history, style, zone);
+    List<String> events = HistoryText.format(history, style, zone);
     int from = Math.max(1, events.size() - EVENTS);
     if (history.getOperationsCount() > 0) {
       lines.add("");
@@ -89,25 +90,25 @@ public record PlaygroundView(
     }
   }
 
-  private static String title(String title, TerminalCapabilities style) {
-    return style.paint(Tone.FAINT, title) + " ".repeat(10 - title.length());
+  private static String formatTitle(String title, TerminalCapabilities style) {
+    return style.colorize(Tone.FAINT, title) + " ".repeat(10 - title.length());
   }
 
   /** Returns what the test writer saw of a failover. */
-  public static String sentence(Failover failover, TerminalCapabilities style) {
+  public static String describeFailover(Failover failover, TerminalCapabilities style) {
     int lost = failover.comparison().lost().size();
     String text =
         "write gap %s, %d rows checked, %d lost"
             .formatted(
-                seconds(failover.gap().length().toMillis()),
+                formatSeconds(failover.gap().length().toMillis()),
                 failover.comparison().acknowledged(),
                 lost);
-    return style.paint(lost == 0 ? Tone.GOOD : Tone.BAD, text);
+    return style.colorize(lost == 0 ? Tone.GOOD : Tone.BAD, text);
   }
 
-  private static String seconds(long millis) {
+  private static String formatSeconds(long millis) {
     return millis < 60_000
         ? String.format(Locale.ROOT, "%.2f s", millis / 1000.0)
-        : Amounts.millis(millis);
+        : Amounts.formatMillis(millis);
   }
 }

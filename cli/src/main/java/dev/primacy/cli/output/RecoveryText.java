@@ -12,19 +12,19 @@ public final class RecoveryText {
 
   private RecoveryText() {}
 
-  public static List<String> of(RecoverClusterResponse plan, ZoneId zone) {
+  public static List<String> format(RecoverClusterResponse plan, ZoneId zone) {
     List<String> lines = new ArrayList<>();
     lines.add(
         "%s: %s its record: %s"
             .formatted(
                 plan.getCluster(),
-                agents(plan.getHeardList(), "keeps", "keep"),
+                describeAgents(plan.getHeardList(), "keeps", "keep"),
                 plan.getPrimary().isEmpty()
                     ? "it has no primary yet"
                     : "primary %s, epoch %d".formatted(plan.getPrimary(), plan.getEpoch())));
     if (plan.getMissingCount() > 0) {
-      lines.add("  " + agents(plan.getMissingList(), "does not answer", "do not answer"));
-      lines.add("  " + consequence(plan));
+      lines.add("  " + describeAgents(plan.getMissingList(), "does not answer", "do not answer"));
+      lines.add("  " + describeConsequence(plan));
       if (!isCertain(plan)) {
         lines.add(
             "  This record is from %s. The missing agents may know more; start them if you can."
@@ -36,7 +36,7 @@ public final class RecoveryText {
     return List.copyOf(lines);
   }
 
-  private static String consequence(RecoverClusterResponse plan) {
+  private static String describeConsequence(RecoverClusterResponse plan) {
     String doubt =
         switch (plan.getDoubt()) {
           case RECOVERY_DOUBT_UNSPECIFIED -> "";
@@ -68,13 +68,13 @@ public final class RecoveryText {
     return plan.getDoubt() == RecoveryDoubt.RECOVERY_DOUBT_UNSPECIFIED;
   }
 
-  static String agents(List<String> nodes, String one, String several) {
+  static String describeAgents(List<String> nodes, String one, String several) {
     return nodes.size() == 1
         ? "the agent of %s %s".formatted(nodes.getFirst(), one)
-        : "the agents of %s %s".formatted(and(nodes), several);
+        : "the agents of %s %s".formatted(joinWithAnd(nodes), several);
   }
 
-  private static String and(List<String> names) {
+  private static String joinWithAnd(List<String> names) {
     return names.size() < 2
         ? String.join("", names)
         : String.join(", ", names.subList(0, names.size() - 1)) + " and " + names.getLast();

@@ -17,35 +17,38 @@ public final class RevocationsText {
 
   private RevocationsText() {}
 
-  public static List<String> of(
+  public static List<String> format(
       ListCertificatesResponse list, TerminalCapabilities style, ZoneId zone) {
     List<String> revoked =
         list.getRevocationsList().stream().map(Revocation::getCertificate).toList();
-    Columns seen = new Columns(style, "  ").head("CERTIFICATE", "LAST CALL", "FROM", "REACHES");
+    Columns seen =
+        new Columns(style, "  ").addHeader("CERTIFICATE", "LAST CALL", "FROM", "REACHES");
     for (SeenCertificate each : list.getSeenList()) {
-      seen.row(
+      seen.addRow(
           Cell.of(each.getCertificate()),
-          time(each.getAtMillis(), zone),
+          formatTime(each.getAtMillis(), zone),
           Cell.of(each.getHost()),
           revoked.contains(each.getCertificate())
               ? Cell.of("revoked", Tone.BAD)
               : Cell.of(each.getLimits()));
     }
-    Columns revocations = new Columns(style, "  ").head("CERTIFICATE", "REVOKED", "BY");
+    Columns revocations = new Columns(style, "  ").addHeader("CERTIFICATE", "REVOKED", "BY");
     for (Revocation each : list.getRevocationsList()) {
-      revocations.row(
-          Cell.of(each.getCertificate()), time(each.getAtMillis(), zone), Cell.of(each.getBy()));
+      revocations.addRow(
+          Cell.of(each.getCertificate()),
+          formatTime(each.getAtMillis(), zone),
+          Cell.of(each.getBy()));
     }
     List<String> lines = new ArrayList<>();
     lines.add(
-        style.paint(Tone.STRONG, "seen by %s since its start".formatted(list.getAnsweredBy())));
-    lines.addAll(list.getSeenCount() == 0 ? List.of("  none") : seen.lines());
+        style.colorize(Tone.STRONG, "seen by %s since its start".formatted(list.getAnsweredBy())));
+    lines.addAll(list.getSeenCount() == 0 ? List.of("  none") : seen.render());
     lines.add("");
-    lines.add(style.paint(Tone.STRONG, "revoked"));
-    lines.addAll(revoked.isEmpty() ? List.of("  none") : revocations.lines());
+    lines.add(style.colorize(Tone.STRONG, "revoked"));
+    lines.addAll(revoked.isEmpty() ? List.of("  none") : revocations.render());
     for (String forgotten : list.getNotInLogList()) {
       lines.add(
-          style.paint(
+          style.colorize(
               Tone.BAD,
               "%s remembers a revocation that is not in its Raft log, so other managers may accept that certificate; repeat it: primacy cert revoke %s"
                   .formatted(list.getAnsweredBy(), forgotten)));
@@ -53,7 +56,7 @@ public final class RevocationsText {
     return List.copyOf(lines);
   }
 
-  private static Cell time(long millis, ZoneId zone) {
+  private static Cell formatTime(long millis, ZoneId zone) {
     return Cell.of(HistoryText.TIME.format(Instant.ofEpochMilli(millis).atZone(zone)));
   }
 }

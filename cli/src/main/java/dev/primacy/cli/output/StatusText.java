@@ -61,18 +61,18 @@ public final class StatusText {
     this.style = style;
   }
 
-  public static List<String> of(StatusResponse status, TerminalCapabilities style) {
-    return of(status, style, false);
+  public static List<String> format(StatusResponse status, TerminalCapabilities style) {
+    return format(status, style, false);
   }
 
   /**
    * @param isForScreen whether to shorten a long table of clusters, so that its top stays in sight
    */
-  public static List<String> of(
+  public static List<String> format(
       StatusResponse status, TerminalCapabilities style, boolean isForScreen) {
     StatusText text = new StatusText(style);
     if (status.getSummariesCount() > 0) {
-      text.lines.addAll(ClusterTableText.of(status, style, isForScreen));
+      text.lines.addAll(ClusterTableText.format(status, style, isForScreen));
     } else if (status.getClustersCount() == 0 && !NO_LEADER.isIn(status.getDiagnosticsList())) {
       text.lines.add("no cluster yet; to create one: primacy cluster create NAME");
       text.lines.add("");
@@ -80,11 +80,11 @@ public final class StatusText {
     status
         .getClustersList()
         .forEach(cluster -> text.addCluster(cluster, status.getDiagnosticsList()));
-    text.lines.addAll(ManagersText.of(status, style));
+    text.lines.addAll(ManagersText.format(status, style));
     if (status.getInsecureNetwork()) {
       text.lines.add("");
       text.lines.add(
-          style.paint(Tone.UNSETTLED, "The managers communicate without TLS, as configured."));
+          style.colorize(Tone.UNSETTLED, "The managers communicate without TLS, as configured."));
     }
     return List.copyOf(text.lines);
   }
@@ -99,20 +99,20 @@ public final class StatusText {
   }
 
   private void addCluster(ClusterStatus cluster, List<Diagnostic> ofManagers) {
-    lines.add(head(cluster, ofManagers));
+    lines.add(formatHeadline(cluster, ofManagers));
     if (!ObservedClusterDiagnostics.isObserved(cluster)) {
-      lines.add("  " + durability(cluster));
+      lines.add("  " + describeDurability(cluster));
     }
     addDiagnostics(cluster, each -> each.getSeverity() != SEVERITY_OK && each.getNodesCount() == 0);
     addDiagnostics(cluster, FAILOVER_READY::matches);
     if (cluster.getNodesCount() > 0) {
       Columns columns =
           new Columns(style, "  ")
-              .head(
+              .addHeader(
                   "NODE", "ADDRESS", "ROLE", "STATE", "TL", "LSN", "LAG", "TIME", "PG", "FREE",
                   "VERDICT");
-      cluster.getNodesList().forEach(node -> columns.row(cells(cluster, node)));
-      lines.addAll(columns.lines());
+      cluster.getNodesList().forEach(node -> columns.addRow(buildCells(cluster, node)));
+      lines.addAll(columns.render());
       cluster.getNodesList().forEach(this::addActivity);
     }
     addDiagnostics(cluster, each -> each.getSeverity() != SEVERITY_OK && each.getNodesCount() > 0);
@@ -126,33 +126,33 @@ public final class StatusText {
         .forEach(each -> lines.addAll(DiagnosticText.formatForStatus(each, "", style)));
   }
 
-  private String head(ClusterStatus cluster, List<Diagnostic> ofManagers) {
+  private String formatHeadline(ClusterStatus cluster, List<Diagnostic> ofManagers) {
     String begun =
         cluster.getBegunEpoch() > cluster.getEpoch()
             ? ", epoch %d begun".formatted(cluster.getBegunEpoch())
             : "";
     return "%s  epoch %d%s  %s  %s"
         .formatted(
-            style.paint(Tone.STRONG, cluster.getName()),
+            style.colorize(Tone.STRONG, cluster.getName()),
             cluster.getEpoch(),
             begun,
             formatHealth(cluster, ofManagers),
-            primary(cluster));
+            describePrimary(cluster));
   }
 
-  private String primary(ClusterStatus cluster) {
+  private String describePrimary(ClusterStatus cluster) {
     if (cluster.getPrimary().isEmpty()) {
       return ObservedClusterDiagnostics.isObserved(cluster) ? "primary unknown" : "no primary yet";
     }
     if (cluster.getPhase() != Phase.PHASE_CHOOSING_PRIMARY
         && cluster.getPhase() != Phase.PHASE_PROMOTING) {
-      return "primary " + style.paint(Tone.STRONG, cluster.getPrimary());
+      return "primary " + style.colorize(Tone.STRONG, cluster.getPrimary());
     }
     return cluster.getNodesList().stream()
         .filter(node -> node.getRole() == Role.ROLE_PRIMARY)
         .findFirst()
         .map(node ->
-            "primary %s, not confirmed yet".formatted(style.paint(Tone.STRONG, node.getName())))
+            "primary %s, not confirmed yet".formatted(style.colorize(Tone.STRONG, node.getName())))
         .orElse("no primary, was " + cluster.getPrimary());
   }
 
@@ -160,25 +160,27 @@ public final class StatusText {
   private String formatHealth(ClusterStatus cluster, List<Diagnostic> ofManagers) {
     List<Diagnostic> found = cluster.getDiagnosticsList();
     if (NO_LEADER.isIn(ofManagers)) {
-      return style.paint(Tone.BAD, NO_FAILOVER);
+      return style.colorize(Tone.BAD, NO_FAILOVER);
     }
     if (PauseDiagnostics.isPaused(cluster)) {
-      return style.paint(Tone.UNSETTLED, "paused");
+      return style.colorize(Tone.UNSETTLED, "paused");
     }
     if (cluster.getPhase() != Phase.PHASE_STEADY
         || Stream.concat(ofManagers.stream(), found.stream()).noneMatch(Diagnostics::isProblem)) {
-      return style.paint(EnumText.tone(cluster.getPhase()), EnumText.of(cluster.getPhase()));
+      return style.colorize(
+          EnumText.chooseTone(cluster.getPhase()), EnumText.describe(cluster.getPhase()));
     }
     if (COMMITS_WAIT.isIn(found)) {
-      return style.paint(Tone.BAD, WRITES_HANG);
+      return style.colorize(Tone.BAD, WRITES_HANG);
     }
     if (NO_PRIMARY.isIn(found)) {
-      return style.paint(Tone.BAD, "primary failed");
+      return style.colorize(Tone.BAD, "primary failed");
     }
-    return style.paint(Tone.BAD, FAILOVER_IMPOSSIBLE.isIn(found) ? NO_FAILOVER : NEEDS_ATTENTION);
+    return style.colorize(
+        Tone.BAD, FAILOVER_IMPOSSIBLE.isIn(found) ? NO_FAILOVER : NEEDS_ATTENTION);
   }
 
-  private static String durability(ClusterStatus cluster) {
+  private static String describeDurability(ClusterStatus cluster) {
     Durability durability = cluster.getDurability();
     String pending =
         durability.getPendingCount() == 0
@@ -208,21 +210,24 @@ public final class StatusText {
             pending);
   }
 
-  private Cell[] cells(ClusterStatus cluster, NodeStatus node) {
+  private Cell[] buildCells(ClusterStatus cluster, NodeStatus node) {
     boolean isPrimary = node.getRole() == Role.ROLE_PRIMARY;
     boolean isSilent = node.getState().equals("silent");
     return new Cell[] {
       Cell.of(node.getName(), isPrimary ? Tone.STRONG : Tone.PLAIN),
       Cell.of(node.getAddress()),
-      Cell.of(EnumText.of(node.getRole()), isPrimary ? Tone.STRONG : Tone.PLAIN),
-      Cell.of(state(node), EnumText.stateTone(node.getState())),
-      Cell.number(known(node.getTimeline() == 0 ? "" : "" + node.getTimeline())),
-      Cell.number(known(node.getLsn())),
-      Cell.number(known(node.hasLagBytes() ? Amounts.bytes(node.getLagBytes()) : "")),
-      Cell.number(known(node.hasLagMillis() ? Amounts.millis(node.getLagMillis()) : "")),
-      Cell.number(known(isSilent ? "" : node.getDetails().getServerVersion())),
-      Cell.number(known(isSilent ? "" : formatFreeSpace(node.getDetails().getDisksList()))),
-      verdict(cluster, node)
+      Cell.of(EnumText.describe(node.getRole()), isPrimary ? Tone.STRONG : Tone.PLAIN),
+      Cell.of(describeState(node), EnumText.chooseStateTone(node.getState())),
+      Cell.ofNumber(formatOrUnknown(node.getTimeline() == 0 ? "" : "" + node.getTimeline())),
+      Cell.ofNumber(formatOrUnknown(node.getLsn())),
+      Cell.ofNumber(
+          formatOrUnknown(node.hasLagBytes() ? Amounts.formatBytes(node.getLagBytes()) : "")),
+      Cell.ofNumber(
+          formatOrUnknown(node.hasLagMillis() ? Amounts.formatMillis(node.getLagMillis()) : "")),
+      Cell.ofNumber(formatOrUnknown(isSilent ? "" : node.getDetails().getServerVersion())),
+      Cell.ofNumber(
+          formatOrUnknown(isSilent ? "" : formatFreeSpace(node.getDetails().getDisksList()))),
+      buildVerdictCell(cluster, node)
     };
   }
 
@@ -232,19 +237,19 @@ public final class StatusText {
         .min(
             Comparator.comparingDouble(disk -> (double) disk.getFreeBytes() / disk.getTotalBytes()))
         .map(disk ->
-            Amounts.bytes(disk.getFreeBytes())
+            Amounts.formatBytes(disk.getFreeBytes())
                 + (disks.size() > 1 ? " (" + disk.getContent() + ")" : ""))
         .orElse("");
   }
 
-  private static String state(NodeStatus node) {
+  private static String describeState(NodeStatus node) {
     return node.getState().equals("streaming") && !node.getUpstream().isEmpty()
         ? "streaming from " + node.getUpstream()
         : node.getState().replace('_', ' ');
   }
 
   /** A primary is "healthy" only if commits work, and a standby only if it could take over. */
-  private static Cell verdict(ClusterStatus cluster, NodeStatus node) {
+  private static Cell buildVerdictCell(ClusterStatus cluster, NodeStatus node) {
     // A server that an operator has stopped has not crashed.
     if ((node.getTakeoverObstacle() == TakeoverObstacle.TAKEOVER_OBSTACLE_PAUSED
             && !node.getObserved())
@@ -279,11 +284,11 @@ public final class StatusText {
         return Cell.of("not streaming", Tone.UNSETTLED);
       }
     }
-    return Cell.of(EnumText.of(node.getVerdict()), EnumText.tone(node.getVerdict()));
+    return Cell.of(EnumText.describe(node.getVerdict()), EnumText.chooseTone(node.getVerdict()));
   }
 
-  private String known(String text) {
-    return text.isEmpty() ? style.unknown() : text;
+  private String formatOrUnknown(String text) {
+    return text.isEmpty() ? style.unknownSymbol() : text;
   }
 
   /** Returns the obstacle in a few words, for a table. */
@@ -306,7 +311,10 @@ public final class StatusText {
     if (node.getRebuild() != RebuildReason.REBUILD_REASON_UNSPECIFIED) {
       lines.add(
           "  %s is being rebuilt: %s%s"
-              .formatted(node.getName(), OperationProblemText.of(node.getRebuild()), copied(node)));
+              .formatted(
+                  node.getName(),
+                  OperationProblemText.describe(node.getRebuild()),
+                  describeCopyProgress(node)));
     }
     if (!node.getState().equals("silent")) {
       for (String address : node.getDetails().getVirtualIpsList()) {
@@ -316,36 +324,36 @@ public final class StatusText {
   }
 
   /** Returns the progress of a clone or a rewind as the end of a sentence; empty if none runs. */
-  public static String copied(NodeStatus node) {
+  public static String describeCopyProgress(NodeStatus node) {
     if (!node.getDetails().hasCopying() || node.getState().equals("silent")) {
       return "";
     }
     Copying copy = node.getDetails().getCopying();
     if (copy.getMethod().isEmpty()) {
-      return amount(copy);
+      return describeCopiedAmount(copy);
     }
     if (copy.getTotalBytes() > 0) {
-      return ", " + copy.getMethod() + amount(copy);
+      return ", " + copy.getMethod() + describeCopiedAmount(copy);
     }
     return ", "
         + copy.getMethod()
         + (copy.getDoneBytes() > 0
-            ? ", %s so far".formatted(Amounts.bytes(copy.getDoneBytes()))
+            ? ", %s so far".formatted(Amounts.formatBytes(copy.getDoneBytes()))
             : "");
   }
 
-  private static String amount(Copying copy) {
+  private static String describeCopiedAmount(Copying copy) {
     if (copy.getDoneBytes() >= copy.getTotalBytes()) {
       return ", all %s copied; checking them and writing them to disk"
-          .formatted(Amounts.bytes(copy.getDoneBytes()));
+          .formatted(Amounts.formatBytes(copy.getDoneBytes()));
     }
     return ", %s of %s copied (%d%%)%s"
         .formatted(
-            Amounts.bytes(copy.getDoneBytes()),
-            Amounts.bytes(copy.getTotalBytes()),
+            Amounts.formatBytes(copy.getDoneBytes()),
+            Amounts.formatBytes(copy.getTotalBytes()),
             100 * copy.getDoneBytes() / copy.getTotalBytes(),
             copy.hasMillisLeft()
-                ? ", about %s left".formatted(Amounts.millis(copy.getMillisLeft()))
+                ? ", about %s left".formatted(Amounts.formatMillis(copy.getMillisLeft()))
                 : "");
   }
 }

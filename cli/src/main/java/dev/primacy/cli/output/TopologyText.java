@@ -23,14 +23,14 @@ public final class TopologyText {
 
   private TopologyText() {}
 
-  public static List<String> of(List<Topology> clusters, TerminalCapabilities style) {
+  public static List<String> format(List<Topology> clusters, TerminalCapabilities style) {
     Columns columns =
         new Columns(style, "")
-            .head("CLUSTER", "EPOCH", "REVISION", "NODE", "ADDRESS", "ROLE", "READS", "LAG");
+            .addHeader("CLUSTER", "EPOCH", "REVISION", "NODE", "ADDRESS", "ROLE", "READS", "LAG");
     for (Topology topology : clusters) {
-      topology.getNodesList().forEach(node -> columns.row(cells(topology, node, style)));
+      topology.getNodesList().forEach(node -> columns.addRow(buildCells(topology, node, style)));
     }
-    List<String> lines = new ArrayList<>(columns.lines());
+    List<String> lines = new ArrayList<>(columns.render());
     clusters.stream()
         .filter(t -> t.getPhase() == Phase.PHASE_OBSERVING)
         .forEach(t ->
@@ -40,27 +40,29 @@ public final class TopologyText {
     return lines;
   }
 
-  private static Cell[] cells(Topology topology, TopologyNode node, TerminalCapabilities style) {
+  private static Cell[] buildCells(
+      Topology topology, TopologyNode node, TerminalCapabilities style) {
     boolean isPrimary = node.getRole() == Role.ROLE_PRIMARY;
     return new Cell[] {
       Cell.of(topology.getCluster()),
-      Cell.number("" + topology.getEpoch()),
-      Cell.number("" + topology.getRevision()),
+      Cell.ofNumber("" + topology.getEpoch()),
+      Cell.ofNumber("" + topology.getRevision()),
       Cell.of(node.getName()),
       Cell.of(node.getAddress()),
-      Cell.of(EnumText.of(node.getRole()), isPrimary ? Tone.STRONG : Tone.PLAIN),
+      Cell.of(EnumText.describe(node.getRole()), isPrimary ? Tone.STRONG : Tone.PLAIN),
       Cell.of(node.getMayServeReads() ? "yes" : "no"),
-      Cell.number(node.hasLagBytes() ? Amounts.bytes(node.getLagBytes()) : style.unknown())
+      Cell.ofNumber(
+          node.hasLagBytes() ? Amounts.formatBytes(node.getLagBytes()) : style.unknownSymbol())
     };
   }
 
   /** Returns one line for one change, as {@code --watch} prints it. */
-  public static String line(Topology topology, TerminalCapabilities style) {
+  public static String formatLine(Topology topology, TerminalCapabilities style) {
     String primary =
         topology.hasPrimary()
             ? "primary %s at %s%s"
                 .formatted(
-                    style.paint(Tone.STRONG, topology.getPrimary().getNode()),
+                    style.colorize(Tone.STRONG, topology.getPrimary().getNode()),
                     topology.getPrimary().getAddress(),
                     topology.getPrimary().getCertain() ? "" : " (may be replaced)")
             : "no primary yet";
@@ -75,7 +77,8 @@ public final class TopologyText {
             topology.getCluster(),
             topology.getEpoch(),
             topology.getRevision(),
-            style.paint(EnumText.tone(topology.getPhase()), EnumText.of(topology.getPhase())),
+            style.colorize(
+                EnumText.chooseTone(topology.getPhase()), EnumText.describe(topology.getPhase())),
             primary,
             reads);
   }

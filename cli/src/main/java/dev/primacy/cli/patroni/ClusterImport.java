@@ -38,34 +38,34 @@ final class ClusterImport {
     this.shared = shared;
     this.host = host;
     this.remarks = remarks;
-    long ttl = shared.takeNumber("ttl", 30);
-    failover(ttl + "s");
-    watchdog();
+    long ttl = shared.consumeNumber("ttl", 30);
+    importFailoverSettings(ttl + "s");
+    importWatchdog();
     fitDelayToFence(ttl);
-    restoreCommand();
-    cloneMethods();
-    parameters();
-    lines("postgresql.pg_hba", ConfigurationKeys.HBA);
-    lines("postgresql.pg_ident", ConfigurationKeys.IDENT);
+    importRestoreCommand();
+    importCloneMethods();
+    importParameters();
+    importLines("postgresql.pg_hba", ConfigurationKeys.HBA);
+    importLines("postgresql.pg_ident", ConfigurationKeys.IDENT);
   }
 
   String yaml() {
-    return document.yaml();
+    return document.toYaml();
   }
 
-  private void failover(String ttl) {
+  private void importFailoverSettings(String ttl) {
     set("ttl", ConfigurationKeys.DELAY, ttl);
 
-    String names = take(PARAMETERS + ".synchronous_standby_names").orElse("");
-    if (shared.takeSwitch("synchronous_mode")) {
-      boolean isStrict = shared.takeSwitch("synchronous_mode_strict");
+    String names = consume(PARAMETERS + ".synchronous_standby_names").orElse("");
+    if (shared.consumeBoolean("synchronous_mode")) {
+      boolean isStrict = shared.consumeBoolean("synchronous_mode_strict");
       set(
           "synchronous_node_count",
           ConfigurationKeys.STANDBYS,
-          Long.toString(Math.max(1, shared.takeNumber("synchronous_node_count", 1))));
+          Long.toString(Math.max(1, shared.consumeNumber("synchronous_node_count", 1))));
       set("ttl", ConfigurationKeys.FALLBACK, isStrict ? "never" : ttl);
       if (!isStrict) {
-        remarks.differs(
+        remarks.addDifference(
             "synchronous_mode",
             "is not strict, so commits go on without standbys after "
                 + ttl
@@ -76,7 +76,7 @@ final class ClusterImport {
       String key = PARAMETERS + ".synchronous_standby_names";
       set(key, ConfigurationKeys.STANDBYS, count.lookingAt() ? count.group(1) : "1");
       set(key, ConfigurationKeys.FALLBACK, "never");
-      remarks.differs(
+      remarks.addDifference(
           key,
           "became synchronous.standbys, for which any standby counts; to leave one out, set agent.tags.acknowledge: false");
     } else {
@@ -84,21 +84,21 @@ final class ClusterImport {
       set(
           "maximum_lag_on_failover",
           ConfigurationKeys.MAX_LAG_LAST_SEEN,
-          shared.take("maximum_lag_on_failover").orElse("1MB"));
-      remarks.differs(
+          shared.consume("maximum_lag_on_failover").orElse("1MB"));
+      remarks.addDifference(
           "synchronous_mode",
           "is off, so an automatic failover can lose the last commits, as before. It waits for the old primary's lease, which is about half as long again as failover.delay. To lose nothing, write synchronous.standbys: 1 and remove failover.max_lag_last_seen");
     }
-    synchronousCommit();
+    importSynchronousCommit();
   }
 
   /** Patroni's default is to use /dev/watchdog if it can. */
-  private void watchdog() {
+  private void importWatchdog() {
     boolean isNamed = local.has("watchdog");
-    String mode = local.take("watchdog.mode").orElse("automatic");
-    String device = local.take("watchdog.device").orElse("/dev/watchdog");
+    String mode = local.consume("watchdog.mode").orElse("automatic");
+    String device = local.consume("watchdog.device").orElse("/dev/watchdog");
     boolean isRequired = mode.matches("(?i)required?");
-    boolean isAsync = document.text(ConfigurationKeys.STANDBYS).equals("0");
+    boolean isAsync = document.getText(ConfigurationKeys.STANDBYS).equals("0");
     if (!(isRequired || mode.matches("(?i)auto(matic)?")) || !(isNamed || isAsync)) {
       return;
     }
@@ -108,7 +108,7 @@ final class ClusterImport {
     } else {
       host.file().put("agent.watchdog.optional", true);
     }
-    remarks.differs(
+    remarks.addDifference(
         "watchdog",
         isAsync
             ? "became agent.watchdog. A failover waits for it only with failover.fence: watchdog, which mode: required sets; see docs/guides/fencing.md"
@@ -117,50 +117,51 @@ final class ClusterImport {
 
   /** A failover that relies on a watchdog takes about four times the delay, and 11 s more. */
   private void fitDelayToFence(long ttl) {
-    if (document.text(ConfigurationKeys.STANDBYS).equals("0")
-        && document.text(ConfigurationKeys.FENCE).equals("watchdog")) {
+    if (document.getText(ConfigurationKeys.STANDBYS).equals("0")
+        && document.getText(ConfigurationKeys.FENCE).equals("watchdog")) {
       set("ttl", ConfigurationKeys.DELAY, Math.max(1, ttl / 4) + "s");
-      remarks.differs(
+      remarks.addDifference(
           "ttl",
           "a quarter of it became failover.delay, because a failover also waits for the watchdog: about 10 s longer than ttl in all. A shorter stall than before can stop the primary or reset its host; if your hosts stall, raise failover.delay");
     } else {
-      remarks.differs(
+      remarks.addDifference(
           "ttl",
           "became failover.delay, so a silent primary is waited for as long as before; Primacy allows much less: docs/guides/failover-settings.md");
     }
   }
 
-  private void synchronousCommit() {
+  private void importSynchronousCommit() {
     String key = PARAMETERS + ".synchronous_commit";
-    String level = take(key).orElse("on");
+    String level = consume(key).orElse("on");
     if (level.equalsIgnoreCase("remote_apply")) {
       set(key, ConfigurationKeys.REMOTE_APPLY, "true");
     } else if (!level.matches("(?i)on|true|yes|1")) {
-      remarks.lost(
+      remarks.addUnsupported(
           key,
           "Primacy sets it to on, so commits take longer; lower it only for roles whose commits may be lost: ALTER ROLE ... SET");
     }
   }
 
-  private void restoreCommand() {
+  private void importRestoreCommand() {
     for (String key :
         List.of(PARAMETERS + ".restore_command", "postgresql.recovery_conf.restore_command")) {
-      take(key)
+      consume(key)
           .filter(command -> !command.isBlank())
           .ifPresent(command -> set(key, ConfigurationKeys.RESTORE_COMMAND, command));
     }
   }
 
-  private void cloneMethods() {
+  private void importCloneMethods() {
     String methods =
-        take("postgresql.create_replica_methods")
-            .or(() -> take("postgresql.create_replica_method"))
+        consume("postgresql.create_replica_methods")
+            .or(() -> consume("postgresql.create_replica_method"))
             .orElse("basebackup");
     Stream.of(methods.split(","))
         .filter(method -> method.matches("[\\w-]+") && !method.equals("basebackup"))
-        .forEach(method -> cloneMethod("postgresql." + method, methods.startsWith("basebackup")));
+        .forEach(
+            method -> importCloneMethod("postgresql." + method, methods.startsWith("basebackup")));
     String rate = "postgresql.basebackup.max-rate";
-    take(rate)
+    consume(rate)
         .ifPresent(value ->
             set(
                 rate,
@@ -168,64 +169,66 @@ final class ClusterImport {
                 value.replaceFirst("(?<=\\d)$", "k") + "B"));
   }
 
-  private void cloneMethod(String section, boolean isAfterBaseBackup) {
+  private void importCloneMethod(String section, boolean isAfterBaseBackup) {
     String key = section + ".command";
-    String command = take(key).orElse("");
-    Optional<String> ours = intoOtherDirectory(command);
+    String command = consume(key).orElse("");
+    Optional<String> ours = rewriteTargetDirectory(command);
     if (command.endsWith("/pg_clonecluster_patroni")) {
-      remarks.needless(key, "the agent runs pg_basebackup itself");
+      remarks.addNeedless(key, "the agent runs pg_basebackup itself");
     } else if (ours.isPresent()
         && !isAfterBaseBackup
-        && document.text(ConfigurationKeys.CLONE_COMMAND).isEmpty()) {
+        && document.getText(ConfigurationKeys.CLONE_COMMAND).isEmpty()) {
       set(key, ConfigurationKeys.CLONE_COMMAND, ours.get());
-      remarks.differs(
+      remarks.addDifference(
           key,
           "became clone.command, which restores into %d instead of the data directory; see docs/guides/standbys.md");
     } else {
-      remarks.lost(
+      remarks.addUnsupported(
           key,
           "Primacy tries one clone.command, which must restore into %d, and then pg_basebackup; see docs/guides/standbys.md");
     }
     for (PatroniFile file : List.of(local, shared)) {
-      file.takeSection(section).rest().stream()
+      file.consumeSection(section).listUnconsumedKeys().stream()
           .filter(option -> !option.equals("command"))
           .forEach(option ->
-              remarks.needless(
+              remarks.addNeedless(
                   section + "." + option,
                   "clone.command gets no further options; write those that it needs into it"));
     }
   }
 
   /** Only known programs are rewritten: a script might restore over the real data directory. */
-  private Optional<String> intoOtherDirectory(String command) {
+  private Optional<String> rewriteTargetDirectory(String command) {
     String plain = command.replace("%", "%%");
     if (plain.matches("\\S*pgbackrest( [^;&|<>$`]*)? restore\\b[^;&|<>$`]*")) {
       return Optional.of(plain.replaceAll(" --(pg1?|db)-path[= ]\\S+", "") + " --pg1-path=\"%d\"");
     }
     String moved =
         plain.replaceAll(
-            "(?<=[ =])" + Pattern.quote(host.file().text("agent.postgres.data_dir")) + "/?(?= |$)",
+            "(?<=[ =])"
+                + Pattern.quote(host.file().getText("agent.postgres.data_dir"))
+                + "/?(?= |$)",
             "\"%d\"");
     return Optional.of(moved)
         .filter(
             _ -> !moved.equals(plain) && plain.matches("\\S*(wal-g|pg_probackup\\S*) [^;&|<>$`]*"));
   }
 
-  private void parameters() {
-    Map<String, String> ofCluster = parametersOf(shared, "");
+  private void importParameters() {
+    Map<String, String> ofCluster = readParameters(shared, "");
     ofCluster
         .entrySet()
         .removeIf(one ->
             !accepts(
                 PARAMETERS + "." + one.getKey(),
                 Setting.of(ConfigurationKeys.PARAMETERS + one.getKey(), one.getValue())));
-    Map<String, String> ofHost = parametersOf(local, ONLY_SHARED);
+    Map<String, String> ofHost = readParameters(local, ONLY_SHARED);
     String delay = "postgresql.recovery_conf.recovery_min_apply_delay";
     local
-        .take(delay)
+        .consume(delay)
         .ifPresent(value -> {
           ofHost.put("recovery_min_apply_delay", value);
-          remarks.differs(
+          remarks.addDifference(
               delay,
               "a delayed standby should be a fourth node, with agent.tags.acknowledge: false; see docs/reference/postgresql.md");
         });
@@ -240,38 +243,40 @@ final class ClusterImport {
   /**
    * @param ignored matches the names that Patroni does not take from this file
    */
-  private Map<String, String> parametersOf(PatroniFile file, String ignored) {
+  private Map<String, String> readParameters(PatroniFile file, String ignored) {
     Map<String, String> parameters = new TreeMap<>();
     for (String key :
-        file.rest().stream().filter(key -> key.startsWith(PARAMETERS + ".")).toList()) {
+        file.listUnconsumedKeys().stream()
+            .filter(key -> key.startsWith(PARAMETERS + "."))
+            .toList()) {
       String name = key.substring(PARAMETERS.length() + 1).toLowerCase(Locale.ROOT);
-      String value = file.takeRequired(key);
+      String value = file.consumeRequired(key);
       if (name.matches("listen_addresses|port|cluster_name|hot_standby|wal_log_hints|" + ignored)) {
-        remarks.needless(
+        remarks.addNeedless(
             key, "Patroni ignores it in this place; the server keeps its present value");
       } else if (name.matches("wal_keep_segments|stats_temp_directory")) {
-        remarks.needless(key, "PostgreSQL 15 and later have no such parameter");
+        remarks.addNeedless(key, "PostgreSQL 15 and later have no such parameter");
       } else if (value.isBlank()) {
-        remarks.needless(key, "is empty, and stays so in postgresql.conf");
+        remarks.addNeedless(key, "is empty, and stays so in postgresql.conf");
       } else {
         parameters.put(
             name, name.equals("wal_level") ? value.replace("hot_standby", "replica") : value);
       }
     }
-    host.refused(parameters)
+    host.findRefusedParameters(parameters)
         .forEach((name, why) -> {
           parameters.remove(name);
-          remarks.lost(PARAMETERS + "." + name, why);
+          remarks.addUnsupported(PARAMETERS + "." + name, why);
         });
     for (String path : List.of("data_directory", "config_file")) {
       if (parameters.remove(path) != null) {
-        remarks.needless(PARAMETERS + "." + path, "each host's primacy.yaml names its own path");
+        remarks.addNeedless(PARAMETERS + "." + path, "each host's primacy.yaml names its own path");
       }
     }
     ConfigurationKeys.adviseOnWalSenders(parameters, USUAL_STANDBYS)
-        .ifPresent(advice -> remarks.differs(PARAMETERS + ".max_wal_senders", advice));
+        .ifPresent(advice -> remarks.addDifference(PARAMETERS + ".max_wal_senders", advice));
     if (parameters.containsKey("ssl_cert_file")) {
-      remarks.differs(
+      remarks.addDifference(
           PARAMETERS + ".ssl_cert_file",
           "standbys will verify this certificate, so it needs the host of connect_address, and its CA in ssl_ca_file; see docs/guides/security.md");
     }
@@ -279,10 +284,10 @@ final class ClusterImport {
   }
 
   /** Carries all lines or none, because the first line that matches decides. */
-  private void lines(String key, String ours) {
-    List<String> ofCluster = shared.takeList(key);
+  private void importLines(String key, String ours) {
+    List<String> ofCluster = shared.consumeList(key);
     List<String> lines =
-        (local.has(key) ? local.takeList(key) : ofCluster)
+        (local.has(key) ? local.consumeList(key) : ofCluster)
             .stream()
                 .map(String::strip)
                 .filter(line -> !line.isEmpty() && !line.startsWith("#"))
@@ -292,17 +297,17 @@ final class ClusterImport {
     }
     if (local.has(PARAMETERS + "." + ours + "_file")
         || shared.has(PARAMETERS + "." + ours + "_file")) {
-      remarks.needless(
+      remarks.addNeedless(
           key,
           "Patroni ignores it, because a parameter names another file; that file stays in force");
-    } else if (!problems(new Setting(ours, lines, "")).isEmpty()) {
-      remarks.lost(
+    } else if (!findProblems(new Setting(ours, lines, "")).isEmpty()) {
+      remarks.addUnsupported(
           key,
           "has a line that Primacy does not take, such as one with trust; all lines stay in force in the server's own file, so edit them there");
     } else if (local.has(key)) {
       host.file().put("agent.postgres." + ours, lines);
       if (!ofCluster.isEmpty()) {
-        remarks.lost(
+        remarks.addUnsupported(
             key + " of show-config",
             "this host's lines replace it in Patroni, but Primacy would apply both; use a cluster.yaml without "
                 + ours);
@@ -312,9 +317,9 @@ final class ClusterImport {
     }
   }
 
-  private Optional<String> take(String key) {
-    Optional<String> ofCluster = shared.take(key);
-    return local.take(key).or(() -> ofCluster);
+  private Optional<String> consume(String key) {
+    Optional<String> ofCluster = shared.consume(key);
+    return local.consume(key).or(() -> ofCluster);
   }
 
   private void set(String theirs, String key, String value) {
@@ -324,15 +329,15 @@ final class ClusterImport {
   }
 
   private boolean accepts(String theirs, Setting setting) {
-    List<String> problems = problems(setting);
+    List<String> problems = findProblems(setting);
     problems.forEach(problem ->
-        remarks.lost(
+        remarks.addUnsupported(
             theirs, problem.replace("'" + setting.values().getFirst() + "'", "the value")));
     return problems.isEmpty();
   }
 
   /** Returns what the managers would say. */
-  private static List<String> problems(Setting setting) {
+  private static List<String> findProblems(Setting setting) {
     return new ConfigurationEdit(List.of(setting), List.of(), false)
                 .applyTo(ClusterConfiguration.DEFAULT, false)
             instanceof ConfigurationEdit.Result.Invalid(List<String> problems, _)

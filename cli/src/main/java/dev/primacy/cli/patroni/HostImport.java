@@ -45,35 +45,35 @@ final class HostImport {
     return file;
   }
 
-  boolean isCalled(String host) {
-    return ownNames.contains(host) || ownNames.contains(firstLabel(host));
+  boolean hasHostName(String host) {
+    return ownNames.contains(host) || ownNames.contains(stripDomain(host));
   }
 
-  private static String firstLabel(String host) {
+  private static String stripDomain(String host) {
     return host.matches("[0-9.]+") ? host : host.replaceFirst("\\..*", "");
   }
 
   /** Takes the names of the options; empty if Patroni's are to be used. */
-  void names(String cluster, String node) {
-    file.put("agent.cluster", name("scope", cluster, "--name"));
-    file.put("agent.node", name("name", node, "--node"));
+  void importNames(String cluster, String node) {
+    file.put("agent.cluster", chooseName("scope", cluster, "--name"));
+    file.put("agent.node", chooseName("name", node, "--node"));
     file.put("agent.state_dir", "/var/lib/primacy/agent");
-    ownNames.add(file.text("agent.node"));
+    ownNames.add(file.getText("agent.node"));
     local.peek("name").ifPresent(name -> ownNames.add(name));
   }
 
-  private String name(String key, String given, String option) {
-    String theirs = local.take(key).orElse("");
-    String name = given.isEmpty() ? asName(theirs) : given;
+  private String chooseName(String key, String given, String option) {
+    String theirs = local.consume(key).orElse("");
+    String name = given.isEmpty() ? sanitizeName(theirs) : given;
     if (!Names.isName(name)) {
       // Names that are cut off might be the same on two hosts.
-      throw local.wrong(
+      throw local.buildKeyFailure(
           key,
           "needs a name of 1 to %d small letters, digits and hyphens in its place; give one with %s"
               .formatted(LONGEST_NAME, option));
     }
     if (given.isEmpty() && !name.equals(theirs)) {
-      remarks.differs(
+      remarks.addDifference(
           key,
           "became %s, because a name has only small letters, digits and hyphens; to choose another: %s"
               .formatted(name, option));
@@ -81,47 +81,48 @@ final class HostImport {
     return name;
   }
 
-  private static String asName(String text) {
+  private static String sanitizeName(String text) {
     return text.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9-]+", "-").replaceFirst("^-+", "");
   }
 
-  void server() {
-    String listen = withPort(local.takeRequired("postgresql.listen"));
+  void importServer() {
+    String listen = addDefaultPort(local.consumeRequired("postgresql.listen"));
     Address address =
-        address(
+        parseAddress(
             "postgresql.connect_address",
             local
-                .take("postgresql.connect_address")
-                .map(HostImport::withPort)
+                .consume("postgresql.connect_address")
+                .map(HostImport::addDefaultPort)
                 .orElse(listen.replaceFirst(",.*:", ":")));
     if (List.of("0.0.0.0", "::").contains(address.host())) {
-      throw local.wrong(
+      throw local.buildKeyFailure(
           "postgresql.connect_address",
           "is missing; write the address at which clients reach this server into a copy of the file");
     }
     ownNames.add(address.host());
-    ports(address);
-    directories();
+    importPorts(address);
+    importDirectories();
     file.put(POSTGRES + "listen", listen);
     file.put(POSTGRES + "address", address.toString());
-    logins();
-    tags();
-    callback();
+    importLogins();
+    importTags();
+    importCallback();
   }
 
-  private static String withPort(String hosts) {
+  private static String addDefaultPort(String hosts) {
     return hosts.matches(".*:\\d+") ? hosts : hosts + ":5432";
   }
 
-  private Address address(String key, String text) {
+  private Address parseAddress(String key, String text) {
     return Address.parse(
             text.replaceFirst("^\\*?:(?=\\d+$)", "0.0.0.0:")
                 .replaceFirst("^([0-9a-fA-F]*:[0-9a-fA-F:]*)(:\\d+)$", "[$1]$2"))
-        .orElseThrow(() -> local.wrong(key, "is not of the form HOST:PORT; correct it"));
+        .orElseThrow(() -> local.buildKeyFailure(key, "is not of the form HOST:PORT; correct it"));
   }
 
-  private void ports(Address postgres) {
-    Address health = address("restapi.listen", local.take("restapi.listen").orElse("*:8008"));
+  private void importPorts(Address postgres) {
+    Address health =
+        parseAddress("restapi.listen", local.consume("restapi.listen").orElse("*:8008"));
     local
         .peek("restapi.connect_address")
         .flatMap(Address::parse)
@@ -130,49 +131,52 @@ final class HostImport {
     Address http = new Address(host, Math.min(health.port() + METRICS_PORT_OFFSET, 0xffff));
     file.put("agent.http", http.toString());
     file.put("agent.health", health.toString());
-    remarks.differs(
+    remarks.addDifference(
         "restapi.listen",
         "the agent answers the health checks there once Patroni is paused and stopped, but not /patroni or /cluster; its metrics are on port "
             + http.port());
     local
-        .take("restapi.certfile")
+        .consume("restapi.certfile")
         .ifPresent(certificate -> {
-          file.put("agent.health_tls.cert_file", absolute("restapi.certfile", certificate));
+          file.put("agent.health_tls.cert_file", toAbsolutePath("restapi.certfile", certificate));
           file.put(
               "agent.health_tls.key_file",
-              absolute("restapi.keyfile", local.take("restapi.keyfile").orElse(certificate)));
+              toAbsolutePath(
+                  "restapi.keyfile", local.consume("restapi.keyfile").orElse(certificate)));
         });
   }
 
-  private void directories() {
-    String data = absolute("postgresql.data_dir", local.takeRequired("postgresql.data_dir"));
+  private void importDirectories() {
+    String data =
+        toAbsolutePath("postgresql.data_dir", local.consumeRequired("postgresql.data_dir"));
     file.put(
         POSTGRES + "bin_dir",
-        take("postgresql.bin_dir")
+        consume("postgresql.bin_dir")
             .filter(path -> !path.isEmpty())
-            .map(path -> absolute("postgresql.bin_dir", path))
-            .orElseGet(() -> programsOf(data)));
+            .map(path -> toAbsolutePath("postgresql.bin_dir", path))
+            .orElseGet(() -> findBinDir(data)));
     file.put(POSTGRES + "data_dir", data);
     local
-        .take("postgresql.config_dir")
-        .map(path -> absolute("postgresql.config_dir", path))
+        .consume("postgresql.config_dir")
+        .map(path -> toAbsolutePath("postgresql.config_dir", path))
         .filter(path -> !path.equals(data))
         .ifPresent(directory -> {
           file.put(POSTGRES + "config_file", directory + "/postgresql.conf");
           file.put(POSTGRES + "hba_file", directory + "/pg_hba.conf");
         });
-    take("postgresql.parameters.hba_file").ifPresent(path -> file.put(POSTGRES + "hba_file", path));
-    takeWalDirectory();
+    consume("postgresql.parameters.hba_file")
+        .ifPresent(path -> file.put(POSTGRES + "hba_file", path));
+    importWalDirectory();
     checkVersion(data);
   }
 
-  private void takeWalDirectory() {
+  private void importWalDirectory() {
     for (String options : List.of("bootstrap.initdb", "postgresql.basebackup")) {
       for (String key : List.of(options + ".xlogdir", options + ".waldir")) {
-        take(key)
+        consume(key)
             .ifPresent(path -> {
-              file.put(POSTGRES + "wal_dir", absolute(key, path));
-              remarks.differs(
+              file.put(POSTGRES + "wal_dir", toAbsolutePath(key, path));
+              remarks.addDifference(
                   key,
                   "became agent.postgres.wal_dir, where every clone puts its WAL; remove that key if this host has no such disk");
             });
@@ -183,13 +187,13 @@ final class HostImport {
   /** The import may run on another machine, where only the paths tell the version. */
   private void checkVersion(String data) {
     VERSION_IN_PATH
-        .matcher(file.text(POSTGRES + "bin_dir") + " " + data)
+        .matcher(file.getText(POSTGRES + "bin_dir") + " " + data)
         .results()
         .findFirst()
         .map(found -> Integer.parseInt(found.group(1)))
         .filter(version -> version < InstalledVersion.OLDEST_SUPPORTED)
         .ifPresent(version ->
-            remarks.blocks(
+            remarks.addBlocker(
                 "postgresql.bin_dir, postgresql.data_dir",
                 "by its paths, this is PostgreSQL %d, and Primacy needs %d or later; upgrade it under Patroni first, and import again"
                     .formatted(version, InstalledVersion.OLDEST_SUPPORTED)));
@@ -198,127 +202,131 @@ final class HostImport {
   /**
    * Without {@code bin_dir}, Patroni searches its own PATH. PostgreSQL notes how it was started.
    */
-  private String programsOf(String data) {
+  private String findBinDir(String data) {
     try {
       Matcher program =
           Pattern.compile("(/.*?)/postgres\\s")
               .matcher(Files.readString(Path.of(data, "postmaster.opts")));
-      return program.lookingAt() ? program.group(1) : unknownPrograms();
+      return program.lookingAt() ? program.group(1) : reportUnknownBinDir();
     } catch (IOException e) {
-      return unknownPrograms();
+      return reportUnknownBinDir();
     }
   }
 
-  private String unknownPrograms() {
-    remarks.lost(
+  private String reportUnknownBinDir() {
+    remarks.addUnsupported(
         "postgresql.bin_dir",
         "is missing; write the directory of PostgreSQL's programs into agent.postgres.bin_dir");
     return "/usr/bin";
   }
 
-  private String absolute(String key, String path) {
+  private String toAbsolutePath(String key, String path) {
     if (path.isBlank() || path.contains("\0")) {
-      throw local.wrong(key, "is not a path; correct it");
+      throw local.buildKeyFailure(key, "is not a path; correct it");
     }
     if (!path.startsWith("/")) {
-      remarks.differs(
+      remarks.addDifference(
           key,
           "is relative, and was taken from the current directory; correct primacy.yaml if Patroni runs in another one");
     }
     return Path.of(path).toAbsolutePath().normalize().toString();
   }
 
-  private void logins() {
+  private void importLogins() {
     String sockets = "postgresql.parameters.unix_socket_directories";
     local
-        .orElse(shared, sockets)
+        .chooseFileWithKey(shared, sockets)
         .peek(sockets)
         .map(list -> list.replaceFirst(",.*", "").replace("\"", "").strip())
         .filter(first -> first.matches("[^@\\x00]+"))
         .ifPresent(first ->
             file.put(
                 POSTGRES + "admin.socket",
-                Path.of(file.text(POSTGRES + "data_dir")).resolve(first).normalize().toString()));
-    if (file.text(POSTGRES + "admin.socket").equals(file.text(POSTGRES + "data_dir"))) {
-      remarks.differs(
+                Path.of(file.getText(POSTGRES + "data_dir"))
+                    .resolve(first)
+                    .normalize()
+                    .toString()));
+    if (file.getText(POSTGRES + "admin.socket").equals(file.getText(POSTGRES + "data_dir"))) {
+      remarks.addDifference(
           sockets,
           "the socket is in the data directory, so agent.postgres.admin.socket names that; better let Patroni use a directory outside it, such as /run/postgresql, and import again");
     }
     String superuser = "postgresql.authentication.superuser.username";
     local
-        .take(superuser)
+        .consume(superuser)
         .filter(user -> !user.equals("postgres"))
         .ifPresent(user -> {
           file.put(POSTGRES + "admin.user", user);
-          remarks.differs(
+          remarks.addDifference(
               superuser,
               "the agent logs in as this role through the socket, without a password; pg_hba.conf must allow that");
         });
     file.put(POSTGRES + "replication.password_file", "/etc/primacy/replication.password");
   }
 
-  private void tags() {
-    long priority = local.takeNumber("tags.failover_priority", 1);
-    if (local.has("tags.nofailover") ? local.takeSwitch("tags.nofailover") : priority <= 0) {
+  private void importTags() {
+    long priority = local.consumeNumber("tags.failover_priority", 1);
+    if (local.has("tags.nofailover") ? local.consumeBoolean("tags.nofailover") : priority <= 0) {
       file.put("agent.tags.promotion", "must_not");
     } else if (priority > 1) {
       file.put("agent.tags.promotion", "prefer");
-      remarks.differs(
+      remarks.addDifference(
           "tags.failover_priority",
           "each value above 1 became promotion: prefer; to rank such nodes, use neutral and prefer_not too");
     }
-    long syncPriority = local.takeNumber("tags.sync_priority", 1);
-    if (local.has("tags.nosync") ? local.takeSwitch("tags.nosync") : syncPriority <= 0) {
+    long syncPriority = local.consumeNumber("tags.sync_priority", 1);
+    if (local.has("tags.nosync") ? local.consumeBoolean("tags.nosync") : syncPriority <= 0) {
       file.put("agent.tags.acknowledge", false);
     } else if (syncPriority > 1) {
-      remarks.lost(
+      remarks.addUnsupported(
           "tags.sync_priority",
           "a commit waits for the fastest standbys; to leave one out, set agent.tags.acknowledge: false");
     }
-    if (local.takeSwitch("tags.noloadbalance")) {
+    if (local.consumeBoolean("tags.noloadbalance")) {
       file.put("agent.tags.reads", false);
     }
-    if (local.takeSwitch("tags.clonefrom")) {
+    if (local.consumeBoolean("tags.clonefrom")) {
       file.put("agent.tags.clone_source", true);
     }
     if (local
         .peek("tags.replicatefrom")
-        .map(HostImport::asName)
+        .map(HostImport::sanitizeName)
         .filter(Names::isName)
         .isPresent()) {
-      file.put("agent.tags.upstream", asName(local.takeRequired("tags.replicatefrom")));
+      file.put("agent.tags.upstream", sanitizeName(local.consumeRequired("tags.replicatefrom")));
     }
     if (local.peek("tags.zone").filter(Names::isName).isPresent()) {
-      file.put("agent.tags.zone", local.takeRequired("tags.zone"));
+      file.put("agent.tags.zone", local.consumeRequired("tags.zone"));
     }
   }
 
-  private void callback() {
+  private void importCallback() {
     String key = "postgresql.callbacks.on_role_change";
-    take(key)
+    consume(key)
         .filter(command -> !command.isBlank())
         .ifPresent(command -> {
           file.put("agent.on_role_change.command", command);
-          remarks.differs(
+          remarks.addDifference(
               key,
               "the command gets the role primary, never master, and also runs at each start and stop; see docs/guides/role-change.md");
         });
   }
 
-  private Optional<String> take(String key) {
-    Optional<String> ofCluster = shared.take(key);
-    return local.take(key).or(() -> ofCluster);
+  private Optional<String> consume(String key) {
+    Optional<String> ofCluster = shared.consume(key);
+    return local.consume(key).or(() -> ofCluster);
   }
 
   /**
    * Lets the reader of the host's file judge these parameters, and returns why it refuses some. Any
    * other mistake ends the import.
    */
-  Map<String, String> refused(Map<String, String> parameters) {
+  Map<String, String> findRefusedParameters(Map<String, String> parameters) {
     String prefix = POSTGRES + "parameters.";
     Map<String, String> refused = new TreeMap<>();
     for (ConfigurationProblem problem :
-        HostConfiguration.problemsOfText(file.with(POSTGRES + "parameters", parameters).yaml())) {
+        HostConfiguration.findProblemsInText(
+            file.with(POSTGRES + "parameters", parameters).toYaml())) {
       String sentence = problem.what() + "; " + problem.fix();
       if (problem.key().startsWith(prefix)) {
         // PostgreSQL quotes the value that it refuses.
@@ -329,11 +337,11 @@ final class HostImport {
                 .replace("remove the line, or ", "if you need it, ")
                 .replace("; remove the line", ""));
       } else if (problem.key().equals(POSTGRES + "bin_dir")) {
-        remarks.differs(
+        remarks.addDifference(
             "postgresql.bin_dir",
             "has no PostgreSQL on this machine, so nothing has checked the parameters. For primacy.yaml, run on its host: primacy check-config. The agents check cluster.yaml when they join; once they run, so does: primacy config apply --dry-run --file cluster.yaml");
       } else {
-        throw PatroniFile.mistake(
+        throw PatroniFile.buildFailure(
             "the host's file would be refused: " + problem.key() + ": " + sentence);
       }
     }

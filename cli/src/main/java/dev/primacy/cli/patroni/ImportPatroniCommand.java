@@ -78,42 +78,42 @@ final class ImportPatroniCommand implements Runnable {
   public void run() {
     PatroniFile file = PatroniFile.read(local);
     if (!file.has("postgresql.data_dir")) {
-      throw PatroniFile.mistake(
+      throw PatroniFile.buildFailure(
           local
               + " has no postgresql.data_dir; give the host's patroni.yml first, and write into a copy of it what Patroni gets from PATRONI_* variables");
     }
     Remarks remarks = new Remarks();
-    PatroniFile shared = shared(file, remarks);
+    PatroniFile shared = readDynamicSettings(file, remarks);
     OtherKeys.requireSupported(file);
     OtherKeys.requireSupported(shared);
     HostImport host = new HostImport(file, shared, remarks);
-    host.names(cluster, node);
-    host.server();
+    host.importNames(cluster, node);
+    host.importServer();
     new ManagerHosts(file, remarks).writeTo(host, managers);
     ClusterImport document = new ClusterImport(file, shared, host, remarks);
     OtherKeys.explain(file, remarks);
     OtherKeys.explain(shared, remarks);
-    write(host.file().yaml(), document.yaml(), remarks);
+    write(host.file().toYaml(), document.yaml(), remarks);
     context
         .out()
         .printf(
             "Wrote %s for node %s, and %s for cluster %s.%n",
             hostFile(),
-            host.file().text("agent.node"),
+            host.file().getText("agent.node"),
             clusterFile(),
-            host.file().text("agent.cluster"));
+            host.file().getText("agent.cluster"));
     remarks.print(context.out());
     context
         .out()
         .printf("%nNothing else was changed. The next steps: docs/guides/move-from-patroni.md%n");
   }
 
-  private PatroniFile shared(PatroniFile file, Remarks remarks) {
+  private PatroniFile readDynamicSettings(PatroniFile file, Remarks remarks) {
     if (dynamic.isEmpty()) {
-      remarks.differs(
+      remarks.addDifference(
           "bootstrap.dcs",
           "stands in for the cluster's settings, but Patroni read it only once; import again with the output of patronictl show-config");
-      return file.takeSection("bootstrap.dcs");
+      return file.consumeSection("bootstrap.dcs");
     }
     PatroniFile shared = PatroniFile.read(dynamic);
     if (shared.has("restapi")
@@ -128,7 +128,7 @@ final class ImportPatroniCommand implements Runnable {
                 "slots",
                 "standby_cluster")
             .noneMatch(shared::has)) {
-      throw PatroniFile.mistake(
+      throw PatroniFile.buildFailure(
           dynamic + " is not the output of patronictl show-config; give that as the second file");
     }
     return shared;
@@ -145,13 +145,13 @@ final class ImportPatroniCommand implements Runnable {
   private void write(String host, String document, Remarks remarks) {
     for (Path file : List.of(hostFile(), clusterFile())) {
       if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
-        throw PatroniFile.mistake(
+        throw PatroniFile.buildFailure(
             file + " exists already; move it away, or name another directory with --to");
       }
     }
     boolean isSecret = SECRET.matcher(host).find();
     if (isSecret) {
-      remarks.differs(
+      remarks.addDifference(
           "primacy.yaml",
           "may hold a password, so only you can read it; on the host: chown primacy:postgres primacy.yaml && chmod 440 primacy.yaml");
     }
@@ -164,7 +164,7 @@ final class ImportPatroniCommand implements Runnable {
       throw new CommandFailure(
           Exit.FAILED,
           "cannot write into %s: %s; name another directory with --to"
-              .formatted(directory, FailureText.of(e)));
+              .formatted(directory, FailureText.describe(e)));
     }
   }
 }

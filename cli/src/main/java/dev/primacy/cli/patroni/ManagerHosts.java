@@ -25,8 +25,8 @@ final class ManagerHosts {
   }
 
   void writeTo(HostImport host, List<String> given) {
-    List<String> names = given.isEmpty() ? ofDcs() : given;
-    List<Address> managers = addresses(names);
+    List<String> names = given.isEmpty() ? listDcsHosts() : given;
+    List<Address> managers = parseAddresses(names);
     if (managers.size() != names.size() || managers.size() % 2 == 0) {
       throw new CommandFailure(
           Exit.USAGE,
@@ -35,13 +35,13 @@ final class ManagerHosts {
     host.file().put("agent.managers", managers.stream().map(Address::toString).toList());
     OptionalInt own =
         IntStream.range(0, managers.size())
-            .filter(i -> host.isCalled(managers.get(i).host()))
+            .filter(i -> host.hasHostName(managers.get(i).host()))
             .findFirst();
     if (names.equals(EXAMPLES)) {
       return;
     }
     if (own.isEmpty()) {
-      remarks.differs(
+      remarks.addDifference(
           "name, connect_address",
           "by these, this host is none of the managers' hosts (%s), so primacy.yaml has no section manager; if it should run one, import again with its name in --managers"
               .formatted(String.join(", ", managers.stream().map(Address::host).toList())));
@@ -53,11 +53,11 @@ final class ManagerHosts {
         .put(
             "manager.peers",
             IntStream.range(0, managers.size())
-                .mapToObj(i -> peer(i + 1, managers.get(i)))
+                .mapToObj(i -> buildPeer(i + 1, managers.get(i)))
                 .toList());
   }
 
-  private static List<Address> addresses(List<String> names) {
+  private static List<Address> parseAddresses(List<String> names) {
     return names.stream()
         .flatMap(
             name -> Address.parse(name).or(() -> Address.parse(name + ":" + API_PORT)).stream())
@@ -66,7 +66,7 @@ final class ManagerHosts {
         .toList();
   }
 
-  private static Map<String, String> peer(int number, Address api) {
+  private static Map<String, String> buildPeer(int number, Address api) {
     Map<String, String> peer = new LinkedHashMap<>();
     peer.put("id", "m" + number);
     peer.put("api", api.toString());
@@ -76,9 +76,9 @@ final class ManagerHosts {
   }
 
   /** Sorted, because all hosts must give the managers the same names. */
-  private List<String> ofDcs() {
+  private List<String> listDcsHosts() {
     List<Address> hosts =
-        addresses(
+        parseAddresses(
             Stream.of(
                     "etcd.hosts",
                     "etcd3.hosts",
@@ -93,11 +93,11 @@ final class ManagerHosts {
     if (hosts.size() >= 3
         && hosts.size() % 2 == 1
         && hosts.stream().noneMatch(Address::isLoopback)) {
-      remarks.differs(
+      remarks.addDifference(
           "--managers", "was not given, so the managers are to run on the hosts of the DCS");
       return hosts.stream().map(Address::toString).toList();
     }
-    remarks.lost(
+    remarks.addUnsupported(
         "the hosts of the DCS",
         "are not three or five, so agent.managers has only examples; import again with --managers HOST,HOST,HOST");
     return EXAMPLES;

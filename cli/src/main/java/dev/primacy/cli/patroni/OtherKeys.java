@@ -16,121 +16,121 @@ final class OtherKeys {
 
   private static final List<Advice> UNSUPPORTED =
       List.of(
-          lost(
+          adviseUnsupported(
               "standby_cluster.(host|port|restore_command)",
               "Primacy cannot adopt a standby cluster; promote it first, and import again with the output of patronictl show-config"),
-          lost(
+          adviseUnsupported(
               "citus",
               "Primacy does not tell a Citus coordinator about a new primary; leave this cluster with Patroni"),
-          lost(
+          adviseUnsupported(
               "kubernetes",
               "Primacy sets no labels or endpoints, so services would not follow a failover; leave this cluster with Patroni"));
 
   // The first one that matches counts.
   private static final List<Advice> ADVICE =
       List.of(
-          needless("standby_cluster", "names no source, so this is no standby cluster"),
-          lost(
+          adviseNeedless("standby_cluster", "names no source, so this is no standby cluster"),
+          adviseUnsupported(
               "consul.(register_service|service_.*)",
               "Primacy registers no service; define one in Consul that checks /primary on the health port"),
-          lost(
+          adviseUnsupported(
               "etcd3?|consul|zookeeper|exhibitor|raft|namespace",
               "the managers replace the DCS; what else reads Patroni's keys there (vip-manager, confd) must be replaced before Patroni stops: docs/guides/applications.md"),
-          needless(
+          adviseNeedless(
               "bootstrap",
               "only for a new database; yours exists, and keeps its locale, roles and client rules"),
-          needless("watchdog", "the timeout of the watchdog follows from failover.delay"),
-          lost(
+          adviseNeedless("watchdog", "the timeout of the watchdog follows from failover.delay"),
+          adviseUnsupported(
               "slots",
               "existing slots stay, but Primacy creates none. Physical ones survive a failover: docs/guides/slots.md. Logical ones do ONLY on PostgreSQL 17 or later, with failover = true: docs/guides/change-data-capture.md"),
-          needless(
+          adviseNeedless(
               "ignore_slots|member_slots_ttl|postgresql.use_slots",
               "Primacy keeps a slot for each standby, and leaves yours alone"),
-          lost(
+          adviseUnsupported(
               "restapi.keyfile_password",
               "the agent needs the key without a passphrase: openssl pkey -in KEY -out NEW; name that in agent.health_tls.key_file"),
-          lost(
+          adviseUnsupported(
               "restapi.(verify_client|cafile|ciphers|https?_extra_headers)",
               "the health port asks for no certificate, and has fixed ciphers and headers; it tells only the role, but a firewall can close it"),
-          needless(
+          adviseNeedless(
               "restapi|ctl",
               "the health port takes no commands; operators log in to the managers with a certificate"),
-          needless(
+          adviseNeedless(
               "postgresql.(authentication|pgpass|use_unix_socket(_repl)?|database)",
               "no password is copied: the agent uses the socket, and adoption adds a role for replication; write a new password for it into /etc/primacy/replication.password, the same on all hosts"),
-          lost(
+          adviseUnsupported(
               "postgresql.callbacks",
               "there is one command for starts, stops and changes of role, agent.on_role_change; see docs/guides/role-change.md"),
-          lost(
+          adviseUnsupported(
               "postgresql.(pre_promote|before_stop)",
               "no failover waits for a command; Primacy fences by itself, and runs agent.on_role_change afterwards"),
-          needless(
+          adviseNeedless(
               "postgresql.(use_pg_rewind|remove_data_directory_.*|rewind)|check_timeline",
               "Primacy always checks timelines, rewinds a diverged node, and clones it if that fails"),
-          lost(
+          adviseUnsupported(
               "postgresql.basebackup",
               "the agent chooses the options of pg_basebackup; for others, write a clone.command"),
-          lost(
+          adviseUnsupported(
               "postgresql.recovery_conf",
               "Primacy sets how a standby follows; write anything else into agent.postgres.parameters"),
-          needless("postgresql.custom_conf", "postgresql.conf goes on including that file"),
-          lost(
+          adviseNeedless("postgresql.custom_conf", "postgresql.conf goes on including that file"),
+          adviseUnsupported(
               "postgresql.bin_name",
               "Primacy needs PostgreSQL's own names; make a directory of links for agent.postgres.bin_dir"),
-          lost(
+          adviseUnsupported(
               "postgresql.proxy_address",
               "poolers follow the primary through an adapter; see docs/guides/applications.md"),
-          needless(
+          adviseNeedless(
               "loop_wait|retry_timeout|(master|primary)_(start|stop)_timeout|postgresql.pg_ctl_timeout",
               "Primacy has its own time limits, most of which follow from failover.delay"),
-          needless(
+          adviseNeedless(
               "maximum_lag_on_(failover|syncnode)",
               "a commit waits for the fastest standbys, and a failover chooses one that has every acknowledged commit"),
-          needless(
+          adviseNeedless(
               "synchronous_(mode_strict|node_count)", "has no effect without synchronous_mode"),
-          needless(
+          adviseNeedless(
               "failsafe_mode",
               "is always on: without the managers, a primary goes on while its standbys follow it"),
-          needless("pause|max_timelines_history", "concerns only Patroni's own state"),
-          lost(
+          adviseNeedless("pause|max_timelines_history", "concerns only Patroni's own state"),
+          adviseUnsupported(
               "tags.nostream",
               "every standby must stream; remove the tag and reload Patroni before you adopt"),
-          lost(
+          adviseUnsupported(
               "tags",
               "the only free tag is agent.tags.zone; a health check with another ?tag_ filter gets 503, so change it first"),
-          needless("log", "Primacy logs to the journal; see docs/guides/logs.md"),
-          lost(
+          adviseNeedless("log", "Primacy logs to the journal; see docs/guides/logs.md"),
+          adviseUnsupported(
               "(.*\\.)?(pg_hba|pg_ident|create_replica_methods?|parameters|recovery_conf|callbacks|basebackup|use_slots|use_pg_rewind)",
               "Patroni ignores it here, because it belongs directly below postgresql; if you want it, move it there in a copy of the file, and import again"),
-          lost(
+          adviseUnsupported(
               "(.*\\.)?(ttl|synchronous_(mode|mode_strict|node_count)|maximum_lag_on_failover|slots)",
               "Patroni ignores it here, because it belongs at the top of patronictl edit-config; if you want it, set it there, and import again"),
-          lost(
+          adviseUnsupported(
               "(.*\\.)?(command|keep_data|no_params|no_leader|no_master)",
               "Patroni ignores a method that postgresql.create_replica_methods does not name; if you want it, write a clone.command"),
-          lost(
+          adviseUnsupported(
               "(.*\\.)?(tags|watchdog)",
               "Patroni ignores it here, because it belongs at the top of the host's file; if you want it, move it there in a copy of that file, and import again"),
-          lost(
+          adviseUnsupported(
               ".*",
               "Primacy has no such setting; if you need it, look for another way in docs/reference/configuration.md"));
 
   private OtherKeys() {}
 
-  private static Advice lost(String keys, String instead) {
+  private static Advice adviseUnsupported(String keys, String instead) {
     return new Advice(true, keys, instead);
   }
 
-  private static Advice needless(String keys, String why) {
+  private static Advice adviseNeedless(String keys, String why) {
     return new Advice(false, keys, why);
   }
 
   /** Fails if Primacy cannot manage such a cluster at all. */
   static void requireSupported(PatroniFile file) {
-    for (String key : file.rest()) {
+    for (String key : file.listUnconsumedKeys()) {
       for (Advice advice : UNSUPPORTED) {
         if (advice.covers(key) && !file.peek(key).orElse("").isBlank()) {
-          throw file.wrong(key, "is set. " + advice.text());
+          throw file.buildKeyFailure(key, "is set. " + advice.text());
         }
       }
     }
@@ -139,13 +139,14 @@ final class OtherKeys {
   static void explain(PatroniFile file, Remarks remarks) {
     file.repeatedKeys()
         .forEach(key ->
-            remarks.differs(key, "is written twice; only the last one counts, as in Patroni"));
-    for (String key : file.rest()) {
+            remarks.addDifference(
+                key, "is written twice; only the last one counts, as in Patroni"));
+    for (String key : file.listUnconsumedKeys()) {
       Advice advice = ADVICE.stream().filter(one -> one.covers(key)).findFirst().orElseThrow();
       if (advice.isLoss()) {
-        remarks.lost(key, advice.text());
+        remarks.addUnsupported(key, advice.text());
       } else {
-        remarks.needless(key.replaceFirst("^(bootstrap\\.[^.]+).*", "$1"), advice.text());
+        remarks.addNeedless(key.replaceFirst("^(bootstrap\\.[^.]+).*", "$1"), advice.text());
       }
     }
   }

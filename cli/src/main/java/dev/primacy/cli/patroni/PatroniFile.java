@@ -51,44 +51,44 @@ final class PatroniFile {
     try (InputStream in = path.equals("-") ? System.in : new FileInputStream(path)) {
       byte[] bytes = in.readNBytes(LARGEST);
       if (bytes.length == LARGEST) {
-        throw mistake(file.name + " is too large for a configuration");
+        throw buildFailure(file.name + " is too large for a configuration");
       }
       Optional<Node> root =
           new Compose(LoadSettings.builder().build())
               .composeString(new String(bytes, StandardCharsets.UTF_8));
       if (!(root.orElse(null) instanceof MappingNode keys)) {
-        throw mistake(
+        throw buildFailure(
             file.name
                 + " has no keys; give patroni.yml, and then the output of patronictl show-config");
       }
       file.add("", keys, 0);
       return file;
     } catch (IOException e) {
-      throw mistake("cannot read " + e.getMessage());
+      throw buildFailure("cannot read " + e.getMessage());
     } catch (MarkedYamlEngineException e) {
-      throw mistake(
+      throw buildFailure(
           file.name
               + e.getProblemMark().map(mark -> ":" + (mark.getLine() + 1)).orElse("")
               + " is not valid YAML; give the file that Patroni runs with, not a template");
     } catch (YamlEngineException | StackOverflowError e) {
-      throw mistake(file.name + " is not valid YAML");
+      throw buildFailure(file.name + " is not valid YAML");
     }
   }
 
   private void add(String key, Node node, int depth) {
     if (depth > DEEPEST || ++count > MOST_VALUES) {
-      throw mistake(name + " is nested too deeply; replace its aliases by their values");
+      throw buildFailure(name + " is nested too deeply; replace its aliases by their values");
     }
     if (node instanceof MappingNode section) {
       // The keys of a section override those that << merges into it.
       section.getValue().stream()
-          .filter(entry -> word(entry).equals("<<"))
+          .filter(entry -> readKey(entry).equals("<<"))
           .forEach(entry -> add(key, entry.getValueNode(), depth + 1));
       // Patroni's parser takes only the last of two equal keys, even if they are sections.
       Map<String, Node> last = new LinkedHashMap<>();
       for (NodeTuple entry : section.getValue()) {
-        String below = key.isEmpty() ? word(entry) : key + "." + word(entry);
-        if (!word(entry).equals("<<") && last.put(below, entry.getValueNode()) != null) {
+        String below = key.isEmpty() ? readKey(entry) : key + "." + readKey(entry);
+        if (!readKey(entry).equals("<<") && last.put(below, entry.getValueNode()) != null) {
           repeated.add(below);
         }
       }
@@ -110,7 +110,7 @@ final class PatroniFile {
   /**
    * Keys are printed, and a forgotten space makes a value part of its key: {@code password:abc}.
    */
-  private static String word(NodeTuple entry) {
+  private static String readKey(NodeTuple entry) {
     return entry.getKeyNode() instanceof ScalarNode key
         ? key.getValue().replaceFirst("(?s)[^\\w.<-].*", "?")
         : "?";
@@ -118,11 +118,11 @@ final class PatroniFile {
 
   /** Whether the file has this key or section. */
   boolean has(String key) {
-    return values.containsKey(key) || !below(key).isEmpty();
+    return values.containsKey(key) || !listKeysIn(key).isEmpty();
   }
 
   /** Returns the keys of a section, without its name. */
-  List<String> below(String section) {
+  List<String> listKeysIn(String section) {
     return values.keySet().stream()
         .filter(key -> key.startsWith(section + "."))
         .map(key -> key.substring(section.length() + 1))
@@ -130,60 +130,60 @@ final class PatroniFile {
   }
 
   /**
-   * Returns a value, and leaves its key among the {@link #rest}. The items of a list are joined by
-   * commas.
+   * Returns a value, and leaves its key among the {@link #listUnconsumedKeys}. The items of a list
+   * are joined by commas.
    */
   Optional<String> peek(String key) {
     return Optional.ofNullable(values.get(key)).map(items -> String.join(",", items));
   }
 
-  Optional<String> take(String key) {
+  Optional<String> consume(String key) {
     taken.add(key);
     return peek(key);
   }
 
-  List<String> takeList(String key) {
+  List<String> consumeList(String key) {
     taken.add(key);
     return values.getOrDefault(key, List.of());
   }
 
-  String takeRequired(String key) {
-    return take(key)
+  String consumeRequired(String key) {
+    return consume(key)
         .orElseThrow(() ->
-            wrong(
+            buildKeyFailure(
                 key,
                 "is missing; if Patroni gets it from a PATRONI_* variable, write it into a copy of the file"));
   }
 
-  boolean takeSwitch(String key) {
-    String word = take(key).orElse("off");
+  boolean consumeBoolean(String key) {
+    String word = consume(key).orElse("off");
     if (!word.matches("(?i)on|true|yes|1|quorum|off|false|no|0")) {
-      throw wrong(key, "is neither true nor false; correct it");
+      throw buildKeyFailure(key, "is neither true nor false; correct it");
     }
     return !word.matches("(?i)off|false|no|0");
   }
 
-  long takeNumber(String key, long otherwise) {
-    Optional<String> number = take(key);
+  long consumeNumber(String key, long otherwise) {
+    Optional<String> number = consume(key);
     if (number.isPresent() && !number.get().matches("-?\\d{1,18}")) {
-      throw wrong(key, "is not a whole number; correct it");
+      throw buildKeyFailure(key, "is not a whole number; correct it");
     }
     return number.map(Long::parseLong).orElse(otherwise);
   }
 
-  PatroniFile takeSection(String section) {
+  PatroniFile consumeSection(String section) {
     PatroniFile part = new PatroniFile(name);
-    below(section).forEach(key -> part.values.put(key, takeList(section + "." + key)));
+    listKeysIn(section).forEach(key -> part.values.put(key, consumeList(section + "." + key)));
     return part;
   }
 
   /** Returns this file if it has the key, and else the other one. So Patroni combines its two. */
-  PatroniFile orElse(PatroniFile other, String key) {
+  PatroniFile chooseFileWithKey(PatroniFile other, String key) {
     return has(key) ? this : other;
   }
 
   /** Returns the keys that nobody has taken. */
-  List<String> rest() {
+  List<String> listUnconsumedKeys() {
     return values.keySet().stream().filter(key -> !taken.contains(key)).toList();
   }
 
@@ -191,11 +191,11 @@ final class PatroniFile {
     return repeated;
   }
 
-  CommandFailure wrong(String key, String what) {
-    return mistake(name + ": " + key + " " + what);
+  CommandFailure buildKeyFailure(String key, String what) {
+    return buildFailure(name + ": " + key + " " + what);
   }
 
-  static CommandFailure mistake(String what) {
+  static CommandFailure buildFailure(String what) {
     return new CommandFailure(Exit.FAILED, "nothing was written: " + what);
   }
 }

@@ -17,19 +17,19 @@ final class Remarks {
   private final Map<String, Set<String>> different = new LinkedHashMap<>();
   private final Map<String, Set<String>> needless = new LinkedHashMap<>();
 
-  void blocks(String key, String remedy) {
+  void addBlocker(String key, String remedy) {
     add(blocking, key, remedy);
   }
 
-  void lost(String key, String instead) {
+  void addUnsupported(String key, String instead) {
     add(lost, key, instead);
   }
 
-  void differs(String key, String how) {
+  void addDifference(String key, String how) {
     add(different, key, how);
   }
 
-  void needless(String key, String why) {
+  void addNeedless(String key, String why) {
     add(needless, key, why);
   }
 

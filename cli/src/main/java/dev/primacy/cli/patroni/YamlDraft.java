@@ -15,7 +15,7 @@ final class YamlDraft {
     values.put(key, value);
   }
 
-  String text(String key) {
+  String getText(String key) {
     return values.getOrDefault(key, "").toString();
   }
 
@@ -27,22 +27,22 @@ final class YamlDraft {
     return copy;
   }
 
-  String yaml() {
+  String toYaml() {
     return new Dump(
             DumpSettings.builder()
                 .setDefaultFlowStyle(FlowStyle.BLOCK)
                 .setSplitLines(false)
                 .build())
-        .dumpToString(section(""));
+        .dumpToString(buildSection(""));
   }
 
-  private Map<String, Object> section(String prefix) {
+  private Map<String, Object> buildSection(String prefix) {
     Map<String, Object> section = new LinkedHashMap<>();
     values.forEach((key, value) -> {
       if (key.startsWith(prefix)) {
         String[] path = key.substring(prefix.length()).split("\\.", 2);
         section.computeIfAbsent(
-            path[0], name -> path.length == 1 ? value : section(prefix + name + "."));
+            path[0], name -> path.length == 1 ? value : buildSection(prefix + name + "."));
       }
     });
     return section;

@@ -30,18 +30,18 @@ final class Apt {
     // apt-get's output goes to standard error, because standard output is for results.
     ProgramRunner apt =
         new ProgramRunner(command)
-            .with(Map.of("DEBIAN_FRONTEND", "noninteractive"))
+            .withEnvironment(Map.of("DEBIAN_FRONTEND", "noninteractive"))
             .onLine(System.err::println);
     try {
-      if (!apt.run(Deadline.in(LIMIT)).succeeded()) {
-        throw failed(command);
+      if (!apt.run(Deadline.after(LIMIT)).succeeded()) {
+        throw buildFailure(command);
       }
     } catch (IOException e) {
-      throw failed(command);
+      throw buildFailure(command);
     }
   }
 
-  private static CommandFailure failed(List<String> command) {
+  private static CommandFailure buildFailure(List<String> command) {
     return new CommandFailure(
         Exit.CONFIGURATION,
         "`%s` failed; run it by hand, then repeat this command"

@@ -13,35 +13,35 @@ final class EpochAnnouncer {
   private long announcedEpoch;
 
   /** Returns one sentence for each epoch that was confirmed since the last call. */
-  List<String> fresh(LocalCluster cluster) {
+  List<String> describeNewEpochs(LocalCluster cluster) {
     try {
-      return fresh(cluster.history().getOperationsList());
+      return describeNewEpochs(cluster.fetchHistory().getOperationsList());
     } catch (CommandFailure e) {
       return List.of(); // no manager answers now: reported by a later call
     }
   }
 
-  List<String> fresh(List<OperationRecord> operations) {
+  List<String> describeNewEpochs(List<OperationRecord> operations) {
     List<OperationRecord> fresh =
         operations.stream()
             .filter(operation -> operation.getOutcome() == Outcome.OUTCOME_CONFIRMED)
             .filter(operation -> operation.getEpoch() > announcedEpoch)
             .toList();
     fresh.forEach(operation -> announcedEpoch = operation.getEpoch());
-    return fresh.stream().map(EpochAnnouncer::sentence).toList();
+    return fresh.stream().map(EpochAnnouncer::describeOperation).toList();
   }
 
-  private static String sentence(OperationRecord operation) {
+  private static String describeOperation(OperationRecord operation) {
     String after =
         operation.getPhaseTimesCount() == 0
             ? ""
-            : " after " + Amounts.millis(operation.getPhaseTimesList().getLast().getMillis());
-    String cause = cause(operation);
+            : " after " + Amounts.formatMillis(operation.getPhaseTimesList().getLast().getMillis());
+    String cause = describeCause(operation);
     return "epoch %d: %s became primary%s%s"
         .formatted(operation.getEpoch(), operation.getChoice().getCandidate(), after, cause);
   }
 
-  private static String cause(OperationRecord operation) {
+  private static String describeCause(OperationRecord operation) {
     if (operation.hasPlanned()) {
       return " (switchover)";
     }

@@ -29,12 +29,12 @@ final class LocalOptions {
       description = "Do not install PostgreSQL if it is missing; only say how.")
   private boolean noInstall;
 
-  Path directory() {
+  Path chooseDirectory() {
     return PlaygroundDirectory.choose(Optional.ofNullable(dir));
   }
 
   /** Returns the directory of PostgreSQL's programs, and installs them if missing and allowed. */
-  Path programs(Consumer<String> progress) {
+  Path findOrInstallPostgres(Consumer<String> progress) {
     if (binDir != null) {
       return PostgresPrograms.requireIn(binDir.toAbsolutePath());
     }
@@ -45,11 +45,11 @@ final class LocalOptions {
       Apt.install("postgresql");
       found = PostgresPrograms.find();
     }
-    return found.orElseThrow(LocalOptions::missing);
+    return found.orElseThrow(LocalOptions::buildMissingPostgresFailure);
   }
 
   /** Returns the error that says how to install PostgreSQL. */
-  static CommandFailure missing() {
+  static CommandFailure buildMissingPostgresFailure() {
     return new CommandFailure(
         Exit.CONFIGURATION,
         "PostgreSQL %d or newer is missing: sudo apt-get install postgresql (Debian, Ubuntu)"

@@ -79,14 +79,14 @@ public final class PlaygroundCommand implements Runnable {
     if (nodes < 1 || nodes > MOST_NODES) {
       throw new CommandFailure(Exit.USAGE, "--nodes takes a number from 1 to " + MOST_NODES);
     }
-    Path programs = where.programs(this::print);
+    Path programs = where.findOrInstallPostgres(this::print);
     OsUser user = OsUser.forCaller();
     PlaygroundDiscoveryDirectory markers = PlaygroundDiscoveryDirectory.of(context.environment());
     PlaygroundCleaner.clean(markers, user, this::print);
     Playground playground = new Playground(markers, keep);
     Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(() -> stop(playground)));
     try {
-      LocalCluster cluster = playground.prepare(() -> spec(programs, user));
+      LocalCluster cluster = playground.prepare(() -> buildSpec(programs, user));
       print(
           "the files are in %s; the processes run as user %s"
               .formatted(cluster.plan().directory(), user.name()));
@@ -98,9 +98,15 @@ public final class PlaygroundCommand implements Runnable {
     }
   }
 
-  private LocalClusterLayout.Spec spec(Path programs, OsUser user) {
+  private LocalClusterLayout.Spec buildSpec(Path programs, OsUser user) {
     return new LocalClusterLayout.Spec(
-        where.directory(), programs, user, nodes, async, Policy.Budget.DEFAULT.failovers(), false);
+        where.chooseDirectory(),
+        programs,
+        user,
+        nodes,
+        async,
+        Policy.Budget.DEFAULT.failovers(),
+        false);
   }
 
   private void startAndWatch(Playground playground, LocalCluster cluster) {
@@ -111,19 +117,19 @@ public final class PlaygroundCommand implements Runnable {
   }
 
   private void announce(LocalCluster cluster, Duration took) {
-    NodeId primary = cluster.primary();
+    NodeId primary = cluster.findPrimary();
     print("connect: psql \"" + cluster.connectionString() + "\"");
     cluster
         .server(primary)
-        .postmaster()
+        .findPostmaster()
         .ifPresent(postmaster ->
             print(
                 "try: kill -9 %d (the postmaster of %s, the primary); then: %s explain"
-                    .formatted(postmaster.pid(), primary, program())));
+                    .formatted(postmaster.pid(), primary, formatCommandPrefix())));
     if (StartupCacheTraining.isWanted() && !StartupCacheTraining.isDone()) {
       print(
           "the first failover is slow; to make it faster in the next playground: %s rehearse"
-              .formatted(program()));
+              .formatted(formatCommandPrefix()));
     }
     print("ready after %d s: primary %s; Ctrl-C stops it".formatted(took.toSeconds(), primary));
   }
@@ -135,24 +141,25 @@ public final class PlaygroundCommand implements Runnable {
     EpochAnnouncer epochs = new EpochAnnouncer();
     List<String> delays = List.of();
     while (!playground.isStopping()) {
-      List<WriterHistory.Failover> fresh = writer.fresh();
+      List<WriterHistory.Failover> fresh = writer.collectNewFailovers();
       List<String> restarted = playground.restartEnded(cluster);
       if (context.isTerminal()) {
-        currentView(cluster, writer).ifPresent(currentView -> draw(playground, currentView));
+        fetchView(cluster, writer).ifPresent(currentView -> draw(playground, currentView));
       } else {
         restarted.forEach(name -> print(name + " exited and was restarted"));
-        epochs.fresh(cluster).forEach(this::print);
+        epochs.describeNewEpochs(cluster).forEach(this::print);
         delays = announceDelays(cluster, delays);
-        fresh.forEach(failover -> print("writer: " + PlaygroundView.sentence(failover, style)));
+        fresh.forEach(
+            failover -> print("writer: " + PlaygroundView.describeFailover(failover, style)));
       }
-      pause();
+      sleepOneFrame();
     }
   }
 
   /** Says what the next failure will lead to, if that has changed; returns what was said last. */
   private List<String> announceDelays(LocalCluster cluster, List<String> said) {
     List<String> now =
-        cluster.status().stream()
+        cluster.fetchStatus().stream()
             .flatMap(status -> status.getClustersList().stream())
             .filter(c -> c.getFailoverBudget().getPrimaryUp())
             .map(c ->
@@ -168,33 +175,33 @@ public final class PlaygroundCommand implements Runnable {
     return now;
   }
 
-  private Optional<PlaygroundView> currentView(LocalCluster cluster, WriterHistory writer) {
+  private Optional<PlaygroundView> fetchView(LocalCluster cluster, WriterHistory writer) {
     try {
-      Optional<StatusResponse> status = cluster.status();
+      Optional<StatusResponse> status = cluster.fetchStatus();
       if (status.isEmpty()) {
         return Optional.empty();
       }
-      HistoryResponse history = cluster.history();
+      HistoryResponse history = cluster.fetchHistory();
       return Optional.of(
           new PlaygroundView(
               status.get(),
               history,
               writer.count(),
               writer.failovers(),
-              postmaster(cluster, status.get()),
+              findPrimaryPid(cluster, status.get()),
               cluster.connectionString().toString(),
-              program()));
+              formatCommandPrefix()));
     } catch (CommandFailure e) {
       return Optional.empty(); // no manager answers now: the previous content stays on the screen
     }
   }
 
-  private static OptionalLong postmaster(LocalCluster cluster, StatusResponse status) {
+  private static OptionalLong findPrimaryPid(LocalCluster cluster, StatusResponse status) {
     return status.getClustersList().stream()
         .map(ClusterStatus::getPrimary)
         .filter(name -> !name.isEmpty())
         .map(name -> cluster.server(new NodeId(name)))
-        .flatMap(server -> server.postmaster().stream())
+        .flatMap(server -> server.findPostmaster().stream())
         .mapToLong(ProcessHandle::pid)
         .findFirst();
   }
@@ -205,7 +212,7 @@ public final class PlaygroundCommand implements Runnable {
    */
   private void draw(Playground playground, PlaygroundView currentView) {
     StringBuilder frame = new StringBuilder("\033[H");
-    for (String line : currentView.lines(style, ZoneId.systemDefault())) {
+    for (String line : currentView.render(style, ZoneId.systemDefault())) {
       frame.append(line).append("\033[K\r\n");
     }
     frame.append("\033[J");
@@ -223,7 +230,7 @@ public final class PlaygroundCommand implements Runnable {
   }
 
   /** Returns how to type a command so that it reaches this playground and no real cluster. */
-  private String program() {
+  private String formatCommandPrefix() {
     Path launcher = Path.of(System.getProperty("primacy.launcher", "primacy"));
     Path here = Path.of("").toAbsolutePath();
     return (new RemoteOptions(context).knowsOtherManagers() ? "PRIMACY_MANAGERS=playground " : "")
@@ -231,11 +238,11 @@ public final class PlaygroundCommand implements Runnable {
   }
 
   private void print(String line) {
-    context.out().println(style.plain(line));
+    context.out().println(style.replaceUnsupportedCharacters(line));
     context.out().flush();
   }
 
-  private static void pause() {
+  private static void sleepOneFrame() {
     try {
       Thread.sleep(FRAME);
     } catch (InterruptedException e) {

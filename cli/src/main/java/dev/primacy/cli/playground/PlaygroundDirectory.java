@@ -23,7 +23,7 @@ final class PlaygroundDirectory {
     try {
       Path directory =
           preferred.isPresent()
-              ? usable(preferred.get())
+              ? requireUsable(preferred.get())
               : Files.createTempDirectory("primacy-").toRealPath();
       requireHarmless(directory);
       return directory;
@@ -34,7 +34,7 @@ final class PlaygroundDirectory {
     }
   }
 
-  private static Path usable(Path preferred) throws IOException {
+  private static Path requireUsable(Path preferred) throws IOException {
     requireHarmless(preferred.toAbsolutePath());
     Path directory = Files.createDirectories(preferred.toAbsolutePath()).toRealPath();
     try (Stream<Path> entries = Files.list(directory)) {

@@ -37,13 +37,13 @@ public final class RehearseCommand implements Runnable {
 
   @Override
   public void run() {
-    Path programs = where.programs(this::print);
+    Path programs = where.findOrInstallPostgres(this::print);
     OsUser user = OsUser.forCaller();
     PlaygroundDiscoveryDirectory markers = PlaygroundDiscoveryDirectory.of(context.environment());
     PlaygroundCleaner.clean(markers, user, this::print);
     StartupCacheTraining.run(
         markers,
-        () -> new LocalClusterLayout.Spec(where.directory(), programs, user, NODES, false),
+        () -> new LocalClusterLayout.Spec(where.chooseDirectory(), programs, user, NODES, false),
         this::print);
   }
 

@@ -25,7 +25,7 @@ public final class Columns {
     }
 
     /** Returns a cell whose column is aligned to the right. */
-    public static Cell number(String text) {
+    public static Cell ofNumber(String text) {
       return new Cell(text, Tone.PLAIN, true);
     }
   }
@@ -35,17 +35,17 @@ public final class Columns {
     this.indent = indent;
   }
 
-  public Columns head(String... titles) {
+  public Columns addHeader(String... titles) {
     rows.add(Arrays.stream(titles).map(title -> Cell.of(title, Tone.FAINT)).toList());
     return this;
   }
 
-  public Columns row(Cell... cells) {
+  public Columns addRow(Cell... cells) {
     rows.add(List.of(cells));
     return this;
   }
 
-  public List<String> lines() {
+  public List<String> render() {
     int[] widths = new int[rows.stream().mapToInt(List::size).max().orElse(0)];
     boolean[] numbers = new boolean[widths.length];
     for (List<Cell> row : rows) {
@@ -54,15 +54,15 @@ public final class Columns {
         numbers[i] |= row.get(i).isNumber();
       }
     }
-    return rows.stream().map(row -> line(row, widths, numbers)).toList();
+    return rows.stream().map(row -> renderRow(row, widths, numbers)).toList();
   }
 
-  private String line(List<Cell> row, int[] widths, boolean[] numbers) {
+  private String renderRow(List<Cell> row, int[] widths, boolean[] numbers) {
     StringBuilder line = new StringBuilder(indent);
     for (int i = 0; i < row.size(); i++) {
       Cell cell = row.get(i);
       String blanks = " ".repeat(widths[i] - cell.text().length());
-      String text = style.paint(cell.tone(), cell.text());
+      String text = style.colorize(cell.tone(), cell.text());
       line.append(i == 0 ? "" : GAP).append(numbers[i] ? blanks + text : text + blanks);
     }
     return line.toString().stripTrailing();

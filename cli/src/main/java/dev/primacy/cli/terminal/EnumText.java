@@ -14,7 +14,7 @@ public final class EnumText {
   private EnumText() {}
 
   /** Returns the value's name without its type: {@code VERDICT_CUT_OFF} becomes "cut off". */
-  public static String of(ProtocolMessageEnum value) {
+  public static String describe(ProtocolMessageEnum value) {
     String type = value.getDescriptorForType().getName();
     String prefix = type.replaceAll("(?<=[a-z0-9])(?=[A-Z])", "_").toUpperCase(Locale.ROOT) + "_";
     String name = value.toString();
@@ -23,7 +23,7 @@ public final class EnumText {
         .replace('_', ' ');
   }
 
-  public static Tone tone(Verdict verdict) {
+  public static Tone chooseTone(Verdict verdict) {
     return switch (verdict) {
       case VERDICT_HEALTHY -> Tone.GOOD;
       case VERDICT_CRASHED,
@@ -47,7 +47,7 @@ public final class EnumText {
     };
   }
 
-  public static Tone tone(Phase phase) {
+  public static Tone chooseTone(Phase phase) {
     return switch (phase) {
       case PHASE_STEADY -> Tone.GOOD;
       case PHASE_CREATED,
@@ -64,7 +64,7 @@ public final class EnumText {
   }
 
   /** Returns the tone for a node's state, a word that the API defines. */
-  public static Tone stateTone(String state) {
+  public static Tone chooseStateTone(String state) {
     return switch (state) {
       case "running", "streaming" -> Tone.GOOD;
       case "connecting",
@@ -81,7 +81,7 @@ public final class EnumText {
   }
 
   /** Returns what an observer saw of a node. */
-  public static String of(Seen seen) {
+  public static String describe(Seen seen) {
     return switch (seen) {
       case SEEN_EXIT_REPORTED -> "the server has exited";
       case SEEN_CLEAN_STOP_REPORTED -> "the server was shut down cleanly";
@@ -102,7 +102,7 @@ public final class EnumText {
     };
   }
 
-  public static String of(Standing standing) {
+  public static String describe(Standing standing) {
     return switch (standing) {
       case STANDING_CHOSEN -> "chosen";
       case STANDING_EQUAL ->

@@ -27,28 +27,28 @@ public record TerminalCapabilities(boolean hasColours, boolean hasUnicode) {
     }
   }
 
-  public String paint(Tone tone, String text) {
+  public String colorize(Tone tone, String text) {
     return hasColours && !tone.code.isEmpty() && !text.isBlank()
         ? "\033[" + tone.code + "m" + text + "\033[0m"
         : text;
   }
 
   /** Returns a horizontal line. */
-  public String rule(int width) {
+  public String drawHorizontalLine(int width) {
     return (hasUnicode ? "─" : "-").repeat(width);
   }
 
-  public String arrow() {
+  public String arrowSymbol() {
     return hasUnicode ? "→" : "->";
   }
 
   /** Returns the sign for an unknown value. */
-  public String unknown() {
+  public String unknownSymbol() {
     return hasUnicode ? "–" : "-";
   }
 
   /** Replaces characters that the terminal cannot display. Names and addresses contain none. */
-  public String plain(String text) {
+  public String replaceUnsupportedCharacters(String text) {
     return hasUnicode ? text : text.replaceAll("[^\\x20-\\x7e\\n]", "?");
   }
 }

@@ -55,16 +55,16 @@ final class RemoteOptionsTest {
   }
 
   private String holder(String... arguments) {
-    return options(arguments).certificate().orElseThrow().holder().toString();
+    return options(arguments).openCertificate().orElseThrow().holder().toString();
   }
 
   @Test
   void theClientFileIsUsedOnlyForItsOwnManagers() throws IOException {
     issue("tls", CertificateRole.OPERATOR, "ada");
-    assertThat(options().addresses()).hasToString("[real.invalid:7400]");
+    assertThat(options().managerAddresses()).hasToString("[real.invalid:7400]");
     assertThat(holder()).isEqualTo("operator ada");
     assertThat(holder("--managers", "real.invalid:7400")).isEqualTo("operator ada");
-    assertThat(options("--managers", "other.invalid:7400").certificate()).isEmpty();
+    assertThat(options("--managers", "other.invalid:7400").openCertificate()).isEmpty();
   }
 
   @Test
@@ -87,28 +87,30 @@ final class RemoteOptionsTest {
   @Test
   void aHostWithoutAnAgentCallsThePeersOfItsManager() throws IOException {
     write("primacy.yaml", "manager: {peers: [{api: a:7400}, {api: b:7400}]}");
-    assertThat(options("-c", home + "/primacy.yaml").addresses()).hasToString("[a:7400, b:7400]");
+    assertThat(options("-c", home + "/primacy.yaml").managerAddresses())
+        .hasToString("[a:7400, b:7400]");
   }
 
   @Test
   void aMistakeInTheClientFileIsNotPassedOver() throws IOException {
     write(".config/primacy/client.yaml", "managers: [a:7400]\nclustr: orders");
-    assertThatThrownBy(() -> options().addresses())
+    assertThatThrownBy(() -> options().managerAddresses())
         .hasMessageContainingAll("client.yaml:2:1", "did you mean cluster?");
   }
 
   @Test
   void neverGuessesBetweenAPlaygroundAndRealManagers() throws IOException {
-    assertThatThrownBy(() -> options("--managers", "playground").addresses())
+    assertThatThrownBy(() -> options("--managers", "playground").managerAddresses())
         .hasMessageContaining("none is running");
     ProcessHandle self = ProcessHandle.current();
     write(
         "1.playground",
         "owner=%d@%d\ndirectory=/x\nbin_dir=/x\nmanagers=127.0.0.1:1"
             .formatted(self.pid(), self.info().startInstant().orElseThrow().toEpochMilli()));
-    assertThatThrownBy(() -> options().addresses()).hasMessageContaining("Say which you mean");
-    assertThat(options("--managers", "playground").addresses()).hasToString("[127.0.0.1:1]");
+    assertThatThrownBy(() -> options().managerAddresses())
+        .hasMessageContaining("Say which you mean");
+    assertThat(options("--managers", "playground").managerAddresses()).hasToString("[127.0.0.1:1]");
     environment.put("PRIMACY_CLIENT_FILE", home + "/.config/primacy/client.yaml");
-    assertThat(options().addresses()).hasToString("[real.invalid:7400]");
+    assertThat(options().managerAddresses()).hasToString("[real.invalid:7400]");
   }
 }

@@ -28,7 +28,7 @@ final class ConfigurationDocumentTest {
 
   private static EnvironmentOverrides read(String text, ConfigurationProblems findings) {
     EnvironmentOverrides surroundings = new EnvironmentOverrides(Map.of());
-    Yaml.file("docs", text, findings)
+    Yaml.parseFile("docs", text, findings)
         .ifPresent(root ->
             HostSections.read(
                 root, CertificateRole.MANAGER, new Section.ParseContext(findings, surroundings)));
@@ -44,12 +44,13 @@ final class ConfigurationDocumentTest {
 
   @Test
   void everyKeyThatIsReadHasARowAndEveryRowAKey() throws IOException {
-    SortedSet<String> read = new TreeSet<>(read(example(), new ConfigurationProblems()).asked());
+    SortedSet<String> read =
+        new TreeSet<>(read(example(), new ConfigurationProblems()).requestedVariables());
     // Those of one peer stand in the row of the list; those of one setting are PostgreSQL's.
     read.removeIf(name -> name.matches("PRIMACY_MANAGER_PEERS_.*|.*_PARAMETERS_.*"));
     List<MatchResult> rows = ROW.matcher(Files.readString(DOCUMENT)).results().toList();
     assertThat(rows.stream().map(row -> row.group(2))).containsExactlyInAnyOrderElementsOf(read);
     assertThat(rows)
-        .allMatch(row -> EnvironmentOverrides.variable(row.group(1)).equals(row.group(2)));
+        .allMatch(row -> EnvironmentOverrides.toVariableName(row.group(1)).equals(row.group(2)));
   }
 }

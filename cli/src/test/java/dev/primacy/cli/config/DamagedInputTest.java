@@ -29,8 +29,8 @@ class DamagedInputTest {
     DamagedInput.feed(
         input -> {
           Files.write(file, input);
-          var _ = HostConfiguration.manager(file, Map.of());
-          var _ = HostConfiguration.agents(file, Map.of());
+          var _ = HostConfiguration.readManagerSettings(file, Map.of());
+          var _ = HostConfiguration.readAgentSettings(file, Map.of());
         },
         """
         manager:

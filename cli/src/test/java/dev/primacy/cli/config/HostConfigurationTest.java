@@ -74,7 +74,10 @@ final class HostConfigurationTest {
   void readsAFenceCommand() throws IOException {
     String text = withFence("options: {plug: 7}, secrets_file: SECRET, timeout: 20s");
     FenceCommand command =
-        good(HostConfiguration.manager(write(text), Map.of())).fences().getFirst().command();
+        good(HostConfiguration.readManagerSettings(write(text), Map.of()))
+            .fences()
+            .getFirst()
+            .command();
     assertThat(command.options()).isEqualTo(Map.of("plug", "7"));
     assertThat(command.secretsFile()).contains(home.resolve("secret"));
     assertThat(command.timeout()).hasSeconds(20);
@@ -84,7 +87,7 @@ final class HostConfigurationTest {
   @CsvSource({"action: reboot, leave the action", "password: s3cret, secrets_file"})
   void refusesAnOptionOfAFenceCommand(String option, String fix) throws IOException {
     assertThat(
-            HostConfiguration.manager(
+            HostConfiguration.readManagerSettings(
                 write(withFence("options: {%s}".formatted(option))), Map.of()))
         .isInstanceOf(HostConfiguration.Result.Bad.class)
         .asString()
@@ -94,7 +97,7 @@ final class HostConfigurationTest {
 
   @Test
   void readsAManager() throws IOException {
-    ManagerSettings manager = good(HostConfiguration.manager(write(GOOD), Map.of()));
+    ManagerSettings manager = good(HostConfiguration.readManagerSettings(write(GOOD), Map.of()));
     assertThat(manager.self().raft()).hasToString("10.0.0.11:7401");
     assertThat(manager.peers())
         .extracting(peer -> peer.id().name())
@@ -104,14 +107,16 @@ final class HostConfigurationTest {
 
   @Test
   void aManagerIsInTheZoneOfItsAgentUnlessItHasItsOwn() throws IOException {
-    assertThat(good(HostConfiguration.manager(write(GOOD), Map.of())).zone()).isEqualTo("a");
+    assertThat(good(HostConfiguration.readManagerSettings(write(GOOD), Map.of())).zone())
+        .isEqualTo("a");
     Path own = write(GOOD.replace("manager:\n", "manager:\n  zone: b\n"));
-    assertThat(good(HostConfiguration.manager(own, Map.of())).zone()).isEqualTo("b");
+    assertThat(good(HostConfiguration.readManagerSettings(own, Map.of())).zone()).isEqualTo("b");
   }
 
   @Test
   void readsAnAgentAndFillsInTheDefaults() throws IOException {
-    AgentSettings agent = good(HostConfiguration.agents(write(GOOD), Map.of())).getFirst();
+    AgentSettings agent =
+        good(HostConfiguration.readAgentSettings(write(GOOD), Map.of())).getFirst();
     assertThat(agent.managers()).hasSize(3);
     assertThat(agent.settings().zone()).isEqualTo("a");
     assertThat(agent.settings().promotion()).isEqualTo(PromotionPriority.PREFER_NOT);
@@ -133,7 +138,7 @@ final class HostConfigurationTest {
       })
   void listensOnSeveralAddressesAndPublishesOneThatOthersReach(String listen) throws IOException {
     Path changed = write(GOOD.replace("\"10.0.0.11:5432\"", listen));
-    AgentSettings agent = good(HostConfiguration.agents(changed, Map.of())).getFirst();
+    AgentSettings agent = good(HostConfiguration.readAgentSettings(changed, Map.of())).getFirst();
     assertThat(agent.postgres().listenHosts()).containsExactly("10.0.0.11", "127.0.0.1", "::1");
     assertThat(agent.settings().address()).isEqualTo("10.0.0.11:5432");
   }
@@ -142,7 +147,7 @@ final class HostConfigurationTest {
   @ValueSource(strings = {"[]", "'a,b'", "'a:1,b:2'", "'a,,b:1'", "'a,0.0.0.0:1'", "'a,::1:5432'"})
   void refusesAddressesThatPostgresCouldNotBind(String listen) throws IOException {
     Path changed = write(GOOD.replace("\"10.0.0.11:5432\"", listen));
-    assertThat(HostConfiguration.problems(changed, Map.of()))
+    assertThat(HostConfiguration.findProblems(changed, Map.of()))
         .singleElement()
         .asString()
         .contains("agent.postgres.listen");
@@ -160,7 +165,7 @@ final class HostConfigurationTest {
             .replace("15/main", "15/other")
             .replace("primacy/agent", "primacy/agent2");
     Path both = write("insecure_network: accepted\nagents:\n" + first + second);
-    assertThat(good(HostConfiguration.agents(both, Map.of())))
+    assertThat(good(HostConfiguration.readAgentSettings(both, Map.of())))
         .extracting(agent -> agent.node().name())
         .containsExactly("pg1", "pg2");
 
@@ -169,7 +174,7 @@ final class HostConfigurationTest {
             "insecure_network: accepted\nagents:\n"
                 + first.replaceFirst("( +)state_dir", "$1watchdog: {device: /dev/watchdog}\n$0")
                 + second.replaceFirst("( +)state_dir", "$1watchdog: {device: /dev/watchdog0}\n$0"));
-    assertThat(HostConfiguration.agents(shared, Map.of()))
+    assertThat(HostConfiguration.readAgentSettings(shared, Map.of()))
         .asString()
         .contains("/dev/watchdog0 is used twice");
   }
@@ -186,14 +191,15 @@ final class HostConfigurationTest {
             "PRIMACY_AGENT_TAGS", "{reads: false}",
             "PRIMACY_MANAGER_PEERS_0_API", "10.0.0.99:7400",
             "PRIMACY_JAVA_HOME", "/not/ours");
-    AgentSettings agent = good(HostConfiguration.agents(write(GOOD), environment)).getFirst();
+    AgentSettings agent =
+        good(HostConfiguration.readAgentSettings(write(GOOD), environment)).getFirst();
     assertThat(agent.node()).hasToString("pg9");
     assertThat(agent.managers()).hasToString("[[::1]:7400, 10.0.0.12:7400]");
     assertThat(agent.postgres().listen()).hasToString("[::1]:5999");
     assertThat(agent.postgres().admin().user()).isEqualTo("dba");
     assertThat(agent.postgres().parameters()).containsOnlyKeys("work_mem");
     assertThat(agent.settings().reads()).isFalse();
-    ManagerSettings manager = good(HostConfiguration.manager(write(GOOD), environment));
+    ManagerSettings manager = good(HostConfiguration.readManagerSettings(write(GOOD), environment));
     assertThat(manager.self().api()).hasToString("10.0.0.99:7400");
   }
 
@@ -250,7 +256,7 @@ final class HostConfigurationTest {
     String to = by.replace("\\n", "\n").replace("\\t", "\t").replace("LONG", "x".repeat(100));
     String changed = from.equals("^") ? to + "\n" + GOOD : GOOD.replace(from, to);
     assertThat(changed).as("the edit applies").isNotEqualTo(GOOD);
-    List<String> problems = bad(HostConfiguration.agents(write(changed), Map.of()));
+    List<String> problems = bad(HostConfiguration.readAgentSettings(write(changed), Map.of()));
     String expected = file + ":" + problem.replace("FILE", file.toString());
     assertThat(problems).as(why).anyMatch(line -> line.startsWith(expected));
   }
@@ -267,7 +273,7 @@ final class HostConfigurationTest {
           echo 'LOG:  unrecognized configuration parameter "wrok_mem" in file "a" line 2'
         """);
     String text = GOOD.replace("shared_buffers: 4GB", "shared_buffers: 4GB, wrok_mem: 4MB");
-    assertThat(bad(HostConfiguration.agents(write(text), Map.of())))
+    assertThat(bad(HostConfiguration.readAgentSettings(write(text), Map.of())))
         .containsExactly(
             file
                 + ":20:49: agent.postgres.parameters.wrok_mem: PostgreSQL says: unrecognized"
@@ -277,7 +283,7 @@ final class HostConfigurationTest {
   @Test
   void saysEverythingInOneRunAndInTheOrderOfTheFile() throws IOException {
     String text = GOOD.replace("id: m1\n", "id: M1\n").replace("node: pg1", "nod: pg1");
-    List<String> problems = bad(HostConfiguration.agents(write(text), Map.of()));
+    List<String> problems = bad(HostConfiguration.readAgentSettings(write(text), Map.of()));
     assertThat(problems)
         .hasSize(3)
         .isSortedAccordingTo((a, b) -> Integer.compare(line(a), line(b)));
@@ -287,7 +293,7 @@ final class HostConfigurationTest {
   void namesTheVariableThatIsWrong() throws IOException {
     Map<String, String> environment =
         Map.of("PRIMACY_AGENT_HTTP", "nowhere", "PRIMACY_AGENT_POSTGRES_LISTN", "[::1]:5999");
-    assertThat(bad(HostConfiguration.agents(write(GOOD), environment)))
+    assertThat(bad(HostConfiguration.readAgentSettings(write(GOOD), environment)))
         .containsExactly(
             "PRIMACY_AGENT_HTTP: agent.http: 'nowhere' is not valid;"
                 + " write \"host:port\", with an IPv6 address in brackets",
@@ -298,14 +304,14 @@ final class HostConfigurationTest {
   @Test
   void aManagerDoesNotAskForFilesThatOnlyTheAgentMayRead() throws IOException {
     String text = GOOD.replace("SECRET", "/nowhere/password").replace("BIN", "/nowhere/bin");
-    good(HostConfiguration.manager(write(text), Map.of()));
+    good(HostConfiguration.readManagerSettings(write(text), Map.of()));
   }
 
   @Test
   void aPasswordThatEverybodyReadsIsRefused() throws IOException {
     Files.setPosixFilePermissions(
         home.resolve("secret"), PosixFilePermissions.fromString("rw-r--r--"));
-    assertThat(bad(HostConfiguration.agents(write(GOOD), Map.of())))
+    assertThat(bad(HostConfiguration.readAgentSettings(write(GOOD), Map.of())))
         .hasSize(1)
         .allMatch(line -> line.contains("can be read by every user; chmod 0640"));
   }
@@ -313,21 +319,21 @@ final class HostConfigurationTest {
   @Test
   void asksForTheSectionOfTheProcess() throws IOException {
     Path agentOnly = write("insecure_network: accepted\n" + GOOD.substring(GOOD.indexOf("agent:")));
-    assertThat(bad(HostConfiguration.manager(agentOnly, Map.of())))
+    assertThat(bad(HostConfiguration.readManagerSettings(agentOnly, Map.of())))
         .containsExactly(
             file + ":1:1: manager: is missing; add this section to run one on this host");
   }
 
   @Test
   void aFileThatIsNotThereIsAProblemToo() throws IOException {
-    assertThat(bad(HostConfiguration.manager(home.resolve("no.yaml"), Map.of())))
+    assertThat(bad(HostConfiguration.readManagerSettings(home.resolve("no.yaml"), Map.of())))
         .containsExactly(
             home.resolve("no.yaml")
                 + ": does not exist; create it, or give another one with --config");
-    assertThat(bad(HostConfiguration.manager(home, Map.of()))).hasSize(1);
-    assertThat(bad(HostConfiguration.manager(write(""), Map.of()))).hasSize(1);
+    assertThat(bad(HostConfiguration.readManagerSettings(home, Map.of()))).hasSize(1);
+    assertThat(bad(HostConfiguration.readManagerSettings(write(""), Map.of()))).hasSize(1);
     Files.write(file, new byte[] {(byte) 0xff, (byte) 0xfe, 'a'});
-    assertThat(bad(HostConfiguration.manager(file, Map.of())))
+    assertThat(bad(HostConfiguration.readManagerSettings(file, Map.of())))
         .containsExactly(file + ": is not UTF-8; save it as UTF-8");
   }
 

@@ -36,12 +36,14 @@ final class LocalClusterConfigurationTest {
             new OneHost());
     new LocalClusterConfigurationFiles(plan).write();
     for (PlannedManager manager : plan.managers()) {
-      ManagerSettings settings = good(HostConfiguration.manager(manager.config(), Map.of()));
+      ManagerSettings settings =
+          good(HostConfiguration.readManagerSettings(manager.configFile(), Map.of()));
       assertThat(settings.id()).isEqualTo(manager.id());
       assertThat(settings.self().raft()).isEqualTo(manager.raft());
     }
     for (PlannedNode node : plan.nodes()) {
-      AgentSettings settings = good(HostConfiguration.agents(node.config(), Map.of())).getFirst();
+      AgentSettings settings =
+          good(HostConfiguration.readAgentSettings(node.configFile(), Map.of())).getFirst();
       assertThat(settings.node()).isEqualTo(node.id());
       assertThat(settings.managers()).isEqualTo(plan.managerAddresses());
       assertThat(settings.postgres().admin().user()).isEqualTo(CALLER.name());
@@ -73,7 +75,7 @@ final class LocalClusterConfigurationTest {
     }
 
     @Override
-    public List<String> prefix(int host) {
+    public List<String> commandPrefix(int host) {
       return List.of();
     }
   }

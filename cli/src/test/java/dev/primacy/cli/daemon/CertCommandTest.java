@@ -22,7 +22,7 @@ final class CertCommandTest extends CommandFixture {
     assertThat(run(("cert issue operator ada --dir " + directory + options).split(" ")))
         .as(err())
         .isZero();
-    return PemFile.read(directory.resolve("operator-ada.pem")).certificates().getFirst();
+    return PemFile.read(directory.resolve("operator-ada.pem")).parseCertificates().getFirst();
   }
 
   @Test

@@ -34,10 +34,10 @@ final class SystemdNotifierTest {
   @Test
   void aProcessIsReadyWhenAllItsLoopsWork() {
     SystemdNotifier systemd = new SystemdNotifier(2, messages::add, now::get);
-    systemd.loop(0).run();
-    systemd.loop(0).run();
+    systemd.createLoopHeartbeat(0).run();
+    systemd.createLoopHeartbeat(0).run();
     assertThat(messages).isEmpty();
-    systemd.loop(1).run();
+    systemd.createLoopHeartbeat(1).run();
     assertThat(messages).containsExactly("READY=1");
   }
 
@@ -45,13 +45,13 @@ final class SystemdNotifierTest {
   void oneHangingLoopEndsTheMessages() {
     SystemdNotifier systemd = new SystemdNotifier(2, messages::add, now::get);
     for (int i = 0; i < 4; i++) {
-      systemd.loop(0).run();
-      systemd.loop(1).run();
+      systemd.createLoopHeartbeat(0).run();
+      systemd.createLoopHeartbeat(1).run();
       now.addAndGet(SECOND / 2);
     }
     assertThat(messages).containsExactly("READY=1", "WATCHDOG=1");
     for (int i = 0; i < 10; i++) {
-      systemd.loop(0).run();
+      systemd.createLoopHeartbeat(0).run();
       now.addAndGet(SECOND);
     }
     // The second loop turned once more since the last message.
@@ -63,7 +63,7 @@ final class SystemdNotifierTest {
     for (String path : List.of(directory.resolve("notify").toString(), "@primacy-" + now)) {
       int socket = Receiver.bind(path);
       try {
-        SystemdNotifier.toSystemd(Map.of("NOTIFY_SOCKET", path)).accept("READY=1");
+        SystemdNotifier.createSocketSender(Map.of("NOTIFY_SOCKET", path)).accept("READY=1");
         assertThat(Receiver.receive(socket)).isEqualTo("READY=1");
       } finally {
         Libc.close(socket);
@@ -73,7 +73,7 @@ final class SystemdNotifierTest {
 
   @Test
   void withoutSystemdNothingIsSent() {
-    SystemdNotifier.toSystemd(Map.of()).accept("READY=1");
+    SystemdNotifier.createSocketSender(Map.of()).accept("READY=1");
     assertThat(Libc.sendDatagram(directory.resolve("missing").toString(), "READY=1")).isFalse();
   }
 

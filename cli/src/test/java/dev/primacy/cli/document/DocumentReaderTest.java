@@ -49,7 +49,7 @@ final class DocumentReaderTest {
 
   @Test
   void pastedTextIsReadAsPostgresReadsItAndKeepsItsLineNumbers() {
-    assertThat(DocumentReader.text("f", PASTED).settings())
+    assertThat(DocumentReader.parseText("f", PASTED).settings())
         .containsExactly(
             new Setting("parameters.datestyle", List.of("iso, mdy"), "f:4"),
             new Setting("parameters.log_line_prefix", List.of("%m # it's 'A "), "f:6"),
@@ -88,11 +88,13 @@ final class DocumentReaderTest {
         GetConfigurationResponse.newBuilder()
             .setVersion(7)
             .addAllSettings(
-                DocumentReader.forRequest(new ConfigurationDocument(configuration).settings()))
+                DocumentReader.toRequestSettings(
+                    new ConfigurationDocument(configuration).listSettings()))
             .build();
-    for (String text : List.of(DocumentWriter.yaml(shown), DocumentWriter.json(shown))) {
+    for (String text :
+        List.of(DocumentWriter.formatYaml(shown), DocumentWriter.formatJson(shown))) {
       assertThat(read(text)).isEqualTo(configuration);
-      assertThat(DocumentReader.text("f", text).version()).hasValue(7);
+      assertThat(DocumentReader.parseText("f", text).version()).hasValue(7);
     }
   }
 
@@ -125,7 +127,8 @@ final class DocumentReaderTest {
           work_mem = much
           datestyle = 'iso
         """;
-    var edit = new ConfigurationEdit(DocumentReader.text("f", pasted).settings(), List.of(), true);
+    var edit =
+        new ConfigurationEdit(DocumentReader.parseText("f", pasted).settings(), List.of(), true);
 
     var invalid =
         (ConfigurationEdit.Result.Invalid) edit.applyTo(ClusterConfiguration.DEFAULT, true);
@@ -144,7 +147,7 @@ final class DocumentReaderTest {
     DamagedInput.feed(
         input -> {
           try {
-            var settings = DocumentReader.text("f", new String(input, UTF_8)).settings();
+            var settings = DocumentReader.parseText("f", new String(input, UTF_8)).settings();
             var _ =
                 new ConfigurationEdit(settings, List.of(), true)
                     .applyTo(ClusterConfiguration.DEFAULT, true);
@@ -168,7 +171,7 @@ final class DocumentReaderTest {
   }
 
   private static ClusterConfiguration read(String yaml) {
-    return applied(DocumentReader.text("f", yaml).settings());
+    return applied(DocumentReader.parseText("f", yaml).settings());
   }
 
   private static ClusterConfiguration applied(List<Setting> settings) {

@@ -66,10 +66,11 @@ final class ProcessLogTest {
   void variablesWorkWithoutAFile() {
     Path none = Path.of("missing.yaml");
     assertThat(
-            HostConfiguration.log(
+            HostConfiguration.readLogSettings(
                 none, Map.of("PRIMACY_LOG_LEVEL", "DEBUG", "PRIMACY_LOG_FORMAT", "json")))
         .isEqualTo(new HostConfiguration.Result.Good<>(new LogSettings("debug", true)));
-    assertThat(HostConfiguration.log(none, Map.of("PRIMACY_LOG_LEVEL", "loud")).toString())
+    assertThat(
+            HostConfiguration.readLogSettings(none, Map.of("PRIMACY_LOG_LEVEL", "loud")).toString())
         .contains("write debug, info, warning or error");
   }
 

@@ -213,7 +213,7 @@ public final class Answers {
   }
 
   static List<String> printStatus(StatusResponse facts) {
-    return StatusText.of(Diagnostics.addTo(facts, 0), TerminalCapabilities.PLAIN);
+    return StatusText.format(Diagnostics.addTo(facts, 0), TerminalCapabilities.PLAIN);
   }
 
   static List<String> printCheck(StatusResponse facts) {

@@ -38,7 +38,7 @@ final class ClusterTableTextTest {
   @Test
   void clustersWithoutWritesComeFirstThenThoseWithOtherProblems() {
     List<String> lines =
-        StatusText.of(ClusterSummaries.summarize(fleet(4)), TerminalCapabilities.PLAIN);
+        StatusText.format(ClusterSummaries.summarize(fleet(4)), TerminalCapabilities.PLAIN);
 
     assertThat(lines.get(0)).matches("CLUSTER +WRITES +PRIMARY +NODES +LAG +FIRST PROBLEM");
     assertThat(lines.get(1))
@@ -58,8 +58,9 @@ final class ClusterTableTextTest {
     StatusResponse brief = ClusterSummaries.summarize(fleet(1000));
 
     assertThat(brief.getSerializedSize()).isLessThan(64 * 1024);
-    assertThat(StatusText.of(brief, TerminalCapabilities.PLAIN, false)).hasSizeGreaterThan(1000);
-    List<String> screen = StatusText.of(brief, TerminalCapabilities.PLAIN, true);
+    assertThat(StatusText.format(brief, TerminalCapabilities.PLAIN, false))
+        .hasSizeGreaterThan(1000);
+    List<String> screen = StatusText.format(brief, TerminalCapabilities.PLAIN, true);
     assertThat(screen)
         .hasSizeLessThan(40)
         .contains("and 975 more; to see all: primacy status | less");

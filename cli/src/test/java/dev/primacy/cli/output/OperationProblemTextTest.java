@@ -20,7 +20,7 @@ final class OperationProblemTextTest {
     OperationRecord.Builder operation =
         OperationRecord.newBuilder().setOutcome(Outcome.OUTCOME_ABORTED);
     operation.getPlannedBuilder().setFrom("n1").setTo("n2");
-    Set<String> sentences = new HashSet<>(Set.of(OperationProblemText.of(operation.build())));
+    Set<String> sentences = new HashSet<>(Set.of(OperationProblemText.describe(operation.build())));
     operation
         .getProblemBuilder()
         .setVerdict(Verdict.VERDICT_OVERLOADED)
@@ -30,7 +30,7 @@ final class OperationProblemTextTest {
     for (OperationProblemKind kind : OperationProblemKind.values()) {
       if (kind != OperationProblemKind.UNRECOGNIZED) {
         operation.getProblemBuilder().setKind(kind);
-        sentences.add(OperationProblemText.of(operation.build()));
+        sentences.add(OperationProblemText.describe(operation.build()));
       }
     }
     assertThat(sentences)
@@ -52,6 +52,6 @@ final class OperationProblemTextTest {
     "REBUILD_REASON_REQUESTED,         an operator requested it"
   })
   void everyReasonForARebuildHasItsWords(RebuildReason reason, String words) {
-    assertThat(OperationProblemText.of(reason)).isEqualTo(words);
+    assertThat(OperationProblemText.describe(reason)).isEqualTo(words);
   }
 }

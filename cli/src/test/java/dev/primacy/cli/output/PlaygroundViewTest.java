@@ -34,7 +34,7 @@ final class PlaygroundViewTest {
   void showsWhatRunsWhatTheWriterSawAndWhatToTry() {
     assertThat(
             view(List.of(GOOD), OptionalLong.of(4711))
-                .lines(TerminalCapabilities.PLAIN, ZoneOffset.UTC))
+                .render(TerminalCapabilities.PLAIN, ZoneOffset.UTC))
         .contains(
             "orders  epoch 2  steady  primary n2",
             "managers  m1 follows  m2 leads  m3 is unreachable",
@@ -48,16 +48,17 @@ final class PlaygroundViewTest {
   @Test
   void aLossIsReportedAsLoudlyAsNoLoss() {
     Failover bad = new Failover(GOOD.gap(), new Comparison(1368, List.of(7, 8)));
-    assertThat(PlaygroundView.sentence(bad, TerminalCapabilities.PLAIN))
+    assertThat(PlaygroundView.describeFailover(bad, TerminalCapabilities.PLAIN))
         .isEqualTo("write gap 0.41 s, 1368 rows checked, 2 lost");
-    assertThat(PlaygroundView.sentence(bad, new TerminalCapabilities(true, false)))
+    assertThat(PlaygroundView.describeFailover(bad, new TerminalCapabilities(true, false)))
         .startsWith("\033[1;31m");
   }
 
   @Test
   void beforeTheFirstFaultThereIsNoGap() {
     assertThat(
-            view(List.of(), OptionalLong.empty()).lines(TerminalCapabilities.PLAIN, ZoneOffset.UTC))
+            view(List.of(), OptionalLong.empty())
+                .render(TerminalCapabilities.PLAIN, ZoneOffset.UTC))
         .contains(
             "writer    1400 rows acknowledged, no write gap yet",
             "try       (the primary is not running now)");

@@ -263,7 +263,7 @@ final class StatusTextTest {
             .setFailoverBudget(budget.setPrimaryUp(false).setDelayLeftMillis(6500))
             .build();
     assertThat(
-            ExplainText.of(
+            ExplainText.format(
                 held,
                 Diagnostics.addTo(
                     Answers.withManager(cluster.setFailoverBudget(budget).build()), 0),
@@ -364,7 +364,7 @@ final class StatusTextTest {
     String painted =
         String.join(
             "\n",
-            StatusText.of(
+            StatusText.format(
                 Diagnostics.addTo(Answers.status(), 0), new TerminalCapabilities(true, true)));
     assertThat(plain).doesNotContain("\033").isASCII();
     assertThat(painted).contains("\033[32mhealthy\033[0m").contains("–");

@@ -51,7 +51,7 @@ final class TextTest {
         .setEpoch(1)
         .setNumber(7)
         .setRule("nobody");
-    assertThat(String.join("\n", ExplainText.of(answer.build(), TerminalCapabilities.PLAIN)))
+    assertThat(String.join("\n", ExplainText.format(answer.build(), TerminalCapabilities.PLAIN)))
         .contains(
             "commits may have waited for no standby; an automatic failover may lose 32 bytes",
             "possibly 2.0 kB more")
@@ -63,10 +63,10 @@ final class TextTest {
     ExplainResponse.Builder answer = ExplainResponse.newBuilder().setOperation(Answers.failover());
     var evidence = answer.getOperationBuilder().getCauseBuilder().getEvidenceBuilder(0);
     evidence.setCrashCause("the WAL disk is full");
-    assertThat(ExplainText.of(answer.build(), TerminalCapabilities.PLAIN))
+    assertThat(ExplainText.format(answer.build(), TerminalCapabilities.PLAIN))
         .containsSequence("  why         n1: crashed", "    the WAL disk is full");
     evidence.clearCrashCause().setSeen(Seen.SEEN_CLEAN_STOP_REPORTED);
-    assertThat(ExplainText.of(answer.build(), TerminalCapabilities.PLAIN))
+    assertThat(ExplainText.format(answer.build(), TerminalCapabilities.PLAIN))
         .contains("  why         n1: shut down");
   }
 
@@ -78,7 +78,7 @@ final class TextTest {
             .setOperation(Answers.failover())
             .setVerdict(Verdict.VERDICT_HEALTHY)
             .build();
-    assertThat(ExplainText.of(answer, TerminalCapabilities.PLAIN))
+    assertThat(ExplainText.format(answer, TerminalCapabilities.PLAIN))
         .isEqualTo(
             lines(
                 """
@@ -140,7 +140,7 @@ final class TextTest {
             .setBytes(72));
     ExplainResponse answer =
         ExplainResponse.newBuilder().setCluster("orders").setOperation(forced).build();
-    assertThat(ExplainText.of(answer, TerminalCapabilities.PLAIN))
+    assertThat(ExplainText.format(answer, TerminalCapabilities.PLAIN))
         .contains(
             "  requested   by ada: failover to n2",
             "    ada confirmed that n1 is down",
@@ -152,7 +152,7 @@ final class TextTest {
                 + " has");
     HistoryResponse history =
         HistoryResponse.newBuilder().setCluster("orders").addOperations(forced).build();
-    assertThat(HistoryText.of(history, TerminalCapabilities.PLAIN, ZoneOffset.UTC).getLast())
+    assertThat(HistoryText.format(history, TerminalCapabilities.PLAIN, ZoneOffset.UTC).getLast())
         .contains("failover to n2 by ada  confirmed -> n2, 72 bytes lost");
   }
 
@@ -163,7 +163,7 @@ final class TextTest {
             .setCluster("orders")
             .setWaiting(NoActionReason.NO_ACTION_REASON_STANDBY_HEARS_PRIMARY)
             .build();
-    assertThat(ExplainText.of(answer, TerminalCapabilities.PLAIN))
+    assertThat(ExplainText.format(answer, TerminalCapabilities.PLAIN))
         .containsExactly(
             "orders: no change of primary is recorded",
             "  now         no failover: no manager reaches the primary, but a standby does; check the"
@@ -176,7 +176,7 @@ final class TextTest {
     failover.getCauseBuilder().addEvidenceBuilder().setSeen(Seen.SEEN_CLEAN_STOP_REPORTED);
     HistoryResponse history = HistoryResponse.newBuilder().addOperations(failover).build();
 
-    assertThat(HistoryText.of(history, TerminalCapabilities.PLAIN, ZoneOffset.UTC).getLast())
+    assertThat(HistoryText.format(history, TerminalCapabilities.PLAIN, ZoneOffset.UTC).getLast())
         .contains("n1 shut down");
   }
 
@@ -184,7 +184,7 @@ final class TextTest {
   void historyIsOneLineForEachEpoch() {
     HistoryResponse history =
         HistoryResponse.newBuilder().setCluster("orders").addOperations(Answers.failover()).build();
-    assertThat(HistoryText.of(history, TerminalCapabilities.PLAIN, ZoneOffset.UTC))
+    assertThat(HistoryText.format(history, TerminalCapabilities.PLAIN, ZoneOffset.UTC))
         .containsExactly(
             "OPERATION  EPOCH  BEGUN                         TOOK  WHY         OUTCOME",
             "       40      2  2026-11-22 20:40:00 +00:00  310 ms  n1 crashed  confirmed -> n2");
@@ -192,7 +192,7 @@ final class TextTest {
 
   @Test
   void topologySaysWhereWritesAndReadsGo() {
-    assertThat(TopologyText.of(List.of(Answers.topology()), TerminalCapabilities.PLAIN))
+    assertThat(TopologyText.format(List.of(Answers.topology()), TerminalCapabilities.PLAIN))
         .isEqualTo(
             lines(
                 """
@@ -201,7 +201,7 @@ final class TextTest {
                 orders       2        44  n2    n2.example:5432  primary  yes        -
                 orders       2        44  n3    n3.example:5432  standby  no         -
                 """));
-    assertThat(TopologyText.line(Answers.topology(), TerminalCapabilities.PLAIN))
+    assertThat(TopologyText.formatLine(Answers.topology(), TerminalCapabilities.PLAIN))
         .isEqualTo(
             "orders  epoch 2  revision 44  steady  primary n2 at n2.example:5432  reads (n1)");
   }
@@ -229,7 +229,7 @@ final class TextTest {
   void aLossWithinTheLimitIsShownAsKnownAndPossible() {
     FailoverResponse.Builder plan = FailoverResponse.newBuilder();
     plan.getAllowedLossBuilder().setDistanceBytes(1024).setUnseenBytes(2048);
-    assertThat(ForcedFailoverText.of("orders", plan.build()).getLast())
+    assertThat(ForcedFailoverText.format("orders", plan.build()).getLast())
         .contains("known loss: 1.0 kB", "possible loss: about 3.0 kB");
   }
 }

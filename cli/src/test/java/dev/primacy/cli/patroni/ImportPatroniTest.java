@@ -59,9 +59,10 @@ final class ImportPatroniTest extends CommandFixture {
   /** Imports, and returns the document as the managers accept it. */
   private List<String> document() throws IOException {
     assertThat(runImport()).as(this::err).isZero();
-    assertThat(HostConfiguration.problems(directory.resolve("primacy.yaml"), Map.of())).isEmpty();
+    assertThat(HostConfiguration.findProblems(directory.resolve("primacy.yaml"), Map.of()))
+        .isEmpty();
     List<Setting> settings =
-        DocumentReader.file(directory.resolve("cluster.yaml").toString()).settings();
+        DocumentReader.readFile(directory.resolve("cluster.yaml").toString()).settings();
     assertThat(
             new ConfigurationEdit(settings, List.of(), true)
                 .applyTo(ClusterConfiguration.DEFAULT, false))

@@ -11,8 +11,8 @@ final class EpochAnnouncerTest {
   @Test
   void eachEpochIsReportedOnce() {
     EpochAnnouncer epochs = new EpochAnnouncer();
-    assertThat(epochs.fresh(List.of(Answers.failover())))
+    assertThat(epochs.describeNewEpochs(List.of(Answers.failover())))
         .containsExactly("epoch 2: n2 became primary after 310 ms (n1 failed)");
-    assertThat(epochs.fresh(List.of(Answers.failover()))).isEmpty();
+    assertThat(epochs.describeNewEpochs(List.of(Answers.failover()))).isEmpty();
   }
 }

@@ -8,7 +8,7 @@ final class LocalOptionsTest {
 
   @Test
   void withoutPostgresqlTheMessageNamesTheCommandThatInstallsIt() {
-    assertThat(LocalOptions.missing())
+    assertThat(LocalOptions.buildMissingPostgresFailure())
         .hasMessageContaining("PostgreSQL 13 or newer is missing")
         .hasMessageContaining("sudo apt-get install postgresql")
         .hasMessageContaining("--bin-dir");

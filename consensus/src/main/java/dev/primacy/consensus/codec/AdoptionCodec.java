@@ -23,8 +23,8 @@ final class AdoptionCodec {
         .setSystemId(request.systemId())
         .setTimeline(ValueMapper.write(request.timeline()))
         .setToken(request.token())
-        .addAllStandbys(names(request.standbys()))
-        .addAllDiscarded(names(request.discarded()))
+        .addAllStandbys(toNames(request.standbys()))
+        .addAllDiscarded(toNames(request.discarded()))
         .setRequestedBy(request.requestedBy())
         .build();
   }
@@ -35,8 +35,8 @@ final class AdoptionCodec {
         request.getSystemId(),
         ValueMapper.read(request.getTimeline()),
         request.getToken(),
-        ids(request.getStandbysList()),
-        ids(request.getDiscardedList()),
+        toNodeIds(request.getStandbysList()),
+        toNodeIds(request.getDiscardedList()),
         request.getRequestedBy());
   }
 
@@ -44,8 +44,8 @@ final class AdoptionCodec {
     return CommandProto.Adopted.newBuilder()
         .setLineage(ValueMapper.write(adopted.lineage()))
         .setFlushed(adopted.flushed().value())
-        .addAllSyncStandbys(names(adopted.syncStandbys()))
-        .addAllEmpty(names(adopted.empty()))
+        .addAllSyncStandbys(toNames(adopted.syncStandbys()))
+        .addAllEmpty(toNames(adopted.empty()))
         .setTakenTimeline(adopted.takenTimeline())
         .build();
   }
@@ -54,8 +54,8 @@ final class AdoptionCodec {
     return new ReplicatedCommand.Adopted(
         ValueMapper.read(adopted.getLineage()),
         new Lsn(adopted.getFlushed()),
-        ids(adopted.getSyncStandbysList()),
-        ids(adopted.getEmptyList()),
+        toNodeIds(adopted.getSyncStandbysList()),
+        toNodeIds(adopted.getEmptyList()),
         adopted.getTakenTimeline());
   }
 
@@ -83,11 +83,11 @@ final class AdoptionCodec {
         observed.hasToken() ? OptionalLong.of(observed.getToken()) : OptionalLong.empty());
   }
 
-  private static List<String> names(List<NodeId> nodes) {
+  private static List<String> toNames(List<NodeId> nodes) {
     return nodes.stream().map(NodeId::name).toList();
   }
 
-  private static List<NodeId> ids(List<String> names) {
+  private static List<NodeId> toNodeIds(List<String> names) {
     return names.stream().map(NodeId::new).toList();
   }
 }

@@ -17,7 +17,7 @@ public final class ClusterStateMachine
     implements ReplicatedStateMachine<Entry, AllClusters, AllClusters.Outcome> {
 
   @Override
-  public AllClusters initial() {
+  public AllClusters initialState() {
     return AllClusters.NONE;
   }
 

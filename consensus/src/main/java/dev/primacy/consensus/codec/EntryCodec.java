@@ -29,7 +29,7 @@ final class EntryCodec {
 
   /** The feature level that a manager needs to apply the entry. */
   static int levelOf(Entry entry) {
-    if (namesNewFence(entry.change())) {
+    if (mentionsNewFence(entry.change())) {
       return 3;
     }
     return switch (entry.change()) {
@@ -51,7 +51,7 @@ final class EntryCodec {
   }
 
   /** Whether the change mentions a watchdog, a fence command or a limit on the lag. */
-  private static boolean namesNewFence(Change change) {
+  private static boolean mentionsNewFence(Change change) {
     return switch (change) {
       case Change.CreateCluster create -> hasNewFenceOrLimit(create.configuration().policy());
       case Change.RecoverCluster recover -> hasNewFenceOrLimit(recover.record().policy());
@@ -337,7 +337,8 @@ final class EntryCodec {
               command.getOrderRebuild().getTakenTimeline());
       case BEGIN_PAUSE ->
           new ReplicatedCommand.BeginPause(
-              PauseMapper.node(command.getBeginPause()), PauseMapper.read(command.getBeginPause()));
+              PauseMapper.readNode(command.getBeginPause()),
+              PauseMapper.read(command.getBeginPause()));
       case RESUME_NODE ->
           new ReplicatedCommand.ResumeNode(new NodeId(command.getResumeNode().getNode()));
       case RESUME_CLUSTER -> read(command.getResumeCluster());

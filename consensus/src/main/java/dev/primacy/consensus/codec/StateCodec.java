@@ -116,7 +116,7 @@ final class StateCodec {
         new Epoch(state.getEpoch()),
         read(state.getOperation()),
         state.getPrimaryEpochsList().stream().map(StateCodec::read).toList(),
-        nodes(state),
+        readNodes(state),
         state.getLastGrant(),
         state.getLastTimeline(),
         state.getOrderedTimelinesList().stream().map(ValueMapper::read).toList(),
@@ -261,7 +261,7 @@ final class StateCodec {
     return builder.build();
   }
 
-  private static Nodes nodes(StateProto.ClusterState state) {
+  private static Nodes readNodes(StateProto.ClusterState state) {
     TreeMap<NodeId, Node> nodes = new TreeMap<>();
     state.getNodesList().forEach(node -> nodes.put(new NodeId(node.getId()), read(node)));
     return new Nodes(nodes);

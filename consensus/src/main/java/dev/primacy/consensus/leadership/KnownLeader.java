@@ -30,7 +30,7 @@ public final class KnownLeader {
     this.group = group;
   }
 
-  private RaftServer.Division division() throws IOException {
+  private RaftServer.Division raftDivision() throws IOException {
     return server.get().getDivision(group);
   }
 
@@ -39,7 +39,7 @@ public final class KnownLeader {
 
   /** The leader that this member follows, if it follows one. */
   Optional<LeaderTerm> current() throws IOException {
-    RaftServer.Division division = division();
+    RaftServer.Division division = raftDivision();
     DivisionInfo info = division.getInfo();
     long term = info.getCurrentTerm();
     RaftPeerId leader = info.getLeaderId();
@@ -54,15 +54,15 @@ public final class KnownLeader {
 
   /** All voting members, including this one. */
   List<Member> members() throws IOException {
-    return division().getRaftConf().getCurrentPeers().stream().map(Member::of).toList();
+    return raftDivision().getRaftConf().getCurrentPeers().stream().map(Member::of).toList();
   }
 
   boolean isSelf(Member member) {
     return server.get().getId().toString().equals(member.peerId());
   }
 
-  Survivor self() throws IOException {
-    TermIndex last = division().getRaftLog().getLastEntryTermIndex();
+  Survivor readOwnLogPosition() throws IOException {
+    TermIndex last = raftDivision().getRaftLog().getLastEntryTermIndex();
     return new Survivor(
         server.get().getId().toString(), last == null ? TermIndex.INITIAL_VALUE : last);
   }
@@ -76,7 +76,7 @@ public final class KnownLeader {
    * terms, votes and logs as always. It only breaks the assumption behind a leader's lease, which
    * is switched off.
    */
-  boolean claim(LeaderTerm from) throws IOException {
+  boolean startElection(LeaderTerm from) throws IOException {
     RaftPeerId leader = RaftPeerId.valueOf(from.leader().peerId());
     return server
         .get()

@@ -40,7 +40,7 @@ public final class LeaderCrashCheckClient implements AutoCloseable {
   private long rounds; // only the caller of keepReady uses it
 
   public LeaderCrashCheckClient(Optional<TlsFiles> tls) {
-    credentials = RaftPortSecurity.toMember(tls);
+    credentials = RaftPortSecurity.createChannelCredentials(tls);
   }
 
   /**
@@ -48,10 +48,10 @@ public final class LeaderCrashCheckClient implements AutoCloseable {
    * connections and loads the classes before an election needs them. An open connection is tested
    * only at every tenth call.
    */
-  void keepReady(String asker, Collection<Member> members) {
+  void keepConnectionsOpen(String asker, Collection<Member> members) {
     boolean all = rounds++ % ROUNDS_PER_QUESTION == 0;
     for (Member member : members) {
-      if (all || channel(member).getState(false) != ConnectivityState.READY) {
+      if (all || getOrOpenChannel(member).getState(false) != ConnectivityState.READY) {
         var _ = ask(member, LeaderCheckRequest.newBuilder().setAsker(asker).build());
       }
     }
@@ -61,7 +61,7 @@ public final class LeaderCrashCheckClient implements AutoCloseable {
    * Returns the members that find the leader gone. Waits for the slowest answer, but not beyond the
    * deadline.
    */
-  List<Survivor> membersConfirmingCrash(
+  List<Survivor> findMembersConfirmingCrash(
       String asker, LeaderTerm leaderTerm, Collection<Member> members) {
     LeaderCheckRequest question =
         LeaderCheckRequest.newBuilder()
@@ -75,7 +75,7 @@ public final class LeaderCrashCheckClient implements AutoCloseable {
           ask(member, question)
               .thenApply(response ->
                   response.getGone()
-                      ? Optional.of(survivor(member, response))
+                      ? Optional.of(toSurvivor(member, response))
                       : Optional.<Survivor>empty())
               .exceptionally(_ -> Optional.empty()));
     }
@@ -83,7 +83,7 @@ public final class LeaderCrashCheckClient implements AutoCloseable {
   }
 
   private CompletableFuture<LeaderCheckResponse> ask(Member member, LeaderCheckRequest question) {
-    ManagedChannel channel = channel(member);
+    ManagedChannel channel = getOrOpenChannel(member);
     channel.resetConnectBackoff();
     ResponseObserver answered = new ResponseObserver();
     ClientCalls.asyncUnaryCall(
@@ -95,12 +95,12 @@ public final class LeaderCrashCheckClient implements AutoCloseable {
     return answered.result;
   }
 
-  private static Survivor survivor(Member member, LeaderCheckResponse response) {
+  private static Survivor toSurvivor(Member member, LeaderCheckResponse response) {
     return new Survivor(
         member.peerId(), TermIndex.valueOf(response.getLastTerm(), response.getLastIndex()));
   }
 
-  private ManagedChannel channel(Member member) {
+  private ManagedChannel getOrOpenChannel(Member member) {
     return channels.computeIfAbsent(
         member,
         m ->

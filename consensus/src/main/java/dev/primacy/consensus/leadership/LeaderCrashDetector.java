@@ -61,7 +61,7 @@ public final class LeaderCrashDetector extends ServerTransportFilter implements 
     this.checkClient = checkClient;
     this.knownLeader = knownLeader;
     this.portProbe = portProbe;
-    scheduler = BackgroundTask.critical(name + "-log-leader");
+    scheduler = BackgroundTask.createCritical(name + "-log-leader");
   }
 
   @Override
@@ -69,7 +69,7 @@ public final class LeaderCrashDetector extends ServerTransportFilter implements 
     // gRPC passes null if the handshake never ended. Outsiders must not make this member probe the
     // leader.
     if (transport != null && checkRequested.compareAndSet(false, true)) {
-      later(this::startChecks, 0);
+      schedule(this::startChecks, 0);
     }
   }
 
@@ -84,19 +84,19 @@ public final class LeaderCrashDetector extends ServerTransportFilter implements 
 
   private void check() {
     checksLeft--;
-    attempt(() -> {
+    runLoggingFailure(() -> {
       Optional<LeaderTerm> leaderTerm = knownLeader.current();
       if (leaderTerm.isPresent() && leaderTerm.get().term() > claimedTerm) {
         checkLeader(leaderTerm.get());
       }
     });
     if (checksLeft > 0) {
-      later(this::check, MILLIS_BETWEEN_CHECKS);
+      schedule(this::check, MILLIS_BETWEEN_CHECKS);
     }
   }
 
   private void checkLeader(LeaderTerm leaderTerm) throws IOException {
-    LeaderSuccession succession = succession(leaderTerm);
+    LeaderSuccession succession = determineSuccession(leaderTerm);
     LOGGER.debug(
         "a connection broke; {} in term {}: {}",
         leaderTerm.leader(),
@@ -104,7 +104,8 @@ public final class LeaderCrashDetector extends ServerTransportFilter implements 
         succession);
     if (succession instanceof Agreed(int rank)) {
       claimedTerm = leaderTerm.term();
-      later(() -> attempt(() -> claim(leaderTerm, rank)), rank * STAGGER_MILLIS);
+      schedule(
+          () -> runLoggingFailure(() -> startElection(leaderTerm, rank)), rank * STAGGER_MILLIS);
     }
   }
 
@@ -112,36 +113,36 @@ public final class LeaderCrashDetector extends ServerTransportFilter implements 
    * Stands for election, unless the leader has changed. If it has not, all survivors that were to
    * stand earlier have failed.
    */
-  private void claim(LeaderTerm leaderTerm, int rank) throws IOException {
-    boolean agreed = rank == 0 || succession(leaderTerm) instanceof Agreed;
+  private void startElection(LeaderTerm leaderTerm, int rank) throws IOException {
+    boolean agreed = rank == 0 || determineSuccession(leaderTerm) instanceof Agreed;
     if (agreed
         && knownLeader.current().filter(leaderTerm::equals).isPresent()
-        && knownLeader.claim(leaderTerm)) {
+        && knownLeader.startElection(leaderTerm)) {
       LOGGER.info(
           "the leader {} has exited, so this manager starts an election", leaderTerm.leader().id());
     }
   }
 
-  private LeaderSuccession succession(LeaderTerm leaderTerm) throws IOException {
+  private LeaderSuccession determineSuccession(LeaderTerm leaderTerm) throws IOException {
     if (portProbe.apply(leaderTerm.leader()) != PortProbeResult.CLOSED) {
       return new NotAgreed();
     }
-    Survivor self = knownLeader.self();
-    List<Member> others = others(m -> !m.equals(leaderTerm.leader()));
+    Survivor self = knownLeader.readOwnLogPosition();
+    List<Member> others = listOtherMembers(m -> !m.equals(leaderTerm.leader()));
     return LeaderSuccession.of(
         self,
-        checkClient.membersConfirmingCrash(self.peerId(), leaderTerm, others),
+        checkClient.findMembersConfirmingCrash(self.peerId(), leaderTerm, others),
         knownLeader.members().size());
   }
 
   /** Answers another member's question whether the leader is gone. */
   public LeaderCheckResponse answerCheck(LeaderCheckRequest question) {
     LeaderCheckResponse.Builder response = LeaderCheckResponse.newBuilder();
-    attempt(() -> {
+    runLoggingFailure(() -> {
       Optional<LeaderTerm> leaderTerm = knownLeader.current().filter(h -> isAbout(question, h));
       if (leaderTerm.isPresent()
           && portProbe.apply(leaderTerm.get().leader()) == PortProbeResult.CLOSED) {
-        Survivor self = knownLeader.self();
+        Survivor self = knownLeader.readOwnLogPosition();
         response
             .setGone(true)
             .setLastTerm(self.last().getTerm())
@@ -157,11 +158,13 @@ public final class LeaderCrashDetector extends ServerTransportFilter implements 
   }
 
   /** Keeps the connections to the other members open. Called every second. */
-  public void keepReady() {
-    attempt(() -> checkClient.keepReady(knownLeader.self().peerId(), others(_ -> true)));
+  public void keepConnectionsOpen() {
+    runLoggingFailure(() ->
+        checkClient.keepConnectionsOpen(
+            knownLeader.readOwnLogPosition().peerId(), listOtherMembers(_ -> true)));
   }
 
-  private List<Member> others(Predicate<Member> wanted) throws IOException {
+  private List<Member> listOtherMembers(Predicate<Member> wanted) throws IOException {
     return knownLeader.members().stream()
         .filter(m -> !knownLeader.isSelf(m))
         .filter(wanted)
@@ -169,19 +172,19 @@ public final class LeaderCrashDetector extends ServerTransportFilter implements 
   }
 
   private interface Attempt {
-    void make() throws IOException;
+    void run() throws IOException;
   }
 
-  private static void attempt(Attempt attempt) {
+  private static void runLoggingFailure(Attempt attempt) {
     try {
-      attempt.make();
+      attempt.run();
     } catch (IOException | RuntimeException e) {
       // A closing division throws exceptions. The election timeout still detects a lost leader.
-      LOGGER.warn("cannot check whether the leader has crashed: {}", FailureText.of(e));
+      LOGGER.warn("cannot check whether the leader has crashed: {}", FailureText.describe(e));
     }
   }
 
-  private void later(BackgroundTask.Work work, long millis) {
+  private void schedule(BackgroundTask.Work work, long millis) {
     scheduler.schedule(Duration.ofMillis(millis), work);
   }
 

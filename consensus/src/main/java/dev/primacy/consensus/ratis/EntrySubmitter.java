@@ -58,7 +58,7 @@ final class EntrySubmitter implements AutoCloseable {
 
   EntrySubmitter(
       RaftServer server, RaftGroupId group, RaftEvents<?> events, ElectionTimeout timeout) {
-    deadlineMillis = timeout.stretch(DEADLINE_MILLIS);
+    deadlineMillis = timeout.scaleUpOnly(DEADLINE_MILLIS);
     this.server = server;
     this.group = group;
     this.events = events;
@@ -70,19 +70,19 @@ final class EntrySubmitter implements AutoCloseable {
 
   <R> CompletionStage<SubmissionResult<R>> submit(byte[] entry) {
     if (entry.length > RaftSettings.ENTRY_LIMIT) {
-      return refused(
+      return refuse(
           "the entry has %d bytes, the longest allowed %d"
               .formatted(entry.length, RaftSettings.ENTRY_LIMIT));
     }
     if (!permits.tryAcquire()) {
-      return refused("too many entries wait to be committed");
+      return refuse("too many entries wait to be committed");
     }
     CompletableFuture<SubmissionResult<R>> answer = new CompletableFuture<>();
     try {
       sender.execute(() -> send(entry, answer));
     } catch (RejectedExecutionException e) {
       permits.release();
-      return refused("the log is closed");
+      return refuse("the log is closed");
     }
     return answer
         .copy()
@@ -91,7 +91,7 @@ final class EntrySubmitter implements AutoCloseable {
         .minimalCompletionStage();
   }
 
-  private static <R> CompletionStage<SubmissionResult<R>> refused(String reason) {
+  private static <R> CompletionStage<SubmissionResult<R>> refuse(String reason) {
     return CompletableFuture.completedStage(new Refused<>(reason));
   }
 
@@ -99,7 +99,7 @@ final class EntrySubmitter implements AutoCloseable {
     Submission submission = new Submission(entry);
     CompletionStage<RaftClientReply> reply;
     try {
-      reply = server.submitClientRequestAsync(request(submission));
+      reply = server.submitClientRequestAsync(buildRequest(submission));
     } catch (IOException | RuntimeException e) {
       // Ratis also throws while it closes. The submission knows whether it reached the log.
       reply = CompletableFuture.failedFuture(e);
@@ -107,12 +107,12 @@ final class EntrySubmitter implements AutoCloseable {
     reply.whenComplete((response, failure) -> {
       permits.release();
       SubmissionResult<R> result =
-          failure == null ? read(submission, response) : failed(submission, failure);
+          failure == null ? readReply(submission, response) : classifyFailure(submission, failure);
       events.run(() -> answer.complete(result));
     });
   }
 
-  private RaftClientRequest request(Submission submission) {
+  private RaftClientRequest buildRequest(Submission submission) {
     return RaftClientRequest.newBuilder()
         .setClientId(client)
         .setServerId(server.getId())
@@ -124,9 +124,10 @@ final class EntrySubmitter implements AutoCloseable {
   }
 
   @SuppressWarnings("unchecked") // the caller knows the result type of its entry
-  private static <R> SubmissionResult<R> read(Submission submission, RaftClientReply response) {
+  private static <R> SubmissionResult<R> readReply(
+      Submission submission, RaftClientReply response) {
     if (!response.isSuccess()) {
-      return failed(submission, response.getException());
+      return classifyFailure(submission, response.getException());
     }
     EntryResult receipt = (EntryResult) response.getMessage();
     return switch (receipt.result()) {
@@ -139,24 +140,25 @@ final class EntrySubmitter implements AutoCloseable {
     };
   }
 
-  private static <R> SubmissionResult<R> failed(Submission submission, Throwable failure) {
+  private static <R> SubmissionResult<R> classifyFailure(Submission submission, Throwable failure) {
     Throwable cause =
         failure instanceof CompletionException && failure.getCause() != null
             ? failure.getCause()
             : failure;
-    if (submission.hasEntered()) {
-      return new Unknown<>(FailureText.of(cause));
+    if (submission.wasAppended()) {
+      return new Unknown<>(FailureText.describe(cause));
     }
     return switch (cause) {
-      case NotLeaderException e -> new NotLeading<>(suggested(e));
+      case NotLeaderException e -> new NotLeading<>(findSuggestedLeader(e));
       case LeaderNotReadyException _, LeaderSteppingDownException _ ->
           new NotLeading<>(Optional.empty());
-      default -> new Refused<>(FailureText.of(cause));
+      default -> new Refused<>(FailureText.describe(cause));
     };
   }
 
-  private static Optional<ManagerId> suggested(NotLeaderException e) {
-    return Optional.ofNullable(e.getSuggestedLeader()).map(peer -> Member.manager(peer.getId()));
+  private static Optional<ManagerId> findSuggestedLeader(NotLeaderException e) {
+    return Optional.ofNullable(e.getSuggestedLeader())
+        .map(peer -> Member.parseManagerId(peer.getId()));
   }
 
   @Override

@@ -26,7 +26,7 @@ final class LeadershipConfirmer {
     this.propose = propose;
   }
 
-  CompletionStage<SubmissionResult<Proof>> ask() {
+  CompletionStage<SubmissionResult<Proof>> confirm() {
     CompletableFuture<SubmissionResult<Proof>> mine;
     boolean first;
     synchronized (this) {

@@ -19,12 +19,12 @@ interface MemberTestHooks {
   }
 
   /** Tries to connect to the member's Raft port. */
-  default PortProbeResult portProbe(Member member) {
+  default PortProbeResult probePort(Member member) {
     return PortProbeResult.of(member);
   }
 
   /** The properties that Ratis is started with. */
-  default RaftProperties properties(RaftSettings settings) {
-    return settings.properties();
+  default RaftProperties buildProperties(RaftSettings settings) {
+    return settings.toProperties();
   }
 }

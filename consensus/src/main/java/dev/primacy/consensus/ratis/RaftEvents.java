@@ -51,15 +51,15 @@ final class RaftEvents<S> implements AutoCloseable {
     thread.start();
   }
 
-  void applied(Published<S> next) {
+  void postApplied(Published<S> next) {
     post(new Event.Applied<>(next));
   }
 
-  void leads(long term) {
+  void postLeadershipGained(long term) {
     run(() -> notifyLeadership(OptionalLong.of(term)));
   }
 
-  void follows() {
+  void postLeadershipLost() {
     run(() -> notifyLeadership(OptionalLong.empty()));
   }
 
@@ -69,7 +69,7 @@ final class RaftEvents<S> implements AutoCloseable {
    * @param ledTerm called only after all earlier events were delivered. An earlier answer could be
    *     older than the events that it corrects, and a leader would never hear that it leads
    */
-  void correct(Supplier<OptionalLong> ledTerm) {
+  void correctLeadership(Supplier<OptionalLong> ledTerm) {
     run(() -> notifyLeadership(ledTerm.get()));
   }
 
@@ -78,29 +78,29 @@ final class RaftEvents<S> implements AutoCloseable {
       return;
     }
     if (leadsIn.isPresent()) {
-      listeners.forEach(LogListener::follows);
+      listeners.forEach(LogListener::onLeadershipLost);
     }
     leadsIn = term;
-    term.ifPresent(led -> listeners.forEach(listener -> listener.leads(led)));
+    term.ifPresent(led -> listeners.forEach(listener -> listener.onLeadershipGained(led)));
   }
 
-  void leader(Optional<ManagerId> known) {
+  void postLeaderChanged(Optional<ManagerId> known) {
     run(() -> {
       if (!leader.equals(known)) {
         leader = known;
-        listeners.forEach(listener -> listener.leader(known));
+        listeners.forEach(listener -> listener.onLeaderChanged(known));
       }
     });
   }
 
-  void join(LogListener<S> listener) {
+  void addListener(LogListener<S> listener) {
     run(() -> {
       Published<S> latest = published;
       if (latest != null) {
-        listener.applied(latest.state(), latest.index(), latest.term());
+        listener.onApplied(latest.state(), latest.index(), latest.term());
       }
-      listener.leader(leader);
-      leadsIn.ifPresent(listener::leads);
+      listener.onLeaderChanged(leader);
+      leadsIn.ifPresent(listener::onLeadershipGained);
       listeners.add(listener);
     });
     awaitingFailure.add(listener);
@@ -119,7 +119,7 @@ final class RaftEvents<S> implements AutoCloseable {
    * Reports only the first failure, on a thread of its own: the listeners' thread may be what
    * hangs.
    */
-  void fail(String reason) {
+  void reportFailure(String reason) {
     if (isClosed() || !failure.compareAndSet(null, reason)) {
       return;
     }
@@ -134,7 +134,7 @@ final class RaftEvents<S> implements AutoCloseable {
   private void notifyEachOnce(String reason) {
     for (LogListener<S> listener : List.copyOf(awaitingFailure)) {
       if (awaitingFailure.remove(listener)) {
-        listener.failed(reason);
+        listener.onFailure(reason);
       }
     }
   }
@@ -153,12 +153,12 @@ final class RaftEvents<S> implements AutoCloseable {
         return;
       }
     }
-    fail(LIMIT + " events of the Raft log are waiting, because a listener hangs");
+    reportFailure(LIMIT + " events of the Raft log are waiting, because a listener hangs");
   }
 
   private void deliver() {
     try {
-      for (Event event = next(); event != null; event = next()) {
+      for (Event event = takeNext(); event != null; event = takeNext()) {
         switch (event) {
           case Event.Applied<?> applied -> notifyApplied(applied);
           case Event.Other other -> other.task().run();
@@ -168,7 +168,7 @@ final class RaftEvents<S> implements AutoCloseable {
       Thread.currentThread().interrupt();
     } catch (RuntimeException e) {
       LOGGER.error("a listener of the Raft log failed", e);
-      fail("a listener of the Raft log failed: " + e);
+      reportFailure("a listener of the Raft log failed: " + e);
     }
   }
 
@@ -176,10 +176,10 @@ final class RaftEvents<S> implements AutoCloseable {
   private void notifyApplied(Event.Applied<?> event) {
     Published<S> next = ((Event.Applied<S>) event).published();
     published = next;
-    listeners.forEach(listener -> listener.applied(next.state(), next.index(), next.term()));
+    listeners.forEach(listener -> listener.onApplied(next.state(), next.index(), next.term()));
   }
 
-  private @Nullable Event next() throws InterruptedException {
+  private @Nullable Event takeNext() throws InterruptedException {
     synchronized (queue) {
       while (queue.isEmpty() && !closed) {
         queue.wait();

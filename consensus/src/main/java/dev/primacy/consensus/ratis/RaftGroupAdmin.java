@@ -60,10 +60,10 @@ final class RaftGroupAdmin {
       Optional<RaftPeerId> to =
           members().stream()
               .map(RaftPeer::getId)
-              .filter(peer -> Member.manager(peer).equals(manager))
+              .filter(peer -> Member.parseManagerId(peer).equals(manager))
               .findFirst();
       if (to.isEmpty()) {
-        return failed(manager + " is not in the group");
+        return completeAsFailed(manager + " is not in the group");
       }
       TransferLeadershipRequest request =
           new TransferLeadershipRequest(
@@ -72,10 +72,11 @@ final class RaftGroupAdmin {
               group,
               calls.incrementAndGet(),
               to.get(),
-              timeout.stretch(STEPPING_DOWN_MILLIS));
-      return within(timeout.stretch(FOR_TRANSFER_MILLIS), server.transferLeadershipAsync(request));
+              timeout.scaleUpOnly(STEPPING_DOWN_MILLIS));
+      return applyTimeout(
+          timeout.scaleUpOnly(FOR_TRANSFER_MILLIS), server.transferLeadershipAsync(request));
     } catch (IOException | RuntimeException e) {
-      return failed(FailureText.of(e)); // Ratis also throws while it closes
+      return completeAsFailed(FailureText.describe(e)); // Ratis also throws while it closes
     }
   }
 
@@ -83,24 +84,26 @@ final class RaftGroupAdmin {
    * Adds {@code newcomer} and removes every earlier incarnation of the same manager. The leader
    * first copies its log to it. Only then do the old and the new members agree that it votes.
    */
-  CompletionStage<GroupChangeResult> add(Member newcomer) {
-    return change(newcomer.id(), Optional.of(newcomer));
+  CompletionStage<GroupChangeResult> addMember(Member newcomer) {
+    return changeMembership(newcomer.id(), Optional.of(newcomer));
   }
 
   /** Removes every incarnation of the manager. */
-  CompletionStage<GroupChangeResult> remove(ManagerId manager) {
-    return change(manager, Optional.empty());
+  CompletionStage<GroupChangeResult> removeMember(ManagerId manager) {
+    return changeMembership(manager, Optional.empty());
   }
 
-  private CompletionStage<GroupChangeResult> change(ManagerId manager, Optional<Member> newcomer) {
+  private CompletionStage<GroupChangeResult> changeMembership(
+      ManagerId manager, Optional<Member> newcomer) {
     try {
       List<RaftPeer> current = members();
       List<RaftPeer> next = new ArrayList<>(current);
-      next.removeIf(peer -> Member.manager(peer.getId()).equals(manager));
-      newcomer.map(Member::peer).ifPresent(next::add);
-      return within(FOR_MEMBERS_MILLIS, server.setConfigurationAsync(request(current, next)));
+      next.removeIf(peer -> Member.parseManagerId(peer.getId()).equals(manager));
+      newcomer.map(Member::toRaftPeer).ifPresent(next::add);
+      return applyTimeout(
+          FOR_MEMBERS_MILLIS, server.setConfigurationAsync(buildRequest(current, next)));
     } catch (IOException | RuntimeException e) {
-      return failed(FailureText.of(e)); // Ratis also throws while it closes
+      return completeAsFailed(FailureText.describe(e)); // Ratis also throws while it closes
     }
   }
 
@@ -109,7 +112,7 @@ final class RaftGroupAdmin {
   }
 
   /** Ratis makes the change only if the group's members are still {@code current}. */
-  private SetConfigurationRequest request(List<RaftPeer> current, List<RaftPeer> next) {
+  private SetConfigurationRequest buildRequest(List<RaftPeer> current, List<RaftPeer> next) {
     return new SetConfigurationRequest(
         client,
         server.getId(),
@@ -122,26 +125,26 @@ final class RaftGroupAdmin {
             .build());
   }
 
-  private static GroupChangeResult read(RaftClientReply reply, Throwable failure) {
+  private static GroupChangeResult readReply(RaftClientReply reply, Throwable failure) {
     if (failure != null) {
-      return new GroupChangeResult.Failed(FailureText.of(failure));
+      return new GroupChangeResult.Failed(FailureText.describe(failure));
     }
     return reply.isSuccess()
         ? new GroupChangeResult.Done()
         : new GroupChangeResult.Failed(
-            Optional.ofNullable(reply.getException()).map(FailureText::of).orElse("refused"));
+            Optional.ofNullable(reply.getException()).map(FailureText::describe).orElse("refused"));
   }
 
-  private static CompletionStage<GroupChangeResult> within(
+  private static CompletionStage<GroupChangeResult> applyTimeout(
       long millis, CompletableFuture<RaftClientReply> reply) {
     return reply
-        .handle(RaftGroupAdmin::read)
+        .handle(RaftGroupAdmin::readReply)
         .completeOnTimeout(
             new GroupChangeResult.Failed("no answer in time"), millis, TimeUnit.MILLISECONDS)
         .minimalCompletionStage();
   }
 
-  private static CompletionStage<GroupChangeResult> failed(String reason) {
+  private static CompletionStage<GroupChangeResult> completeAsFailed(String reason) {
     return CompletableFuture.completedStage(new GroupChangeResult.Failed(reason));
   }
 }

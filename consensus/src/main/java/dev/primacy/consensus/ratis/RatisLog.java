@@ -55,8 +55,8 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
   private final RaftGroupAdmin admin;
 
   // A Ratis server that fails by itself reports nothing, so it is checked regularly.
-  private final BackgroundTask serverCheck = BackgroundTask.named("raft-server-check");
-  private final BackgroundTask diskCheck = BackgroundTask.named("raft-disk-check");
+  private final BackgroundTask serverCheck = BackgroundTask.create("raft-server-check");
+  private final BackgroundTask diskCheck = BackgroundTask.create("raft-disk-check");
 
   private RatisLog(
       RaftDirectory directory,
@@ -73,11 +73,11 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
         new LeaderCrashDetector(
             directory.self().id().name(),
             new KnownLeader(this::server, directory.group().getGroupId()),
-            hooks::portProbe,
+            hooks::probePort,
             new LeaderCrashCheckClient(tls));
-    server = build(directory, replicated, crashDetector, tls, timeout, hooks);
+    server = buildServer(directory, replicated, crashDetector, tls, timeout, hooks);
     submissions = new EntrySubmitter(server, directory.group().getGroupId(), events, timeout);
-    confirmations = new LeadershipConfirmer(() -> submissions.submit(entries.confirmation()));
+    confirmations = new LeadershipConfirmer(() -> submissions.submit(entries.encodeConfirmation()));
     admin = new RaftGroupAdmin(server, directory.group().getGroupId(), timeout);
   }
 
@@ -107,15 +107,15 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
     RatisLog<E, S, R> log = create(directory, machine, tls, timeout, hooks);
     try {
       log.server.start();
-      directory.formed();
-      repeat(log.serverCheck, EVERY_MILLIS, log::checkServer);
+      directory.markFormed();
+      scheduleRepeatedly(log.serverCheck, EVERY_MILLIS, log::checkServer);
       StalledLeader stalls = new StalledLeader(log.server, directory.group(), log.admin);
-      repeat(log.diskCheck, StalledDisk.EVERY_MILLIS, stalls::check);
+      scheduleRepeatedly(log.diskCheck, StalledDisk.EVERY_MILLIS, stalls::check);
       return log;
     } catch (IOException | RuntimeException e) {
       log.close();
       throw new IOException(
-          "%s cannot take part in the group: %s".formatted(directory.self(), rootOf(e)), e);
+          "%s cannot take part in the group: %s".formatted(directory.self(), findRootCause(e)), e);
     }
   }
 
@@ -146,12 +146,12 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
     Thread.setDefaultUncaughtExceptionHandler(before);
   }
 
-  private static Throwable rootOf(Throwable e) {
+  private static Throwable findRootCause(Throwable e) {
     Throwable cause = e.getCause();
-    return cause == null ? e : rootOf(cause);
+    return cause == null ? e : findRootCause(cause);
   }
 
-  private static RaftServer build(
+  private static RaftServer buildServer(
       RaftDirectory directory,
       RatisStateMachine<?, ?, ?> replicated,
       LeaderCrashDetector crashDetector,
@@ -160,15 +160,16 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
       MemberTestHooks hooks)
       throws IOException {
     Parameters parameters = new Parameters();
-    tls.ifPresent(own -> GrpcConfigKeys.TLS.setConf(parameters, RaftPortSecurity.among(own)));
+    tls.ifPresent(
+        own -> GrpcConfigKeys.TLS.setConf(parameters, RaftPortSecurity.createTlsConfig(own)));
     GrpcConfigKeys.Server.setServicesCustomizer(
         parameters,
         (services, types) -> {
           services
-              .channelFactory(RaftPortLimiter::listener)
+              .channelFactory(RaftPortLimiter::createServerChannel)
               .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
               .addTransportFilter(crashDetector)
-              .addService(LeaderCrashCheckService.service(crashDetector::answerCheck));
+              .addService(LeaderCrashCheckService.createService(crashDetector::answerCheck));
           hooks.interceptors().forEach(services::intercept);
           tls.ifPresent(own -> services.intercept(new RaftRevocationCheck(own.revoked())));
           return services.intercept(
@@ -178,7 +179,7 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
         .setServerId(RaftPeerId.valueOf(directory.self().peerId()))
         .setGroup(directory.group())
         .setOption(StartupOption.RECOVER)
-        .setProperties(hooks.properties(directory.settings(timeout)))
+        .setProperties(hooks.buildProperties(directory.buildSettings(timeout)))
         .setParameters(parameters)
         .setStateMachine(replicated)
         .build();
@@ -186,33 +187,33 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
 
   @Override
   public CompletionStage<SubmissionResult<R>> submit(E command, long term) {
-    return submissions.submit(entries.command(command, term));
+    return submissions.submit(entries.encodeCommand(command, term));
   }
 
   @Override
   public CompletionStage<SubmissionResult<Proof>> confirmLeadership() {
-    return confirmations.ask();
+    return confirmations.confirm();
   }
 
   @Override
-  public CompletionStage<GroupChangeResult> handOver(ManagerId to) {
+  public CompletionStage<GroupChangeResult> transferLeadership(ManagerId to) {
     return admin.transferLeadership(to);
   }
 
   @Override
-  public CompletionStage<GroupChangeResult> add(Member newcomer) {
-    return admin.add(newcomer);
+  public CompletionStage<GroupChangeResult> addMember(Member newcomer) {
+    return admin.addMember(newcomer);
   }
 
   @Override
-  public CompletionStage<GroupChangeResult> remove(ManagerId manager) {
-    return admin.remove(manager);
+  public CompletionStage<GroupChangeResult> removeMember(ManagerId manager) {
+    return admin.removeMember(manager);
   }
 
   private void compareAmongManagers(AppliedState.Checkpoint checkpoint) {
     // If this entry is lost, the next one follows a hundred entries later, and no caller waits for
     // it.
-    submissions.submit(entries.stateHash(checkpoint));
+    submissions.submit(entries.encodeStateHash(checkpoint));
   }
 
   @Override
@@ -222,7 +223,7 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
 
   @Override
   public void addListener(LogListener<S> listener) {
-    events.join(listener);
+    events.addListener(listener);
   }
 
   @Override
@@ -230,7 +231,8 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
     return RatisStatusReader.read(server, directory.group());
   }
 
-  private static void repeat(BackgroundTask task, long everyMillis, BackgroundTask.Work check) {
+  private static void scheduleRepeatedly(
+      BackgroundTask task, long everyMillis, BackgroundTask.Work check) {
     task.repeat(Duration.ofMillis(everyMillis), Duration.ofMillis(everyMillis), check);
   }
 
@@ -239,21 +241,21 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
       RaftServer.Division division = server.getDivision(directory.group().getGroupId());
       DivisionInfo info = division.getInfo();
       if (!RatisStatusReader.isAlive(server, info)) {
-        events.fail(
+        events.reportFailure(
             "its Raft server has shut down, as it does after a stall of a minute or a failed disk");
         return;
       }
-      events.correct(() -> RatisStatusReader.ledTerm(info));
-      events.leader(Optional.ofNullable(info.getLeaderId()).map(Member::manager));
-      directory.mark(
+      events.correctLeadership(() -> RatisStatusReader.readLeaderTerm(info));
+      events.postLeaderChanged(Optional.ofNullable(info.getLeaderId()).map(Member::parseManagerId));
+      directory.raiseHighWaterMark(
           Math.min(
               division.getRaftLog().getLastCommittedIndex(),
               division.getRaftLog().getFlushIndex()));
-      crashDetector.keepReady();
+      crashDetector.keepConnectionsOpen();
     } catch (IOException | RuntimeException e) {
       // A closed division throws exceptions. A division that cannot be checked is not trusted
       // either.
-      events.fail("cannot read the state of its Raft server: " + FailureText.of(e));
+      events.reportFailure("cannot read the state of its Raft server: " + FailureText.describe(e));
     }
   }
 

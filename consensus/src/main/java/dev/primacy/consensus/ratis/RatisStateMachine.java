@@ -72,7 +72,7 @@ final class RatisStateMachine<E, S, R> extends BaseStateMachine {
     this.checkpoints = checkpoints;
     this.progress = AppliedState.initial(machine);
     this.published = new Published<>(progress.state(), TermIndex.INITIAL_VALUE.getIndex(), 0);
-    events.applied(published);
+    events.postApplied(published);
   }
 
   Published<S> published() {
@@ -103,7 +103,7 @@ final class RatisStateMachine<E, S, R> extends BaseStateMachine {
 
   @Override
   public void reinitialize() throws IOException {
-    load(snapshots.reloaded());
+    load(snapshots.reloadLatest());
     if (getLifeCycleState() == LifeCycle.State.PAUSED) {
       getLifeCycle().transition(LifeCycle.State.STARTING);
       getLifeCycle().transition(LifeCycle.State.RUNNING);
@@ -114,7 +114,7 @@ final class RatisStateMachine<E, S, R> extends BaseStateMachine {
   public TransactionContext startTransaction(RaftClientRequest request) throws IOException {
     TransactionContext transaction = super.startTransaction(request);
     if (request.getMessage() instanceof Submission submission) {
-      submission.enter();
+      submission.markAppended();
     } else {
       transaction.setException(new IOException("only this process may submit entries"));
     }
@@ -125,26 +125,26 @@ final class RatisStateMachine<E, S, R> extends BaseStateMachine {
   public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
     LogEntryProto entry = transaction.getLogEntry();
     byte[] bytes = entry.getStateMachineLogEntry().getLogData().toByteArray();
-    return switch (entries.step(progress, bytes, entry.getTerm(), entry.getIndex())) {
+    return switch (entries.applyEntry(progress, bytes, entry.getTerm(), entry.getIndex())) {
       case Step.Moved<S>(var after, var result, var hashed) -> {
         moveTo(after, entry.getTerm(), entry.getIndex());
         if (hashed && leads) {
           checkpoints.accept(after.latestCheckpoint());
         }
-        yield receipt(entry, new Done(result));
+        yield buildReply(entry, new Done(result));
       }
       case Step.Failed<S>(var after, var bug) -> {
         LOGGER.error(
             "the log entry {} has no effect, because applying it failed", entry.getIndex(), bug);
         moveTo(after, entry.getTerm(), entry.getIndex());
-        yield receipt(entry, new Failed());
+        yield buildReply(entry, new Failed());
       }
       case Step.Outdated<S>(var after) -> {
         moveTo(after, entry.getTerm(), entry.getIndex());
-        yield receipt(entry, new Outdated());
+        yield buildReply(entry, new Outdated());
       }
       case Step.Stopped<S>(var reason) -> {
-        events.fail(reason);
+        events.reportFailure(reason);
         // Only an exception stops Ratis at this entry: it closes the division and applies nothing
         // more.
         throw new IllegalStateException(reason);
@@ -156,10 +156,10 @@ final class RatisStateMachine<E, S, R> extends BaseStateMachine {
     progress = after;
     published = new Published<>(after.state(), index, term);
     updateLastAppliedTermIndex(term, index);
-    events.applied(published);
+    events.postApplied(published);
   }
 
-  private static CompletableFuture<Message> receipt(LogEntryProto entry, Result result) {
+  private static CompletableFuture<Message> buildReply(LogEntryProto entry, Result result) {
     return CompletableFuture.completedFuture(new EntryResult(entry.getTerm(), result));
   }
 
@@ -171,7 +171,7 @@ final class RatisStateMachine<E, S, R> extends BaseStateMachine {
   @Override
   public long takeSnapshot() throws IOException {
     TermIndex last = getLastAppliedTermIndex();
-    snapshots.write(last, entries.snapshot(progress));
+    snapshots.write(last, entries.encodeSnapshot(progress));
     return last.getIndex();
   }
 
@@ -182,13 +182,13 @@ final class RatisStateMachine<E, S, R> extends BaseStateMachine {
     try {
       progress = entries.readSnapshot(snapshots.read(snapshot));
     } catch (UnreadableException e) {
-      events.fail("cannot use a snapshot: " + e.getMessage());
+      events.reportFailure("cannot use a snapshot: " + e.getMessage());
       throw e;
     }
     TermIndex last = snapshot.getTermIndex();
     setLastAppliedTermIndex(last);
     published = new Published<>(progress.state(), last.getIndex(), last.getTerm());
-    events.applied(published);
+    events.postApplied(published);
   }
 
   @Override
@@ -203,7 +203,7 @@ final class RatisStateMachine<E, S, R> extends BaseStateMachine {
 
   @Override
   public void notifyLeaderChanged(RaftGroupMemberId self, @Nullable RaftPeerId leader) {
-    events.leader(Optional.ofNullable(leader).map(Member::manager));
+    events.postLeaderChanged(Optional.ofNullable(leader).map(Member::parseManagerId));
   }
 
   @Override
@@ -221,30 +221,30 @@ final class RatisStateMachine<E, S, R> extends BaseStateMachine {
     leads = true;
     // Ratis reports the configuration entry that begins the leader's term directly before this
     // call.
-    events.leads(termOfConfiguration);
+    events.postLeadershipGained(termOfConfiguration);
   }
 
   @Override
   public void notifyNotLeader(Collection<TransactionContext> pending) {
     leads = false;
-    events.follows();
+    events.postLeadershipLost();
   }
 
   @Override
   public void notifyExtendedNoLeader(RoleInfoProto role) {
-    events.leader(Optional.empty());
+    events.postLeaderChanged(Optional.empty());
   }
 
   @Override
   public void notifyLogFailed(Throwable cause, @Nullable LogEntryProto entry) {
     // Otherwise Ratis would remain a follower that takes no entries, even when the disk has room
     // again.
-    events.fail("cannot write the Raft log: " + cause.getMessage());
+    events.reportFailure("cannot write the Raft log: " + cause.getMessage());
   }
 
   @Override
   public void notifyServerShutdown(RoleInfoProto role, boolean allServer) {
-    events.fail(
+    events.reportFailure(
         allServer
             ? "its Raft server has shut down, as it does after a stall of a minute"
             : "this manager was removed from the group");

@@ -35,12 +35,13 @@ final class RatisStatusReader {
     try {
       return read(server, server.getDivision(group.getGroupId()));
     } catch (IOException | IllegalStateException e) {
-      return new LogStatus(Role.NONE, 0, Optional.empty(), -1, -1, dead(group), -1, false);
+      return new LogStatus(
+          Role.NONE, 0, Optional.empty(), -1, -1, listMembersWithoutProgress(group), -1, false);
     }
   }
 
-  private static List<LogStatus.Member> dead(RaftGroup group) {
-    return group.getPeers().stream().map(peer -> member(peer, Map.of(), Map.of())).toList();
+  private static List<LogStatus.Member> listMembersWithoutProgress(RaftGroup group) {
+    return group.getPeers().stream().map(peer -> readMember(peer, Map.of(), Map.of())).toList();
   }
 
   private static LogStatus read(RaftServer server, RaftServer.Division division) {
@@ -49,17 +50,17 @@ final class RatisStatusReader {
     for (CommitInfoProto commit : division.getCommitInfos()) {
       commits.put(RaftPeerId.valueOf(commit.getServer().getId()), commit.getCommitIndex());
     }
-    Map<RaftPeerId, Follower> followers = followers(info, extraHeartbeatMillis(server));
+    Map<RaftPeerId, Follower> followers = readFollowers(info, extraHeartbeatMillis(server));
     RaftConfiguration members = division.getRaftConf();
     return new LogStatus(
-        role(info),
+        readRole(info),
         info.getCurrentTerm(),
-        Optional.ofNullable(info.getLeaderId()).map(Member::manager),
+        Optional.ofNullable(info.getLeaderId()).map(Member::parseManagerId),
         division.getRaftLog().getLastCommittedIndex(),
         info.getLastAppliedIndex(),
         members.getCurrentPeers().stream()
             .sorted(Comparator.comparing(peer -> peer.getId().toString()))
-            .map(peer -> member(peer, commits, followers))
+            .map(peer -> readMember(peer, commits, followers))
             .toList(),
         members.getLogEntryIndex(),
         isAlive(server, info));
@@ -76,7 +77,7 @@ final class RatisStatusReader {
     };
   }
 
-  private static Role role(DivisionInfo info) {
+  private static Role readRole(DivisionInfo info) {
     return switch (info.getCurrentRole()) {
       case LEADER -> info.isLeaderReady() ? Role.LEADER : Role.CANDIDATE;
       case CANDIDATE -> Role.CANDIDATE;
@@ -86,7 +87,7 @@ final class RatisStatusReader {
   }
 
   /** The term in which this member is the leader and has applied everything from before it. */
-  static OptionalLong ledTerm(DivisionInfo info) {
+  static OptionalLong readLeaderTerm(DivisionInfo info) {
     long term = info.getCurrentTerm();
     // If the term changes meanwhile, this member no longer leads.
     return info.isLeaderReady() && info.getCurrentTerm() == term
@@ -107,7 +108,7 @@ final class RatisStatusReader {
   private record Follower(OptionalLong matched, long silentMillis) {}
 
   /** Combines two lists of followers. Ratis reads them one after the other, so they may differ. */
-  private static Map<RaftPeerId, Follower> followers(DivisionInfo info, long extraMillis) {
+  private static Map<RaftPeerId, Follower> readFollowers(DivisionInfo info, long extraMillis) {
     if (info.getCurrentRole() != RaftPeerRole.LEADER) {
       return Map.of();
     }
@@ -126,7 +127,7 @@ final class RatisStatusReader {
     return followers;
   }
 
-  private static LogStatus.Member member(
+  private static LogStatus.Member readMember(
       RaftPeer peer, Map<RaftPeerId, Long> commits, Map<RaftPeerId, Follower> followers) {
     Member member = Member.of(peer);
     Long committed = commits.get(peer.getId());

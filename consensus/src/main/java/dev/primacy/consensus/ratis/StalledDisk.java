@@ -28,7 +28,7 @@ final class StalledDisk {
    * @param flushed index of the last entry that is durably on the disk
    * @return whether the disk has stalled. After such an answer, counting starts again
    */
-  boolean stalled(long last, long flushed) {
+  boolean detectStall(long last, long flushed) {
     if (flushed >= last || flushed != written) {
       written = flushed;
       checksWithoutProgress = 0;

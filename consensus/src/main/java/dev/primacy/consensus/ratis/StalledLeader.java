@@ -43,8 +43,8 @@ final class StalledLeader {
     try {
       RaftLog log = server.getDivision(group.getGroupId()).getRaftLog();
       TermIndex last = log.getLastEntryTermIndex();
-      if (last != null && disk.stalled(last.getIndex(), log.getFlushIndex())) {
-        successor(RatisStatusReader.read(server, group)).ifPresent(this::handOver);
+      if (last != null && disk.detectStall(last.getIndex(), log.getFlushIndex())) {
+        chooseSuccessor(RatisStatusReader.read(server, group)).ifPresent(this::transferLeadership);
       }
     } catch (IOException | RuntimeException e) {
       LOGGER.debug("the log is closing", e); // RatisLog reports a division that closed by itself
@@ -52,7 +52,7 @@ final class StalledLeader {
   }
 
   /** The follower that holds most of the leader's log; empty if this member does not lead. */
-  private static Optional<ManagerId> successor(LogStatus status) {
+  private static Optional<ManagerId> chooseSuccessor(LogStatus status) {
     return status.role() != Role.LEADER
         ? Optional.empty()
         : status.members().stream()
@@ -61,7 +61,7 @@ final class StalledLeader {
             .map(LogStatus.Member::id);
   }
 
-  private void handOver(ManagerId to) {
+  private void transferLeadership(ManagerId to) {
     LOGGER.warn(
         "the disk of this manager's data directory takes no more writes, so it cannot lead:"
             + " the Raft leadership moves to {}",

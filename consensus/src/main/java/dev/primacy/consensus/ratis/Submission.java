@@ -22,11 +22,11 @@ final class Submission implements Message {
     return content;
   }
 
-  void enter() {
+  void markAppended() {
     entered = true;
   }
 
-  boolean hasEntered() {
+  boolean wasAppended() {
     return entered;
   }
 }

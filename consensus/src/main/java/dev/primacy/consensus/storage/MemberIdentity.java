@@ -47,7 +47,7 @@ public record MemberIdentity(Member self, UUID group, List<Member> members, Stag
    * @param founding a number that all first members know and that no other bootstrap used. It keeps
    *     out a member that returns from an earlier group with the same configuration
    */
-  static MemberIdentity founding(Member self, List<Member> members, long founding) {
+  static MemberIdentity forNewGroup(Member self, List<Member> members, long founding) {
     String all =
         members.stream()
             .sorted(Comparator.comparing(Member::peerId))
@@ -58,41 +58,41 @@ public record MemberIdentity(Member self, UUID group, List<Member> members, Stag
   }
 
   /** Creates the identity of a member that joins an existing group. */
-  static MemberIdentity joining(Member self, UUID group) {
+  static MemberIdentity forExistingGroup(Member self, UUID group) {
     return new MemberIdentity(self, group, List.of(), Stage.FORMING);
   }
 
-  MemberIdentity formed() {
+  MemberIdentity withStageFormed() {
     return new MemberIdentity(self, group, members, Stage.FORMED);
   }
 
-  public RaftGroup raftGroup() {
+  public RaftGroup toRaftGroup() {
     return RaftGroup.valueOf(
-        RaftGroupId.valueOf(group), members.stream().map(Member::peer).toList());
+        RaftGroupId.valueOf(group), members.stream().map(Member::toRaftPeer).toList());
   }
 
   void write(Path file) throws IOException {
     StringBuilder text = new StringBuilder();
     text.append(
         "# The manager that owns this directory. Never start a copy of the directory elsewhere.\n");
-    line(text, "format", FORMAT);
-    line(text, "manager", self.id().name());
-    line(text, "incarnation", self.incarnation());
-    line(text, "address", self.address());
-    line(text, "api", self.api());
-    line(text, "group", group);
-    line(text, "stage", stage);
-    line(text, "members", members.size());
+    appendLine(text, "format", FORMAT);
+    appendLine(text, "manager", self.id().name());
+    appendLine(text, "incarnation", self.incarnation());
+    appendLine(text, "address", self.address());
+    appendLine(text, "api", self.api());
+    appendLine(text, "group", group);
+    appendLine(text, "stage", stage);
+    appendLine(text, "members", members.size());
     for (int i = 0; i < members.size(); i++) {
-      line(text, "member." + i + ".id", members.get(i).id());
-      line(text, "member." + i + ".incarnation", members.get(i).incarnation());
-      line(text, "member." + i + ".address", members.get(i).address());
-      line(text, "member." + i + ".api", members.get(i).api());
+      appendLine(text, "member." + i + ".id", members.get(i).id());
+      appendLine(text, "member." + i + ".incarnation", members.get(i).incarnation());
+      appendLine(text, "member." + i + ".address", members.get(i).address());
+      appendLine(text, "member." + i + ".api", members.get(i).api());
     }
     DurableFiles.write(file, text.toString());
   }
 
-  private static void line(StringBuilder text, String key, Object value) {
+  private static void appendLine(StringBuilder text, String key, Object value) {
     text.append(key).append('=').append(value).append('\n');
   }
 
@@ -105,29 +105,29 @@ public record MemberIdentity(Member self, UUID group, List<Member> members, Stag
     }
     try {
       List<Member> members = new ArrayList<>();
-      int count = Integer.parseInt(need(lines, "members"));
+      int count = Integer.parseInt(requireProperty(lines, "members"));
       for (int i = 0; i < count; i++) {
-        members.add(member(lines, "member." + i + ".id", "member." + i + "."));
+        members.add(parseMember(lines, "member." + i + ".id", "member." + i + "."));
       }
       return new MemberIdentity(
-          member(lines, "manager", ""),
-          UUID.fromString(need(lines, "group")),
+          parseMember(lines, "manager", ""),
+          UUID.fromString(requireProperty(lines, "group")),
           members,
-          Stage.valueOf(need(lines, "stage")));
+          Stage.valueOf(requireProperty(lines, "stage")));
     } catch (IllegalArgumentException e) {
       throw new IOException(file + " is damaged: " + e.getMessage(), e);
     }
   }
 
-  private static Member member(Properties lines, String idKey, String prefix) {
+  private static Member parseMember(Properties lines, String idKey, String prefix) {
     return new Member(
-        new ManagerId(need(lines, idKey)),
-        Long.parseLong(need(lines, prefix + "incarnation")),
-        need(lines, prefix + "address"),
+        new ManagerId(requireProperty(lines, idKey)),
+        Long.parseLong(requireProperty(lines, prefix + "incarnation")),
+        requireProperty(lines, prefix + "address"),
         lines.getProperty(prefix + "api", "")); // an older build did not write it
   }
 
-  private static String need(Properties lines, String key) {
+  private static String requireProperty(Properties lines, String key) {
     String value = lines.getProperty(key);
     if (value == null) {
       throw new IllegalArgumentException("no " + key);

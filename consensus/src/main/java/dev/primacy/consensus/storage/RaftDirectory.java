@@ -81,9 +81,11 @@ public final class RaftDirectory implements AutoCloseable {
   /** Opens the directory of an existing member. This is the normal start. */
   public static OpenResult recover(Path root, ManagerId self, String address) throws IOException {
     if (!Files.isRegularFile(root.resolve("identity"))) {
-      return isUnused(root) ? new OpenResult.Lost(root + " is empty") : foreign(root);
+      return isUnused(root)
+          ? new OpenResult.Lost(root + " is empty")
+          : describeMissingIdentity(root);
     }
-    return withLock(root, lock -> recoverLocked(root, self, address, lock));
+    return runWithLock(root, lock -> recoverLocked(root, self, address, lock));
   }
 
   /**
@@ -101,9 +103,9 @@ public final class RaftDirectory implements AutoCloseable {
             .findFirst()
             .orElseThrow(() -> new IllegalArgumentException(self + " is not one of " + members));
     Files.createDirectories(root);
-    return withLock(
+    return runWithLock(
         root,
-        lock -> bootstrapLocked(root, MemberIdentity.founding(member, members, founding), lock));
+        lock -> bootstrapLocked(root, MemberIdentity.forNewGroup(member, members, founding), lock));
   }
 
   /**
@@ -112,11 +114,11 @@ public final class RaftDirectory implements AutoCloseable {
    */
   public static OpenResult join(Path root, Member self, UUID group) throws IOException {
     Files.createDirectories(root);
-    return withLock(
+    return runWithLock(
         root,
         lock -> {
           moveFilesAside(root);
-          MemberIdentity joining = MemberIdentity.joining(self, group);
+          MemberIdentity joining = MemberIdentity.forExistingGroup(self, group);
           joining.write(root.resolve("identity"));
           return new OpenResult.Ready(new RaftDirectory(root, lock, joining));
         });
@@ -136,7 +138,7 @@ public final class RaftDirectory implements AutoCloseable {
    * directory.
    */
   public static boolean setAside(Path root) throws IOException {
-    Optional<DirectoryLock> lock = DirectoryLock.tryTake(root.resolve(LOCK));
+    Optional<DirectoryLock> lock = DirectoryLock.tryAcquire(root.resolve(LOCK));
     if (lock.isEmpty()) {
       return false;
     }
@@ -157,7 +159,7 @@ public final class RaftDirectory implements AutoCloseable {
     if (found.isEmpty()) {
       return;
     }
-    Path aside = unusedFolderIn(root.resolve("set-aside"));
+    Path aside = findUnusedFolderIn(root.resolve("set-aside"));
     Files.createDirectories(aside);
     for (Path file : found) {
       Files.move(file, aside.resolve(root.relativize(file)));
@@ -165,7 +167,7 @@ public final class RaftDirectory implements AutoCloseable {
     DurableFiles.syncDirectory(root);
   }
 
-  private static Path unusedFolderIn(Path folder) {
+  private static Path findUnusedFolderIn(Path folder) {
     int number = 1;
     while (Files.exists(folder.resolve(Integer.toString(number)))) {
       number++;
@@ -190,7 +192,7 @@ public final class RaftDirectory implements AutoCloseable {
               "start without bootstrap");
     }
     if (hasRaftFiles(root)) {
-      return foreign(root);
+      return describeMissingIdentity(root);
     }
     founding.write(root.resolve("identity"));
     return new OpenResult.Ready(new RaftDirectory(root, lock, founding));
@@ -230,7 +232,7 @@ public final class RaftDirectory implements AutoCloseable {
               "%s is damaged at byte %d, where entries may already be acknowledged"
                   .formatted(segment, offset));
       case RaftLogEndOnDisk.Torn torn when torn.lastIndex() < marked ->
-          lost(root, torn.lastIndex(), marked);
+          describeLostEntries(root, torn.lastIndex(), marked);
       case RaftLogEndOnDisk.Torn torn -> {
         LOGGER.warn(
             "{}: removing the incomplete entry at byte {}, which a crash left behind; no"
@@ -240,46 +242,47 @@ public final class RaftDirectory implements AutoCloseable {
         torn.repair();
         yield new OpenResult.Ready(new RaftDirectory(root, lock, identity));
       }
-      case RaftLogEndOnDisk.Sound(var last) when last < marked -> lost(root, last, marked);
+      case RaftLogEndOnDisk.Sound(var last) when last < marked ->
+          describeLostEntries(root, last, marked);
       case RaftLogEndOnDisk.Sound _ ->
           new OpenResult.Ready(new RaftDirectory(root, lock, identity));
     };
   }
 
-  private static OpenResult lost(Path root, long last, long marked) {
+  private static OpenResult describeLostEntries(Path root, long last, long marked) {
     return new OpenResult.Lost(
         ("the log in %s ends at entry %d, but entry %d was already committed: acknowledged"
                 + " entries are lost")
             .formatted(root, last, marked));
   }
 
-  private static OpenResult foreign(Path root) {
+  private static OpenResult describeMissingIdentity(Path root) {
     return new OpenResult.Lost(
         root + " contains Raft files but no identity file, like an incomplete copy");
   }
 
-  private static OpenResult inUse(Path root) {
+  private static OpenResult refuseAsInUse(Path root) {
     return new OpenResult.Refused(
         "another process uses " + root,
         "terminate it, or give this manager its own directory (manager.data_dir)");
   }
 
   private interface Attempt {
-    OpenResult make(DirectoryLock lock) throws IOException;
+    OpenResult run(DirectoryLock lock) throws IOException;
   }
 
   /**
    * Locks the directory before anything is read or repaired; Ratis' own lock comes too late for
    * that. Releases the lock unless the directory was opened.
    */
-  private static OpenResult withLock(Path root, Attempt attempt) throws IOException {
-    Optional<DirectoryLock> lock = DirectoryLock.tryTake(root.resolve(LOCK));
+  private static OpenResult runWithLock(Path root, Attempt attempt) throws IOException {
+    Optional<DirectoryLock> lock = DirectoryLock.tryAcquire(root.resolve(LOCK));
     if (lock.isEmpty()) {
-      return inUse(root);
+      return refuseAsInUse(root);
     }
     boolean opened = false;
     try {
-      OpenResult opening = attempt.make(lock.get());
+      OpenResult opening = attempt.run(lock.get());
       opened = opening instanceof OpenResult.Ready;
       return opening;
     } finally {
@@ -312,22 +315,22 @@ public final class RaftDirectory implements AutoCloseable {
   }
 
   public RaftGroup group() {
-    return identity.raftGroup();
+    return identity.toRaftGroup();
   }
 
-  public RaftSettings settings(ElectionTimeout timeout) {
+  public RaftSettings buildSettings(ElectionTimeout timeout) {
     return RaftSettings.of(self(), root.resolve("raft"), root.resolve("removed"), timeout);
   }
 
   /** Records that Ratis' own directory is complete. If it is missing later, it was lost. */
-  public void formed() throws IOException {
+  public void markFormed() throws IOException {
     if (identity.stage() == Stage.FORMING) {
-      identity = identity.formed();
+      identity = identity.withStageFormed();
       identity.write(root.resolve("identity"));
     }
   }
 
-  public void mark(long committed) throws IOException {
+  public void raiseHighWaterMark(long committed) throws IOException {
     mark.raise(committed);
   }
 

@@ -60,11 +60,13 @@ sealed interface RaftLogEndOnDisk {
 
   /** Examines the directory of one group without changing it. */
   static RaftLogEndOnDisk of(Path group) throws IOException {
-    List<Path> segments = files(group.resolve("current"));
+    List<Path> segments = listFiles(group.resolve("current"));
     long last =
-        Math.max(highest(segments, CLOSED, 2), highest(files(group.resolve("sm")), SNAPSHOT, 2));
+        Math.max(
+            findHighestIndex(segments, CLOSED, 2),
+            findHighestIndex(listFiles(group.resolve("sm")), SNAPSHOT, 2));
     for (Path segment : segments) {
-      Matcher open = OPEN.matcher(name(segment));
+      Matcher open = OPEN.matcher(fileNameOf(segment));
       if (open.matches()) {
         return scan(segment, Math.max(last, Long.parseLong(open.group(1)) - 1));
       }
@@ -72,7 +74,7 @@ sealed interface RaftLogEndOnDisk {
     return new Sound(last);
   }
 
-  private static List<Path> files(Path directory) throws IOException {
+  private static List<Path> listFiles(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
       return List.of();
     }
@@ -81,13 +83,13 @@ sealed interface RaftLogEndOnDisk {
     }
   }
 
-  private static String name(Path file) {
+  private static String fileNameOf(Path file) {
     return String.valueOf(file.getFileName());
   }
 
-  private static long highest(List<Path> files, Pattern pattern, int group) {
+  private static long findHighestIndex(List<Path> files, Pattern pattern, int group) {
     return files.stream()
-        .map(file -> pattern.matcher(name(file)))
+        .map(file -> pattern.matcher(fileNameOf(file)))
         .filter(Matcher::matches)
         .mapToLong(matcher -> Long.parseLong(matcher.group(group)))
         .max()
@@ -101,17 +103,17 @@ sealed interface RaftLogEndOnDisk {
     }
     long last = before;
     for (int at = HEADER; at < bytes.capacity() && bytes.get(at) != 0; ) {
-      Frame frame = Frame.at(bytes, at);
-      if (frame.end() > bytes.capacity()) {
+      Frame frame = Frame.readAt(bytes, at);
+      if (frame.endOffset() > bytes.capacity()) {
         return new Sound(last); // cut off by the end of the file: Ratis drops it by itself
       }
-      if (!frame.isSound(bytes)) {
-        return frame.length() >= 0 && isZeroFrom(bytes, frame.end() - CHECKSUM)
+      if (!frame.isIntact(bytes)) {
+        return frame.length() >= 0 && isZeroFrom(bytes, frame.endOffset() - CHECKSUM)
             ? new Torn(segment, at, last)
             : new Damaged(segment, at);
       }
-      last = frame.index(bytes);
-      at = frame.end();
+      last = frame.readIndex(bytes);
+      at = frame.endOffset();
     }
     return new Sound(last);
   }
@@ -133,7 +135,7 @@ sealed interface RaftLogEndOnDisk {
    */
   record Frame(int start, int body, int length) {
 
-    static Frame at(ByteBuffer bytes, int start) {
+    static Frame readAt(ByteBuffer bytes, int start) {
       int length = 0;
       int at = start;
       for (int shift = 0; shift < 32 && at < bytes.capacity(); shift += 7) {
@@ -146,11 +148,11 @@ sealed interface RaftLogEndOnDisk {
       return new Frame(start, at, at == bytes.capacity() ? Integer.MAX_VALUE / 2 : -1);
     }
 
-    int end() {
+    int endOffset() {
       return Math.max(start, (int) Math.min(Integer.MAX_VALUE, (long) body + length + CHECKSUM));
     }
 
-    boolean isSound(ByteBuffer bytes) {
+    boolean isIntact(ByteBuffer bytes) {
       if (length <= 0) {
         return false;
       }
@@ -159,7 +161,7 @@ sealed interface RaftLogEndOnDisk {
       return (int) checksum.getValue() == bytes.getInt(body + length);
     }
 
-    long index(ByteBuffer bytes) throws IOException {
+    long readIndex(ByteBuffer bytes) throws IOException {
       try {
         return LogEntryProto.parseFrom(bytes.slice(body, length)).getIndex();
       } catch (InvalidProtocolBufferException e) {

@@ -55,7 +55,7 @@ public final class SnapshotFiles {
   }
 
   /** Looks for snapshots on disk again, after Ratis has stored one that a leader sent. */
-  public @Nullable SingleFileSnapshotInfo reloaded() {
+  public @Nullable SingleFileSnapshotInfo reloadLatest() {
     return storage.loadLatestSnapshot();
   }
 

@@ -29,13 +29,13 @@ public final class LeaderCrashCheckService {
       MethodDescriptor.<LeaderCheckRequest, LeaderCheckResponse>newBuilder()
           .setType(MethodType.UNARY)
           .setFullMethodName(MethodDescriptor.generateFullMethodName(SERVICE, "CheckLeader"))
-          .setRequestMarshaller(marshaller(LeaderCheckRequest.parser()))
-          .setResponseMarshaller(marshaller(LeaderCheckResponse.parser()))
+          .setRequestMarshaller(createMarshaller(LeaderCheckRequest.parser()))
+          .setResponseMarshaller(createMarshaller(LeaderCheckResponse.parser()))
           .build();
 
   private LeaderCrashCheckService() {}
 
-  public static ServerServiceDefinition service(
+  public static ServerServiceDefinition createService(
       Function<LeaderCheckRequest, LeaderCheckResponse> checkLeader) {
     return ServerServiceDefinition.builder(SERVICE)
         .addMethod(
@@ -47,7 +47,7 @@ public final class LeaderCrashCheckService {
         .build();
   }
 
-  private static <M extends MessageLite> Marshaller<M> marshaller(Parser<M> parser) {
+  private static <M extends MessageLite> Marshaller<M> createMarshaller(Parser<M> parser) {
     return new Marshaller<>() {
       @Override
       public InputStream stream(M message) {

@@ -25,7 +25,7 @@ public final class RaftPortLimiter extends ChannelInboundHandlerAdapter {
 
   private RaftPortLimiter() {}
 
-  public static ServerChannel listener() {
+  public static ServerChannel createServerChannel() {
     // Ratis chooses its threads in the same way, and both must fit.
     ServerChannel listener =
         Epoll.isAvailable() ? new EpollServerSocketChannel() : new NioServerSocketChannel();
@@ -37,8 +37,8 @@ public final class RaftPortLimiter extends ChannelInboundHandlerAdapter {
   @SuppressWarnings("FutureReturnValueIgnored") // the listener cannot fail
   public void channelRead(ChannelHandlerContext context, Object accepted) {
     Channel connection = (Channel) accepted;
-    if (connection.remoteAddress() instanceof InetSocketAddress caller && limit.accepts(caller)) {
-      connection.closeFuture().addListener(_ -> limit.closed(caller));
+    if (connection.remoteAddress() instanceof InetSocketAddress caller && limit.tryAccept(caller)) {
+      connection.closeFuture().addListener(_ -> limit.onClosed(caller));
       context.fireChannelRead(connection);
     } else {
       // Netty closes only a connection that has a thread.

@@ -25,11 +25,11 @@ public final class RaftPortSecurity {
   private RaftPortSecurity() {}
 
   /** For the connections of Ratis, in both directions. */
-  public static GrpcTlsConfig among(TlsFiles own) {
+  public static GrpcTlsConfig createTlsConfig(TlsFiles own) {
     return GrpcTlsConfig.newBuilder()
         .setName("raft")
-        .setKeyManager(own.keyManager())
-        .setTrustManager(own.trusting(Set.of(CertificateRole.MANAGER)))
+        .setKeyManager(own.createKeyManager())
+        .setTrustManager(own.createTrustManager(Set.of(CertificateRole.MANAGER)))
         .setMutualTls(true)
         // The native provider unpacks a library into /tmp, which some hosts mount with noexec.
         .setSslProvider(SslProvider.JDK)
@@ -40,11 +40,11 @@ public final class RaftPortSecurity {
    * For this process' own questions to another member. The module {@code api} has the same for the
    * managers' other port, but Ratis has its own copy of gRPC.
    */
-  public static ChannelCredentials toMember(Optional<TlsFiles> tls) {
+  public static ChannelCredentials createChannelCredentials(Optional<TlsFiles> tls) {
     return tls.<ChannelCredentials>map(own ->
             TlsChannelCredentials.newBuilder()
-                .keyManager(own.keyManager())
-                .trustManager(own.trusting(Set.of(CertificateRole.MANAGER)))
+                .keyManager(own.createKeyManager())
+                .trustManager(own.createTrustManager(Set.of(CertificateRole.MANAGER)))
                 .build())
         .orElseGet(InsecureChannelCredentials::create);
   }

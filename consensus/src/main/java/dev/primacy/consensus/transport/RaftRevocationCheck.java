@@ -30,7 +30,7 @@ public record RaftRevocationCheck(RevokedCertificates revoked) implements Server
       return refuse(call, "the caller is unknown: " + e.getMessage());
     }
     if (revoked.contains(caller)) {
-      return refuse(call, RevokedCertificates.refusal(caller));
+      return refuse(call, RevokedCertificates.describeRefusal(caller));
     }
     // Ratis answers on threads of its own, so only it may close a call that has begun.
     return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {

@@ -87,8 +87,8 @@ final class Specimens {
         ? List.of(Lineage.FIRST, new Lineage(List.of(first, second), new Timeline(next++, 4004)))
         : List.of(
             DurabilityRule.NONE_REQUIRED,
-            DurabilityRule.any(1, List.of()),
-            DurabilityRule.any(2, List.of(left, right)));
+            DurabilityRule.anyOf(1, List.of()),
+            DurabilityRule.anyOf(2, List.of(left, right)));
   }
 
   /** As many as the component with the most values has; the others go round. */

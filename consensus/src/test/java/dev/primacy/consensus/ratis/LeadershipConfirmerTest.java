@@ -65,7 +65,7 @@ final class LeadershipConfirmerTest {
   }
 
   private CompletionStage<SubmissionResult<Proof>> ask() {
-    return confirmations.ask();
+    return confirmations.confirm();
   }
 
   private void commit(int entry) {

@@ -42,7 +42,7 @@ public final class MemberProcess implements LogListener<Long> {
         Stream.of(args)
             .skip(3)
             .map(arg -> arg.split("=", 2))
-            .map(arg -> Member.first(new ManagerId(arg[0]), arg[1], arg[1]))
+            .map(arg -> Member.forBootstrap(new ManagerId(arg[0]), arg[1], arg[1]))
             .toList();
     if (!(open(directory, self, members) instanceof OpenResult.Ready(RaftDirectory ready))) {
       throw new IOException(directory + " cannot be used");
@@ -72,8 +72,8 @@ public final class MemberProcess implements LogListener<Long> {
   private static MemberTestHooks withTimeout(int millis) {
     return new MemberTestHooks() {
       @Override
-      public RaftProperties properties(RaftSettings settings) {
-        RaftProperties properties = settings.properties();
+      public RaftProperties buildProperties(RaftSettings settings) {
+        RaftProperties properties = settings.toProperties();
         properties.set("raft.server.rpc.timeout.min", millis + "ms");
         properties.set("raft.server.rpc.timeout.max", millis * 3 / 2 + "ms");
         return properties;
@@ -94,13 +94,13 @@ public final class MemberProcess implements LogListener<Long> {
   }
 
   @Override
-  public void applied(Long state, long index, long term) {
+  public void onApplied(Long state, long index, long term) {
     say("state " + state);
   }
 
   /** Reports leadership only after an entry of its term has proven it. */
   @Override
-  public void leads(long term) {
+  public void onLeadershipGained(long term) {
     var _ =
         log.confirmLeadership()
             .whenComplete((answer, _) -> {
@@ -111,17 +111,17 @@ public final class MemberProcess implements LogListener<Long> {
   }
 
   @Override
-  public void follows() {
+  public void onLeadershipLost() {
     say("follows");
   }
 
   @Override
-  public void leader(Optional<ManagerId> leader) {
+  public void onLeaderChanged(Optional<ManagerId> leader) {
     say("leader " + leader.map(ManagerId::name).orElse("nobody"));
   }
 
   @Override
-  public void failed(String reason) {
+  public void onFailure(String reason) {
     say("failed " + reason);
   }
 }

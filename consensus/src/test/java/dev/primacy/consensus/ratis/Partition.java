@@ -50,10 +50,10 @@ public final class Partition {
       }
 
       @Override
-      public PortProbeResult portProbe(Member member) {
+      public PortProbeResult probePort(Member member) {
         return refused.contains(self + " to " + member.id())
             ? PortProbeResult.CLOSED
-            : MemberTestHooks.super.portProbe(member);
+            : MemberTestHooks.super.probePort(member);
       }
     };
   }

@@ -27,15 +27,15 @@ final class RaftEventsTest {
 
   @Test
   void tellsInOrderAndOnlyWhatIsNew() throws InterruptedException {
-    events.join(heard);
+    events.addListener(heard);
 
-    events.leader(M1);
-    events.leads(3);
-    events.leads(3);
-    events.leader(M1);
-    events.follows();
-    events.follows();
-    events.leader(Optional.empty());
+    events.postLeaderChanged(M1);
+    events.postLeadershipGained(3);
+    events.postLeadershipGained(3);
+    events.postLeaderChanged(M1);
+    events.postLeadershipLost();
+    events.postLeadershipLost();
+    events.postLeaderChanged(Optional.empty());
     awaitDelivery();
 
     assertThat(heard.heard)
@@ -44,10 +44,10 @@ final class RaftEventsTest {
 
   @Test
   void aNewTermOfTheSameLeaderEndsTheOldOneFirst() throws InterruptedException {
-    events.join(heard);
+    events.addListener(heard);
 
-    events.leads(3);
-    events.leads(5);
+    events.postLeadershipGained(3);
+    events.postLeadershipGained(5);
     awaitDelivery();
 
     assertThat(heard.heard).containsExactly("leader nobody", "leads 3", "follows", "leads 5");
@@ -58,13 +58,13 @@ final class RaftEventsTest {
    */
   @Test
   void aWronglyReportedLeadershipIsCorrected() throws InterruptedException {
-    events.join(heard);
+    events.addListener(heard);
 
-    events.leads(3);
-    events.follows();
-    events.correct(() -> OptionalLong.of(3));
-    events.correct(() -> OptionalLong.of(3));
-    events.correct(OptionalLong::empty);
+    events.postLeadershipGained(3);
+    events.postLeadershipLost();
+    events.correctLeadership(() -> OptionalLong.of(3));
+    events.correctLeadership(() -> OptionalLong.of(3));
+    events.correctLeadership(OptionalLong::empty);
     awaitDelivery();
 
     assertThat(heard.heard)
@@ -73,10 +73,10 @@ final class RaftEventsTest {
 
   @Test
   void ofManyStatesInARowTheLastIsDelivered() throws InterruptedException {
-    events.join(heard);
+    events.addListener(heard);
 
     for (long i = 1; i <= 100_000; i++) {
-      events.applied(new Published<>(i, i, 1));
+      events.postApplied(new Published<>(i, i, 1));
     }
     awaitDelivery();
 
@@ -86,11 +86,11 @@ final class RaftEventsTest {
 
   @Test
   void theFirstFailureIsDeliveredOnceAlsoToLateListeners() {
-    events.join(heard);
-    events.fail("one");
-    events.fail("two");
+    events.addListener(heard);
+    events.reportFailure("one");
+    events.reportFailure("two");
     Recorder<Long> late = new Recorder<>();
-    events.join(late);
+    events.addListener(late);
 
     awaitFailure(heard, "one");
     awaitFailure(late, "one");
@@ -100,11 +100,11 @@ final class RaftEventsTest {
   @Test
   void aListenerThatHangsEndsTheLogInsteadOfFillingTheMemory() {
     CountDownLatch never = new CountDownLatch(1);
-    events.join(heard);
+    events.addListener(heard);
     events.run(() -> awaitUnchecked(never));
 
     for (int i = 0; i < 5000; i++) {
-      events.leads(i);
+      events.postLeadershipGained(i);
     }
 
     awaitFailure(heard, "hangs");
@@ -113,7 +113,7 @@ final class RaftEventsTest {
 
   @Test
   void aListenerThatThrowsEndsTheLog() {
-    events.join(heard);
+    events.addListener(heard);
     events.run(() -> {
       throw new IllegalStateException("a bug");
     });
@@ -123,9 +123,9 @@ final class RaftEventsTest {
 
   @Test
   void nothingIsDeliveredAfterClose() {
-    events.join(heard);
+    events.addListener(heard);
     events.close();
-    events.fail("closing");
+    events.reportFailure("closing");
 
     assertThat(heard.failure).isEmpty();
   }

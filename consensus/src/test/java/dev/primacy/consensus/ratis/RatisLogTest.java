@@ -175,10 +175,13 @@ final class RatisLogTest {
     String leader = group.leader();
     // Without the address of the api port, to which a client of Ratis would go.
     List<RaftPeer> peers =
-        group.members().stream().map(m -> Member.first(m.id(), m.address(), "").peer()).toList();
+        group.members().stream()
+            .map(m -> Member.forBootstrap(m.id(), m.address(), "").toRaftPeer())
+            .toList();
     try (RaftClient nonMember =
         RaftClient.newBuilder()
-            .setRaftGroup(RaftGroup.valueOf(group.identity(leader).raftGroup().getGroupId(), peers))
+            .setRaftGroup(
+                RaftGroup.valueOf(group.identity(leader).toRaftGroup().getGroupId(), peers))
             .setLeaderId(RaftPeerId.valueOf(group.member(leader).peerId()))
             .setProperties(new RaftProperties())
             .setRetryPolicy(RetryPolicies.noRetry())
@@ -197,7 +200,7 @@ final class RatisLogTest {
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       ManagerId self = new ManagerId("m1");
       List<Member> alone =
-          List.of(Member.first(self, "127.0.0.1:" + taken.getLocalPort(), "127.0.0.1:1"));
+          List.of(Member.forBootstrap(self, "127.0.0.1:" + taken.getLocalPort(), "127.0.0.1:1"));
       Ready ready = (Ready) RaftDirectory.bootstrap(elsewhere, self, alone, 1);
 
       assertThatThrownBy(() ->

@@ -34,6 +34,6 @@ final class StalledDiskTest {
   }
 
   private Boolean[] checks(long... flushed) {
-    return LongStream.of(flushed).mapToObj(f -> disk.stalled(LAST, f)).toArray(Boolean[]::new);
+    return LongStream.of(flushed).mapToObj(f -> disk.detectStall(LAST, f)).toArray(Boolean[]::new);
   }
 }

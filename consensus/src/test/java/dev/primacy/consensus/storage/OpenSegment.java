@@ -31,10 +31,10 @@ public record OpenSegment(Path file) {
   int offsetOf(long index) throws IOException {
     ByteBuffer bytes = ByteBuffer.wrap(bytes());
     int at = RaftLogEndOnDisk.HEADER;
-    RaftLogEndOnDisk.Frame frame = RaftLogEndOnDisk.Frame.at(bytes, at);
-    while (frame.index(bytes) < index) {
-      at = frame.end();
-      frame = RaftLogEndOnDisk.Frame.at(bytes, at);
+    RaftLogEndOnDisk.Frame frame = RaftLogEndOnDisk.Frame.readAt(bytes, at);
+    while (frame.readIndex(bytes) < index) {
+      at = frame.endOffset();
+      frame = RaftLogEndOnDisk.Frame.readAt(bytes, at);
     }
     return at;
   }
@@ -44,7 +44,7 @@ public record OpenSegment(Path file) {
     ByteBuffer bytes = ByteBuffer.wrap(bytes());
     int at = RaftLogEndOnDisk.HEADER;
     while (at < bytes.capacity() && bytes.get(at) != 0) {
-      at = RaftLogEndOnDisk.Frame.at(bytes, at).end();
+      at = RaftLogEndOnDisk.Frame.readAt(bytes, at).endOffset();
     }
     return at;
   }

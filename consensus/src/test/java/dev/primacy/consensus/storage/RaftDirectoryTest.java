@@ -186,21 +186,21 @@ final class RaftDirectoryTest {
 
   @Test
   void everyFoundingMemberComputesTheSameGroup() {
-    Member one = Member.first(new ManagerId("m1"), "a:1", "a:2");
-    Member two = Member.first(new ManagerId("m2"), "b:1", "b:2");
+    Member one = Member.forBootstrap(new ManagerId("m1"), "a:1", "a:2");
+    Member two = Member.forBootstrap(new ManagerId("m2"), "b:1", "b:2");
 
-    assertThat(MemberIdentity.founding(one, List.of(one, two), 1).group())
-        .isEqualTo(MemberIdentity.founding(two, List.of(two, one), 1).group())
-        .isNotEqualTo(MemberIdentity.founding(one, List.of(one), 1).group());
+    assertThat(MemberIdentity.forNewGroup(one, List.of(one, two), 1).group())
+        .isEqualTo(MemberIdentity.forNewGroup(two, List.of(two, one), 1).group())
+        .isNotEqualTo(MemberIdentity.forNewGroup(one, List.of(one), 1).group());
   }
 
   /** A member that comes back from the first group would vote in the second. */
   @Test
   void aSecondFoundingMakesAnotherGroup() {
-    Member one = Member.first(new ManagerId("m1"), "a:1", "a:2");
+    Member one = Member.forBootstrap(new ManagerId("m1"), "a:1", "a:2");
 
-    assertThat(MemberIdentity.founding(one, List.of(one), 1).group())
-        .isNotEqualTo(MemberIdentity.founding(one, List.of(one), 2).group());
+    assertThat(MemberIdentity.forNewGroup(one, List.of(one), 1).group())
+        .isNotEqualTo(MemberIdentity.forNewGroup(one, List.of(one), 2).group());
   }
 
   @Test

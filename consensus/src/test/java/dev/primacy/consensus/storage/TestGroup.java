@@ -65,7 +65,7 @@ public final class TestGroup implements AutoCloseable {
     for (int i = 1; i <= size; i++) {
 
       members.add(
-          Member.first(
+          Member.forBootstrap(
               new ManagerId("m" + i), "127.0.0.1:" + TestPorts.reserve(), "m" + i + ":7400"));
     }
 
@@ -150,7 +150,7 @@ public final class TestGroup implements AutoCloseable {
   }
 
   public MemberIdentity identity(String id) {
-    return MemberIdentity.founding(member(id), members, FOUNDING);
+    return MemberIdentity.forNewGroup(member(id), members, FOUNDING);
   }
 
   /**
@@ -247,15 +247,15 @@ public final class TestGroup implements AutoCloseable {
 
   /** Has the leader take a newcomer in. */
   public GroupChangeResult add(Member newcomer) {
-    return within(get(leaderAmong(othersThan(newcomer.id().name()))).log().add(newcomer));
+    return within(get(leaderAmong(othersThan(newcomer.id().name()))).log().addMember(newcomer));
   }
 
   public GroupChangeResult remove(String id) {
-    return within(get(leaderAmong(othersThan(id))).log().remove(new ManagerId(id)));
+    return within(get(leaderAmong(othersThan(id))).log().removeMember(new ManagerId(id)));
   }
 
   public GroupChangeResult handOver(ManagerId to) {
-    return within(get(leader()).log().handOver(to));
+    return within(get(leader()).log().transferLeadership(to));
   }
 
   /** Where the log of a running member begins: what lies before is only in snapshots. */

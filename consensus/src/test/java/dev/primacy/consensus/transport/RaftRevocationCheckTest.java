@@ -35,18 +35,21 @@ final class RaftRevocationCheckTest {
         NettyServerBuilder.forAddress(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 TlsServerCredentials.newBuilder()
-                    .keyManager(own.keyManager())
-                    .trustManager(own.trusting(Set.of(CertificateRole.MANAGER)))
+                    .keyManager(own.createKeyManager())
+                    .trustManager(own.createTrustManager(Set.of(CertificateRole.MANAGER)))
                     .clientAuth(TlsServerCredentials.ClientAuth.REQUIRE)
                     .build())
             .addService(
-                LeaderCrashCheckService.service(_ -> LeaderCheckResponse.getDefaultInstance()))
+                LeaderCrashCheckService.createService(
+                    _ -> LeaderCheckResponse.getDefaultInstance()))
             .intercept(new RaftRevocationCheck(own.revoked()))
             .build()
             .start();
     ManagedChannel thief =
         NettyChannelBuilder.forAddress(
-                "127.0.0.1", server.getPort(), RaftPortSecurity.toMember(Optional.of(stolen)))
+                "127.0.0.1",
+                server.getPort(),
+                RaftPortSecurity.createChannelCredentials(Optional.of(stolen)))
             .build();
     try {
       assertThat(call(thief)).isNotNull();

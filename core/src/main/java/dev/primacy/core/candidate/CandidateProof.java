@@ -42,9 +42,9 @@ import java.util.OptionalLong;
  * promoted. It asks two questions about the last confirmed epoch, and about each choice since:
  *
  * <ul>
- *   <li>{@linkplain #fences Fence}: is its primary unable to acknowledge any further commit?
- *   <li>{@linkplain #completeness() Completeness}: does a candidate hold every commit that it has
- *       acknowledged?
+ *   <li>{@linkplain #findFences Fence}: is its primary unable to acknowledge any further commit?
+ *   <li>{@linkplain #proveCompleteness() Completeness}: does a candidate hold every commit that it
+ *       has acknowledged?
  * </ul>
  *
  * <p>The fence keeps the set of acknowledged commits from growing, and completeness finds that set
@@ -86,7 +86,7 @@ public final class CandidateProof {
     this.candidates = List.copyOf(candidates);
     this.primaryEpochs = view.state().primaryEpochs();
     this.safeguards = view.safeguards();
-    this.statement = OperatorEvidence.in(view);
+    this.statement = OperatorEvidence.of(view);
   }
 
   /**
@@ -95,10 +95,10 @@ public final class CandidateProof {
    * <p>A node that was chosen but never confirmed needs a fence too: it may have been promoted
    * unseen. A fence stays valid for all later epochs, because agents never take back a promise.
    */
-  public Optional<List<FencingEvidence>> fences(Optional<NodeId> reinstated) {
+  public Optional<List<FencingEvidence>> findFences(Optional<NodeId> reinstated) {
     List<FencingEvidence> fences = new ArrayList<>();
     for (PrimaryEpoch primaryEpoch : primaryEpochs) {
-      Optional<FencingEvidence> fence = fence(primaryEpoch, reinstated);
+      Optional<FencingEvidence> fence = findFence(primaryEpoch, reinstated);
       if (fence.isEmpty() && safeguards.isOn(FENCE_BEFORE_CHOICE)) {
         return Optional.empty();
       }
@@ -119,14 +119,14 @@ public final class CandidateProof {
    *   <li>In epoch 3, c is a full quorum for epoch 2, but it lacks the commit of epoch 1.
    * </ol>
    */
-  public Optional<List<Completeness>> completeness() {
+  public Optional<List<Completeness>> proveCompleteness() {
     List<Completeness> proofs = new ArrayList<>();
     List<PrimaryEpoch> asked =
         safeguards.isOn(PROVE_EVERY_EPOCH)
             ? primaryEpochs
             : primaryEpochs.subList(primaryEpochs.size() - 1, primaryEpochs.size());
     for (PrimaryEpoch primaryEpoch : asked) {
-      Optional<List<Completeness>> proof = completeness(primaryEpoch);
+      Optional<List<Completeness>> proof = proveCompleteness(primaryEpoch);
       if (proof.isEmpty()) {
         return Optional.empty();
       }
@@ -135,7 +135,8 @@ public final class CandidateProof {
     return Optional.of(proofs);
   }
 
-  private Optional<FencingEvidence> fence(PrimaryEpoch primaryEpoch, Optional<NodeId> reinstated) {
+  private Optional<FencingEvidence> findFence(
+      PrimaryEpoch primaryEpoch, Optional<NodeId> reinstated) {
     if (reinstated.filter(primaryEpoch.primary()::equals).isPresent()) {
       return Optional.of(
           new FencingEvidence.SelfChosen(primaryEpoch.epoch(), primaryEpoch.primary()));
@@ -144,12 +145,12 @@ public final class CandidateProof {
       return Optional.of(new FencingEvidence.Earlier(primaryEpoch.epoch(), primaryEpoch.primary()));
     }
     List<FencingEvidence.Count> counts =
-        inEffect(primaryEpoch).stream()
+        listRulesInEffect(primaryEpoch).stream()
             .filter(r -> !r.rule().isAsync())
             .map(r -> countDetached(r, reinstated))
             .toList();
-    boolean quorum = counts.stream().allMatch(FencingEvidence.Count::suffices);
-    boolean async = inEffect(primaryEpoch).stream().anyMatch(r -> r.rule().isAsync());
+    boolean quorum = counts.stream().allMatch(FencingEvidence.Count::isSufficient);
+    boolean async = listRulesInEffect(primaryEpoch).stream().anyMatch(r -> r.rule().isAsync());
     if (quorum && !async) {
       return Optional.of(
           new FencingEvidence.QuorumDetached(primaryEpoch.epoch(), primaryEpoch.primary(), counts));
@@ -170,7 +171,7 @@ public final class CandidateProof {
           new FencingEvidence.LeaseExpired(
               primaryEpoch.epoch(), node, counts, view.state().isBackedByWatchdog(node)));
     }
-    return statement.fence(primaryEpoch).or(() -> hostOff.filter(_ -> isHostAssumedOff(node)));
+    return statement.findFence(primaryEpoch).or(() -> hostOff.filter(_ -> isHostAssumedOff(node)));
   }
 
   /**
@@ -198,13 +199,15 @@ public final class CandidateProof {
 
   /** A primary can extend its lease until one of the nodes that it asks has detached. */
   private boolean canEndLease(NodeId primary) {
-    return candidates.stream().anyMatch(c -> view.state().isAskedBy(primary, c.node()))
+    return candidates.stream().anyMatch(c -> view.state().isInFollowerCheckOf(primary, c.node()))
         || safeguards.isOff(DETACHED_NODE_KNOWN_TO_PRIMARY);
   }
 
   /** Whether all fencing evidence is there, except that a lease must still expire. */
   boolean isWaitingForLease(Optional<NodeId> reinstated) {
-    return new CandidateProof(view, candidates, Assumed.LEASES_OVER).fences(reinstated).isPresent();
+    return new CandidateProof(view, candidates, Assumed.LEASES_OVER)
+        .findFences(reinstated)
+        .isPresent();
   }
 
   CandidateProof withHostsOff() {
@@ -228,8 +231,8 @@ public final class CandidateProof {
   }
 
   /** The most bytes of WAL that the last primary may write between its sample and its fence. */
-  private OptionalLong unseenBytes() {
-    return fence(primaryEpochs.getLast(), Optional.empty())
+  private OptionalLong estimateUnseenBytes() {
+    return findFence(primaryEpochs.getLast(), Optional.empty())
             .filter(FencingEvidence.HostOff.class::isInstance)
             .isPresent()
         ? view.hostFences().unseenBytes()
@@ -242,7 +245,7 @@ public final class CandidateProof {
    */
   private boolean isConfirmedDown(NodeId node) {
     Optional<AgentReport> report =
-        view.report(node).filter(r -> r.hasPromised(view.state()) || !isBegun());
+        view.findFreshReport(node).filter(r -> r.hasPromised(view.state()) || !isBegun());
     return report
         .map(r ->
             switch (r.server()) {
@@ -268,42 +271,45 @@ public final class CandidateProof {
         candidates.stream()
             .filter(r -> !r.runningPrimary() && reinstated.filter(r.node()::equals).isEmpty())
             .map(FailoverCandidate::node)
-            .filter(logged.rule()::names)
+            .filter(logged.rule()::includes)
             .toList();
     return new FencingEvidence.Count(logged.number(), counted, logged.rule().candidatesNeeded());
   }
 
-  private Optional<List<Completeness>> completeness(PrimaryEpoch primaryEpoch) {
+  private Optional<List<Completeness>> proveCompleteness(PrimaryEpoch primaryEpoch) {
     Optional<Completeness> whole =
-        later(primaryEpoch)
-            .or(() -> ownPrimary(primaryEpoch))
-            .or(() -> finalPosition(primaryEpoch));
+        proveByLaterEpoch(primaryEpoch)
+            .or(() -> proveByOldPrimary(primaryEpoch))
+            .or(() -> proveByFinalPosition(primaryEpoch));
     if (whole.isPresent()) {
       return Optional.of(List.of(whole.get()));
     }
     List<Completeness> proofs = new ArrayList<>();
-    for (LoggedDurabilityRule rule : inEffect(primaryEpoch)) {
-      Optional<Completeness> proof = of(primaryEpoch, rule);
+    for (LoggedDurabilityRule rule : listRulesInEffect(primaryEpoch)) {
+      Optional<Completeness> proof = proveForRule(primaryEpoch, rule);
       if (proof.isEmpty()) {
-        return statement.loss(primaryEpoch, candidates).map(List::of);
+        return statement.findAcceptedLoss(primaryEpoch, candidates).map(List::of);
       }
       proofs.add(proof.get());
     }
     return Optional.of(proofs);
   }
 
-  private Optional<Completeness> of(PrimaryEpoch primaryEpoch, LoggedDurabilityRule rule) {
-    return rule.rule().isAsync() ? floor(primaryEpoch, rule) : quorumEvidence(primaryEpoch, rule);
+  private Optional<Completeness> proveForRule(
+      PrimaryEpoch primaryEpoch, LoggedDurabilityRule rule) {
+    return rule.rule().isAsync()
+        ? proveWithinLossLimit(primaryEpoch, rule)
+        : proveByQuorum(primaryEpoch, rule);
   }
 
   /** Returns the durability rules for which evidence of completeness is missing. */
-  public List<Gap> gaps() {
+  public List<Gap> findUnprovenRules() {
     List<Gap> gaps = new ArrayList<>();
     for (PrimaryEpoch primaryEpoch : primaryEpochs) {
-      if (completeness(primaryEpoch).isEmpty()) {
-        for (LoggedDurabilityRule rule : inEffect(primaryEpoch)) {
-          if (of(primaryEpoch, rule).isEmpty()) {
-            gaps.add(new Gap(primaryEpoch, rule, intactStandbys(rule)));
+      if (proveCompleteness(primaryEpoch).isEmpty()) {
+        for (LoggedDurabilityRule rule : listRulesInEffect(primaryEpoch)) {
+          if (proveForRule(primaryEpoch, rule).isEmpty()) {
+            gaps.add(new Gap(primaryEpoch, rule, listIntactStandbys(rule)));
           }
         }
       }
@@ -320,7 +326,7 @@ public final class CandidateProof {
    * one. WAL has no gaps, so the same is true of each candidate that has reached the position of
    * that promotion, its timeline, or its epoch marker.
    */
-  private Optional<Completeness> later(PrimaryEpoch primaryEpoch) {
+  private Optional<Completeness> proveByLaterEpoch(PrimaryEpoch primaryEpoch) {
     for (PrimaryEpoch later : primaryEpochs) {
       if (later.epoch().compareTo(primaryEpoch.epoch()) <= 0) {
         continue;
@@ -329,7 +335,7 @@ public final class CandidateProof {
         // A reinstated primary keeps its timeline, so WAL on that timeline proves nothing.
         if ((later.origin() == PrimaryEpoch.Origin.PROMOTED
                 || safeguards.isOff(REINSTATEMENT_NEEDS_MARKER))
-            && r.lineage().entered(r.end(), later.timeline())) {
+            && r.lineage().hasReachedTimeline(r.end(), later.timeline())) {
           return Optional.of(
               new Completeness.LaterTimeline(primaryEpoch.epoch(), later.epoch(), r.node()));
         }
@@ -347,7 +353,7 @@ public final class CandidateProof {
     return Optional.empty();
   }
 
-  private Optional<Completeness> ownPrimary(PrimaryEpoch primaryEpoch) {
+  private Optional<Completeness> proveByOldPrimary(PrimaryEpoch primaryEpoch) {
     return candidates.stream()
         .filter(r -> r.node().equals(primaryEpoch.primary()))
         .filter(r -> hasItsData(r.memory(), primaryEpoch))
@@ -360,9 +366,9 @@ public final class CandidateProof {
    * position and still has the same data. The position is final: the agent has promised the new
    * epoch, so it does not start the server as a primary again.
    */
-  private Optional<Completeness> finalPosition(PrimaryEpoch primaryEpoch) {
+  private Optional<Completeness> proveByFinalPosition(PrimaryEpoch primaryEpoch) {
     Optional<Position> end =
-        view.report(primaryEpoch.primary())
+        view.findFreshReport(primaryEpoch.primary())
             .filter(r -> r.hasPromised(view.state()) && isBegun())
             .filter(r -> hasItsData(r.memory(), primaryEpoch))
             .flatMap(r ->
@@ -389,17 +395,17 @@ public final class CandidateProof {
    * Looks for R standbys of the rule, with {@code R + W > N}, that still hold what they
    * acknowledged. A detached standby whose data were replaced counts for the fence, but not here.
    */
-  private Optional<Completeness> quorumEvidence(
+  private Optional<Completeness> proveByQuorum(
       PrimaryEpoch primaryEpoch, LoggedDurabilityRule logged) {
     FencingEvidence.Count count =
         new FencingEvidence.Count(
-            logged.number(), intactStandbys(logged), logged.rule().candidatesNeeded());
-    return count.suffices() || safeguards.isOff(COMPLETENESS_BEFORE_CHOICE)
+            logged.number(), listIntactStandbys(logged), logged.rule().candidatesNeeded());
+    return count.isSufficient() || safeguards.isOff(COMPLETENESS_BEFORE_CHOICE)
         ? Optional.of(new Completeness.QuorumIntact(primaryEpoch.epoch(), count))
         : Optional.empty();
   }
 
-  private List<NodeId> intactStandbys(LoggedDurabilityRule logged) {
+  private List<NodeId> listIntactStandbys(LoggedDurabilityRule logged) {
     return logged.rule().syncStandbys().stream()
         .filter(a ->
             candidates.stream().anyMatch(r -> r.node().equals(a.node()) && isEvidenceFor(r, a)))
@@ -415,16 +421,17 @@ public final class CandidateProof {
    * limit of 50, but lacks commits that were promised to survive. So it must also hold the floor,
    * 90.
    */
-  private Optional<Completeness> floor(PrimaryEpoch primaryEpoch, LoggedDurabilityRule logged) {
+  private Optional<Completeness> proveWithinLossLimit(
+      PrimaryEpoch primaryEpoch, LoggedDurabilityRule logged) {
     if (!primaryEpoch.equals(primaryEpochs.getLast())) {
       return Optional.empty();
     }
-    OptionalLong unseen = unseenBytes();
+    OptionalLong unseen = estimateUnseenBytes();
     return candidates.stream()
         .filter(r -> holdsEarlierCommits(r, primaryEpoch, logged) || safeguards.isOff(ASYNC_FLOOR))
         .map(r ->
             new Completeness.FloorHeld(
-                primaryEpoch.epoch(), logged.number(), r.node(), knownLoss(r), unseen))
+                primaryEpoch.epoch(), logged.number(), r.node(), computeKnownLoss(r), unseen))
         .filter(this::isWithinLimits)
         .min(Comparator.comparingLong(Completeness.FloorHeld::distanceBytes))
         .map(Completeness.class::cast);
@@ -446,10 +453,10 @@ public final class CandidateProof {
   }
 
   /** The lag needs no sample: a restarted manager still knows how far each node had come. */
-  private long knownLoss(FailoverCandidate candidate) {
+  private long computeKnownLoss(FailoverCandidate candidate) {
     return view.state().policy().lossInForce().limitsOnlyLag()
         ? MissingWal.of(view, primaryEpochs.getLast(), candidate, Optional.empty()).atLeast()
-        : view.lastSampled().map(p -> distance(candidate, p)).orElse(FAR);
+        : view.lastSampled().map(p -> computeBytesBehind(candidate, p)).orElse(FAR);
   }
 
   /**
@@ -468,7 +475,7 @@ public final class CandidateProof {
             && (logged.stage() == LoggedDurabilityRule.Stage.PENDING || endsAtPromotion));
   }
 
-  private static long distance(FailoverCandidate candidate, Position sampled) {
+  private static long computeBytesBehind(FailoverCandidate candidate, Position sampled) {
     if (candidate.lineage().holds(candidate.end(), sampled)) {
       return 0;
     }
@@ -480,7 +487,7 @@ public final class CandidateProof {
   private static boolean holdsFloor(FailoverCandidate r, Floor floor) {
     return switch (floor) {
       case Floor.At(Position at) -> r.lineage().holds(r.end(), at);
-      case Floor.FirstWal(var timeline) -> r.lineage().entered(r.end(), timeline);
+      case Floor.FirstWal(var timeline) -> r.lineage().hasReachedTimeline(r.end(), timeline);
       case Floor.Marker(var epoch) -> r.marker().equals(epoch);
     };
   }
@@ -526,7 +533,7 @@ public final class CandidateProof {
    * pending rule without any manager knowing. If 1 of (b) is active and 1 of (b, c) is pending, a
    * commit may be on c alone, so b is not enough.
    */
-  private List<LoggedDurabilityRule> inEffect(PrimaryEpoch primaryEpoch) {
+  private List<LoggedDurabilityRule> listRulesInEffect(PrimaryEpoch primaryEpoch) {
     Pauses pauses = view.state().pauses();
     if (pauses.leavesInDoubt(primaryEpoch)) {
       // Assume the weakest rule. It has no floor, so only the primary's own WAL is complete.
@@ -540,7 +547,7 @@ public final class CandidateProof {
     // The marker is written after the primary epoch's rule has replaced those of earlier primary
     // epochs.
     boolean marked = candidates.stream().anyMatch(r -> r.marker().equals(primaryEpoch.epoch()));
-    return primaryEpoch.rulesToProve(marked ? List.of(primaryEpoch) : primaryEpochs).stream()
+    return primaryEpoch.listRulesToProve(marked ? List.of(primaryEpoch) : primaryEpochs).stream()
         .filter(r ->
             safeguards.isOn(PROVE_PENDING_RULES) || r.stage() == LoggedDurabilityRule.Stage.ACTIVE)
         .toList();

@@ -55,10 +55,10 @@ public final class CandidateRanking {
         Collections.max(
             candidates,
             Comparator.comparing(FailoverCandidate::common).thenComparing(FailoverCandidate::end));
-    this.sorted = candidates.stream().sorted(order(preferred)).toList();
+    this.sorted = candidates.stream().sorted(buildComparator(preferred)).toList();
   }
 
-  private Comparator<FailoverCandidate> order(Optional<NodeId> preferred) {
+  private Comparator<FailoverCandidate> buildComparator(Optional<NodeId> preferred) {
     long quickest =
         candidates.stream()
             .filter(this::mayBePromoted)
@@ -73,34 +73,34 @@ public final class CandidateRanking {
         .thenComparing(this::lacksStandbys)
         .thenComparingInt(c -> -c.failoverSlots())
         .thenComparing(c -> bytesToReplay(c) - quickest > SHORT_REPLAY_BYTES)
-        .thenComparing(this::promotion)
+        .thenComparing(this::promotionPriorityOf)
         .thenComparing(c -> view.state().hasUpstreamTag(c.node()))
         .thenComparing(FailoverCandidate::common, Comparator.reverseOrder())
-        .thenComparingLong(FailoverCandidate::backlog)
+        .thenComparingLong(FailoverCandidate::unreplayedBytes)
         .thenComparing(FailoverCandidate::node);
   }
 
   /** Returns the candidates whose tags allow a promotion, best first. */
-  List<FailoverCandidate> promotable() {
+  List<FailoverCandidate> listPromotable() {
     return sorted.stream().filter(this::mayBePromoted).toList();
   }
 
   /** Returns the best candidate that holds the most WAL or can fetch it, as it would be then. */
-  public Optional<FailoverCandidate> best() {
-    return promotable().stream()
-        .flatMap(c -> holdsMost(c) ? Stream.of(c) : sourcesFor(c).map(c::levelWith))
+  public Optional<FailoverCandidate> findBest() {
+    return listPromotable().stream()
+        .flatMap(c -> holdsMostWal(c) ? Stream.of(c) : findWalSourcesFor(c).map(c::withWalEndOf))
         .findFirst();
   }
 
   /** Whether no other candidate holds more of the cluster's own WAL. */
-  boolean holdsMost(FailoverCandidate candidate) {
+  boolean holdsMostWal(FailoverCandidate candidate) {
     return candidate.common().equals(highest.common());
   }
 
   /** Returns the other candidates that hold the most WAL, and continue this one's history. */
-  Stream<FailoverCandidate> sourcesFor(FailoverCandidate candidate) {
+  Stream<FailoverCandidate> findWalSourcesFor(FailoverCandidate candidate) {
     return sorted.stream()
-        .filter(c -> !c.equals(candidate) && holdsMost(c) && candidate.isPrefixOf(c));
+        .filter(c -> !c.equals(candidate) && holdsMostWal(c) && candidate.isPrefixOf(c));
   }
 
   /**
@@ -109,11 +109,11 @@ public final class CandidateRanking {
   public List<RankedCandidate> explain(FailoverCandidate chosen) {
     return sorted.stream()
         .sorted(Comparator.comparing(c -> !c.node().equals(chosen.node())))
-        .map(c -> new RankedCandidate(c.node(), c.end(), standing(c, chosen)))
+        .map(c -> new RankedCandidate(c.node(), c.end(), explainRank(c, chosen)))
         .toList();
   }
 
-  private Standing standing(FailoverCandidate other, FailoverCandidate chosen) {
+  private Standing explainRank(FailoverCandidate other, FailoverCandidate chosen) {
     if (other.node().equals(chosen.node())) {
       return Standing.CHOSEN;
     }
@@ -122,7 +122,7 @@ public final class CandidateRanking {
     }
     if (chosen.memory().goal() instanceof Goal.CatchUp(var source)
         && source
-            .filter(s -> s.address().equals(settings(other).replicationAddress()))
+            .filter(s -> s.address().equals(settingsOf(other).replicationAddress()))
             .isPresent()) {
       return Standing.WAL_SOURCE;
     }
@@ -135,7 +135,8 @@ public final class CandidateRanking {
     if (chosen.failoverSlots() > other.failoverSlots()) {
       return Standing.FEWER_SLOTS;
     }
-    return promotion(other).compareTo(promotion(chosen)) <= 0 && chosen.backlog() < other.backlog()
+    return promotionPriorityOf(other).compareTo(promotionPriorityOf(chosen)) <= 0
+            && chosen.unreplayedBytes() < other.unreplayedBytes()
         ? Standing.MORE_TO_REPLAY
         : Standing.EQUAL;
   }
@@ -143,7 +144,7 @@ public final class CandidateRanking {
   /** Whether writes would wait under this primary. Without zones, a fallback applies at once. */
   private boolean lacksStandbys(FailoverCandidate primary) {
     ZonePromise zones = new ZonePromise(view.state());
-    return (zones.isMade() || view.state().fallbackAfter().isEmpty())
+    return (zones.isEnabled() || view.state().asyncFallbackDelay().isEmpty())
         && candidates.stream()
                 .map(FailoverCandidate::node)
                 .filter(node ->
@@ -160,18 +161,18 @@ public final class CandidateRanking {
   private long bytesToReplay(FailoverCandidate candidate) {
     // A standby that lets nobody in does not say how far it has replayed.
     return bytesToFetch(candidate)
-        + (candidate.replayed().equals(Lsn.ZERO) ? 0 : candidate.backlog());
+        + (candidate.replayed().equals(Lsn.ZERO) ? 0 : candidate.unreplayedBytes());
   }
 
   private boolean mayBePromoted(FailoverCandidate candidate) {
     return view.state().nodes().mayBePromoted(candidate.node());
   }
 
-  private PromotionPriority promotion(FailoverCandidate candidate) {
-    return settings(candidate).promotion();
+  private PromotionPriority promotionPriorityOf(FailoverCandidate candidate) {
+    return settingsOf(candidate).promotion();
   }
 
-  private NodeSettings settings(FailoverCandidate candidate) {
+  private NodeSettings settingsOf(FailoverCandidate candidate) {
     return view.state().nodes().find(candidate.node()).orElseThrow().settings();
   }
 }

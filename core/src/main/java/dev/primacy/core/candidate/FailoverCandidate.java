@@ -51,12 +51,12 @@ public record FailoverCandidate(
   public static List<FailoverCandidate> of(ClusterView view, ChoosingPrimary begun) {
     List<FailoverCandidate> candidates = new ArrayList<>();
     for (NodeId node : view.state().nodes().ids()) {
-      view.report(node)
+      view.findFreshReport(node)
           .filter(r ->
               r.obeys(view.state().epoch(), begun.index())
                   || view.safeguards().isOff(DETACH_BEFORE_COUNTING))
           .filter(r -> !view.hasVoidData(r) && !view.state().isOutOfService(node))
-          .flatMap(r -> standby(view, r, view.safeguards().isOn(DETACH_BEFORE_COUNTING)))
+          .flatMap(r -> fromStandbyReport(view, r, view.safeguards().isOn(DETACH_BEFORE_COUNTING)))
           .ifPresent(candidates::add);
     }
     return candidates;
@@ -66,12 +66,12 @@ public record FailoverCandidate(
    * Returns the nodes that were candidates, and now fetch WAL from another one. They count for
    * planning that catch-up, and never as evidence for a choice.
    */
-  static List<FailoverCandidate> catchingUp(ClusterView view, ChoosingPrimary begun) {
+  static List<FailoverCandidate> listCatchingUp(ClusterView view, ChoosingPrimary begun) {
     return view.state().nodes().ids().stream()
-        .flatMap(node -> view.report(node).stream())
+        .flatMap(node -> view.findFreshReport(node).stream())
         .filter(r -> r.obeys(view.state().epoch(), begun.index()) && isCatchingUp(r))
         .filter(r -> !view.hasVoidData(r) && !view.state().isOutOfService(r.node()))
-        .flatMap(r -> standby(view, r, false).stream())
+        .flatMap(r -> fromStandbyReport(view, r, false).stream())
         .toList();
   }
 
@@ -88,18 +88,18 @@ public record FailoverCandidate(
    * Returns the nodes that could become candidates if an epoch began now: those that have data and
    * whose agent answers.
    */
-  public static List<FailoverCandidate> potential(ClusterView view) {
+  public static List<FailoverCandidate> listPotential(ClusterView view) {
     List<FailoverCandidate> candidates = new ArrayList<>();
     for (NodeId node : view.state().nodes().ids()) {
-      view.report(node)
+      view.findFreshReport(node)
           .filter(r -> !view.hasVoidData(r) && !view.state().isOutOfService(node))
-          .flatMap(r -> potential(view, r))
+          .flatMap(r -> predictFromReport(view, r))
           .ifPresent(candidates::add);
     }
     return candidates;
   }
 
-  private static Optional<FailoverCandidate> standby(
+  private static Optional<FailoverCandidate> fromStandbyReport(
       ClusterView view, AgentReport report, boolean mustBeDetached) {
     return report.server() instanceof ObservedServer.Standby s
             && (!mustBeDetached || (s.isDetached() && s.settled()))
@@ -109,7 +109,7 @@ public record FailoverCandidate(
             new FailoverCandidate(
                 report.node(),
                 s.end(),
-                common(view.state().primaryEpochs(), s.lineage(), s.end()),
+                findCommonPosition(view.state().primaryEpochs(), s.lineage(), s.end()),
                 s.lineage(),
                 s.replayed(),
                 s.marker(),
@@ -126,19 +126,21 @@ public record FailoverCandidate(
    */
   private static boolean beganTooEarly(PrimaryEpoch primaryEpoch, ObservedServer.Standby standby) {
     return primaryEpoch.origin() == PrimaryEpoch.Origin.PROMOTED
-        && standby.lineage().entered(standby.end(), primaryEpoch.timeline())
+        && standby.lineage().hasReachedTimeline(standby.end(), primaryEpoch.timeline())
         && !standby.lineage().contains(primaryEpoch.start());
   }
 
-  private static Position common(List<PrimaryEpoch> primaryEpochs, Lineage lineage, Position end) {
+  private static Position findCommonPosition(
+      List<PrimaryEpoch> primaryEpochs, Lineage lineage, Position end) {
     return primaryEpochs.stream()
-        .map(primaryEpoch -> primaryEpoch.writtenLineage().sharedWith(lineage, end))
+        .map(primaryEpoch -> primaryEpoch.writtenLineage().findLastSharedPosition(lineage, end))
         .max(Comparator.naturalOrder())
         .orElse(end);
   }
 
-  private static Optional<FailoverCandidate> potential(ClusterView view, AgentReport report) {
-    Optional<FailoverCandidate> standby = standby(view, report, false);
+  private static Optional<FailoverCandidate> predictFromReport(
+      ClusterView view, AgentReport report) {
+    Optional<FailoverCandidate> standby = fromStandbyReport(view, report, false);
     if (standby.isPresent() || !(report.server() instanceof ObservedServer.Down)) {
       return standby;
     }
@@ -169,20 +171,20 @@ public record FailoverCandidate(
     return lineage.holds(end, other.common);
   }
 
-  long backlog() {
+  long unreplayedBytes() {
     return Math.max(0, end.lsn().bytesSince(replayed));
   }
 
   /**
    * Returns this candidate as if it had received as much as {@code other}, with the same backlog.
    */
-  public FailoverCandidate levelWith(FailoverCandidate other) {
+  public FailoverCandidate withWalEndOf(FailoverCandidate other) {
     return new FailoverCandidate(
         node,
         other.end,
         other.common,
         other.lineage,
-        new Lsn(other.end.lsn().value() - backlog()),
+        new Lsn(other.end.lsn().value() - unreplayedBytes()),
         marker,
         memory,
         runningPrimary,

@@ -47,7 +47,7 @@ public record MissingWal(FailoverCandidate candidate, Optional<Position> seen, l
             candidate,
             primaryEpoch.writtenLineage(),
             sampled,
-            others(view, primaryEpoch, candidate));
+            listOtherWalEnds(view, primaryEpoch, candidate));
     return knownEarlier.isEmpty() && hasEndedUnseen(view, primaryEpoch)
         ? new MissingWal(candidate, Optional.empty(), missing.atLeast)
         : missing;
@@ -73,11 +73,11 @@ public record MissingWal(FailoverCandidate candidate, Optional<Position> seen, l
    * Returns the WAL ends of the other nodes on the primary epoch's timeline. They received that WAL
    * from its primary.
    */
-  private static Stream<Position> others(
+  private static Stream<Position> listOtherWalEnds(
       ClusterView view, PrimaryEpoch primaryEpoch, FailoverCandidate candidate) {
     return view.observationsByNode().entrySet().stream()
         .filter(e -> !e.getKey().equals(candidate.node()))
-        .flatMap(e -> e.getValue().furthest().stream())
+        .flatMap(e -> e.getValue().furthestPosition().stream())
         .filter(p -> p.timeline().equals(primaryEpoch.timeline()));
   }
 
@@ -86,7 +86,7 @@ public record MissingWal(FailoverCandidate candidate, Optional<Position> seen, l
       Lineage written,
       Optional<Position> sampled,
       Stream<Position> others) {
-    Lsn shared = written.sharedWith(candidate.lineage(), candidate.end()).lsn();
+    Lsn shared = written.findLastSharedPosition(candidate.lineage(), candidate.end()).lsn();
     Optional<Position> furthest = Stream.concat(sampled.stream(), others).max(Position::compareTo);
     long missing = furthest.map(p -> p.lsn().bytesSince(shared)).orElse(0L);
     return new MissingWal(candidate, sampled.flatMap(_ -> furthest), missing);

@@ -22,7 +22,7 @@ import java.util.Optional;
  */
 public record OperatorEvidence(ClusterView view, Optional<ForcedFailover> request) {
 
-  static OperatorEvidence in(ClusterView view) {
+  static OperatorEvidence of(ClusterView view) {
     return new OperatorEvidence(
         view,
         view.state().operation() instanceof ChoosingPrimary begun
@@ -37,7 +37,7 @@ public record OperatorEvidence(ClusterView view, Optional<ForcedFailover> reques
    * <p>Accepting a loss is not such a statement. A primary that is only cut off may go on
    * acknowledging commits beside its successor, without any limit.
    */
-  Optional<FencingEvidence> fence(PrimaryEpoch primaryEpoch) {
+  Optional<FencingEvidence> findFence(PrimaryEpoch primaryEpoch) {
     return request
         .filter(f -> f.from().equals(primaryEpoch.primary()))
         .filter(f -> f.fromIsDown() || view.safeguards().isOff(FORCE_NEEDS_PRIMARY_DOWN))
@@ -52,7 +52,8 @@ public record OperatorEvidence(ClusterView view, Optional<ForcedFailover> reques
    * candidates, or be able to fetch it. As far as known now, that WAL must not lack more than the
    * operator accepted.
    */
-  Optional<Completeness> loss(PrimaryEpoch primaryEpoch, List<FailoverCandidate> candidates) {
+  Optional<Completeness> findAcceptedLoss(
+      PrimaryEpoch primaryEpoch, List<FailoverCandidate> candidates) {
     Optional<FailoverCandidate> highest =
         candidates.stream().max(Comparator.comparing(FailoverCandidate::common));
     if (request.flatMap(ForcedFailover::accepted).isEmpty()) {
@@ -64,10 +65,10 @@ public record OperatorEvidence(ClusterView view, Optional<ForcedFailover> reques
         .findFirst()
         .flatMap(
             r -> highest.map(h -> r.common().isBefore(h.common()) ? h : r).filter(r::isPrefixOf))
-        .flatMap(r -> loss(primaryEpoch, given, given.accepted().get(), r));
+        .flatMap(r -> findAcceptedLoss(primaryEpoch, given, given.accepted().get(), r));
   }
 
-  private Optional<Completeness> loss(
+  private Optional<Completeness> findAcceptedLoss(
       PrimaryEpoch primaryEpoch,
       ForcedFailover given,
       ForcedFailover.Accepted accepted,
@@ -88,7 +89,7 @@ public record OperatorEvidence(ClusterView view, Optional<ForcedFailover> reques
   /** Whether the primary may run: its agent says so, or another observer has just reached it. */
   public static boolean isSeenAlive(ClusterView view, NodeId primary) {
     boolean byItsAgent =
-        view.report(primary)
+        view.findFreshReport(primary)
             .map(r ->
                 switch (r.server()) {
                   case ObservedServer.Primary _, ObservedServer.Unresponsive _ -> true;

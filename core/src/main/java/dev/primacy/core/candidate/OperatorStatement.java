@@ -21,7 +21,7 @@ public record OperatorStatement(boolean primaryIsDown, Optional<Long> acceptedBy
    * @param lacks how many bytes would be lost; empty if unknown. Then any accepted amount is enough
    *     here. It is compared with the known loss when a node is chosen
    */
-  public boolean suffice(boolean isFenceable, boolean losesNothing, Optional<Long> lacks) {
+  public boolean isSufficient(boolean isFenceable, boolean losesNothing, Optional<Long> lacks) {
     boolean isLossAccepted =
         acceptedBytes.filter(accepted -> lacks.orElse(0L) <= accepted).isPresent();
     return (isFenceable || primaryIsDown) && (losesNothing || isLossAccepted);

@@ -58,49 +58,50 @@ public record PrimaryChoiceResult(
 
   public static PrimaryChoiceResult of(
       ClusterView view, ChoosingPrimary begun, List<FailoverCandidate> all) {
-    List<FailoverCandidate> candidates = notPassedOver(view, begun, all);
+    List<FailoverCandidate> candidates = excludePassedOver(view, begun, all);
     Optional<PrimaryChoice> reinstated =
-        promisedPrimary(view, begun).flatMap(old -> reinstate(view, begun, candidates, old));
+        findPromisedPrimary(view, begun).flatMap(old -> tryReinstate(view, begun, candidates, old));
     return reinstated
         .map(PrimaryChoiceResult::chosen)
         .orElseGet(() -> promote(view, begun, candidates));
   }
 
   /** Returns the fences with which fence commands would let the failover go on; else none. */
-  public static List<FencingEvidence> fencesWithHostsOff(
+  public static List<FencingEvidence> findFencesWithHostsOff(
       ClusterView view, ChoosingPrimary begun, List<FailoverCandidate> all) {
-    List<FailoverCandidate> candidates = notPassedOver(view, begun, all);
+    List<FailoverCandidate> candidates = excludePassedOver(view, begun, all);
     CandidateProof proof = new CandidateProof(view, candidates).withHostsOff();
     return proof
-        .fences(Optional.empty())
+        .findFences(Optional.empty())
         .filter(_ ->
             !candidates.isEmpty()
-                && proof.completeness().isPresent()
-                && rank(view, begun, candidates).best().isPresent())
+                && proof.proveCompleteness().isPresent()
+                && rank(view, begun, candidates).findBest().isPresent())
         .orElse(List.of());
   }
 
   /** Whether the present candidates have enough WAL, a node to promote, and its standbys. */
   public static boolean couldServeOnceFenced(ClusterView view, ChoosingPrimary begun) {
     List<FailoverCandidate> all =
-        withCatchingUp(view, begun, notPassedOver(view, begun, FailoverCandidate.of(view, begun)));
+        addCatchingUpCandidates(
+            view, begun, excludePassedOver(view, begun, FailoverCandidate.of(view, begun)));
     return !all.isEmpty()
-        && new CandidateProof(view, all).completeness().isPresent()
+        && new CandidateProof(view, all).proveCompleteness().isPresent()
         && rank(view, begun, all)
-            .best()
-            .map(best -> followers(view, best, all).size())
-            .filter(count -> count >= required(view.state(), begun.isPlanned(), count))
+            .findBest()
+            .map(best -> chooseFollowers(view, best, all).size())
+            .filter(count -> count >= countRequiredStandbys(view.state(), begun.isPlanned(), count))
             .isPresent();
   }
 
-  private static List<FailoverCandidate> withCatchingUp(
+  private static List<FailoverCandidate> addCatchingUpCandidates(
       ClusterView view, ChoosingPrimary begun, List<FailoverCandidate> detached) {
-    return Stream.concat(detached.stream(), FailoverCandidate.catchingUp(view, begun).stream())
+    return Stream.concat(detached.stream(), FailoverCandidate.listCatchingUp(view, begun).stream())
         .distinct()
         .toList();
   }
 
-  private static List<FailoverCandidate> notPassedOver(
+  private static List<FailoverCandidate> excludePassedOver(
       ClusterView view, ChoosingPrimary begun, List<FailoverCandidate> all) {
     return all.stream()
         .filter(c -> !UnfollowedPrimary.isPassedOver(view, begun, c.node()))
@@ -108,9 +109,11 @@ public record PrimaryChoiceResult(
   }
 
   /** Returns the old primary if it runs as before and its agent has promised the new epoch. */
-  public static Optional<FailoverCandidate> promisedPrimary(
+  public static Optional<FailoverCandidate> findPromisedPrimary(
       ClusterView view, ChoosingPrimary begun) {
-    return reinstatable(view).stream().flatMap(r -> promised(view, begun, r).stream()).findFirst();
+    return listReinstatableEpochs(view).stream()
+        .flatMap(r -> findPromisedPrimary(view, begun, r).stream())
+        .findFirst();
   }
 
   /**
@@ -124,7 +127,7 @@ public record PrimaryChoiceResult(
    *   <li>In the next failover, b is back. It outranks every node that holds these commits.
    * </ol>
    */
-  public static List<PrimaryEpoch> reinstatable(ClusterView view) {
+  public static List<PrimaryEpoch> listReinstatableEpochs(ClusterView view) {
     List<PrimaryEpoch> primaryEpochs = view.state().primaryEpochs();
     return primaryEpochs.reversed().stream()
         .filter(r ->
@@ -133,10 +136,10 @@ public record PrimaryChoiceResult(
         .toList();
   }
 
-  private static Optional<FailoverCandidate> promised(
+  private static Optional<FailoverCandidate> findPromisedPrimary(
       ClusterView view, ChoosingPrimary begun, PrimaryEpoch primaryEpoch) {
     Optional<AgentReport> report =
-        view.report(primaryEpoch.primary())
+        view.findFreshReport(primaryEpoch.primary())
             .filter(r -> r.obeys(view.state().epoch(), begun.index()))
             .filter(r -> r.memory().goal() instanceof Goal.PromiseOnly)
             .filter(r -> r.memory().isEvidenceFor(primaryEpoch.grant()));
@@ -147,8 +150,8 @@ public record PrimaryChoiceResult(
             ? Optional.of(
                 new FailoverCandidate(
                     r.node(),
-                    p.end(),
-                    p.end(),
+                    p.walEnd(),
+                    p.walEnd(),
                     p.lineage(),
                     p.flushed(),
                     p.marker(),
@@ -158,7 +161,7 @@ public record PrimaryChoiceResult(
             : Optional.empty());
   }
 
-  private static Optional<PrimaryChoice> reinstate(
+  private static Optional<PrimaryChoice> tryReinstate(
       ClusterView view,
       ChoosingPrimary begun,
       List<FailoverCandidate> candidates,
@@ -169,8 +172,8 @@ public record PrimaryChoiceResult(
     List<FailoverCandidate> all = new ArrayList<>(candidates);
     all.add(old);
     CandidateProof proof = new CandidateProof(view, all);
-    Optional<List<FencingEvidence>> fences = proof.fences(Optional.of(old.node()));
-    Optional<List<Completeness>> completeness = proof.completeness();
+    Optional<List<FencingEvidence>> fences = proof.findFences(Optional.of(old.node()));
+    Optional<List<Completeness>> completeness = proof.proveCompleteness();
     if (fences.isEmpty() || completeness.isEmpty()) {
       return Optional.empty();
     }
@@ -179,7 +182,7 @@ public record PrimaryChoiceResult(
     candidates.forEach(
         r -> ranking.add(new RankedCandidate(r.node(), r.end(), RankedCandidate.Standing.BEHIND)));
     return Optional.of(
-        choice(
+        buildChoice(
             view,
             begun,
             PrimaryEpoch.Origin.REINSTATED,
@@ -192,18 +195,18 @@ public record PrimaryChoiceResult(
 
   private static PrimaryChoiceResult promote(
       ClusterView view, ChoosingPrimary begun, List<FailoverCandidate> detached) {
-    List<FailoverCandidate> all = withCatchingUp(view, begun, detached);
+    List<FailoverCandidate> all = addCatchingUpCandidates(view, begun, detached);
     if (all.isEmpty()) {
       return waiting(NoActionReason.WAITING_FOR_CANDIDATES);
     }
     CandidateProof proof = new CandidateProof(view, all);
-    if (proof.fences(Optional.empty()).isEmpty()) {
+    if (proof.findFences(Optional.empty()).isEmpty()) {
       return waiting(
           proof.isWaitingForLease(Optional.empty())
               ? NoActionReason.WAITING_FOR_LEASE
               : NoActionReason.OLD_PRIMARY_NOT_FENCED);
     }
-    if (proof.completeness().isEmpty()) {
+    if (proof.proveCompleteness().isEmpty()) {
       boolean accepted = begun.forced().flatMap(f -> f.accepted()).isPresent();
       return waiting(
           accepted ? NoActionReason.LOSS_BEYOND_ACCEPTED : NoActionReason.CANDIDATES_INCOMPLETE);
@@ -230,18 +233,19 @@ public record PrimaryChoiceResult(
           ranking);
     }
     List<CatchUp> stalled = new ArrayList<>();
-    for (FailoverCandidate next : ranking.promotable()) {
+    for (FailoverCandidate next : ranking.listPromotable()) {
       Optional<CatchUp> catchUp =
           ranking
-              .sourcesFor(next)
+              .findWalSourcesFor(next)
               .filter(detached::contains)
               .findFirst()
               .map(source -> new CatchUp(next.node(), source));
       boolean doesWithout =
-          !ranking.holdsMost(next) && mayDoWithout(view, all, ranking, next, catchUp.isPresent());
-      boolean hasEnough = ranking.holdsMost(next) || doesWithout;
+          !ranking.holdsMostWal(next)
+              && mayDoWithout(view, all, ranking, next, catchUp.isPresent());
+      boolean hasEnough = ranking.holdsMostWal(next) || doesWithout;
       if (hasEnough && detached.contains(next)) {
-        return choose(view, begun, next, notAhead(detached, next), ranking);
+        return choose(view, begun, next, excludeAhead(detached, next), ranking);
       }
       Duration limit = hasEnough ? view.times().patience() : view.times().stuck();
       if ((hasEnough || catchUp.isPresent()) && !isStalled(view, next, limit)) {
@@ -259,7 +263,7 @@ public record PrimaryChoiceResult(
   }
 
   /** Returns the candidates that may be evidence for the choice of {@code next}. */
-  private static List<FailoverCandidate> notAhead(
+  private static List<FailoverCandidate> excludeAhead(
       List<FailoverCandidate> candidates, FailoverCandidate next) {
     return candidates.stream().filter(c -> !next.common().isBefore(c.common())).toList();
   }
@@ -280,19 +284,19 @@ public record PrimaryChoiceResult(
     if (hasSource && !isStalled(view, next, view.times().grace())) {
       return false;
     }
-    List<FailoverCandidate> rest = notAhead(all, next);
+    List<FailoverCandidate> rest = excludeAhead(all, next);
     CandidateProof proof = new CandidateProof(view, rest);
-    Optional<List<Completeness>> completeness = proof.completeness();
-    if (proof.fences(Optional.empty()).isEmpty() || completeness.isEmpty()) {
+    Optional<List<Completeness>> completeness = proof.proveCompleteness();
+    if (proof.findFences(Optional.empty()).isEmpty() || completeness.isEmpty()) {
       return false;
     }
     boolean staysWritable =
-        followers(view, next, rest).size() >= view.state().policy().required()
+        chooseFollowers(view, next, rest).size() >= view.state().policy().required()
             || all.stream()
                 .noneMatch(c -> !rest.contains(c) && view.canAcknowledgeFor(next.node(), c.node()));
     return (staysWritable
             && completeness.get().stream().allMatch(Completeness.QuorumIntact.class::isInstance))
-        || (ranking.promotable().stream().noneMatch(ranking::holdsMost)
+        || (ranking.listPromotable().stream().noneMatch(ranking::holdsMostWal)
             && (!hasSource || isStalled(view, next, view.times().stuck())));
   }
 
@@ -304,12 +308,12 @@ public record PrimaryChoiceResult(
       List<FailoverCandidate> candidates,
       CandidateRanking ranking) {
     CandidateProof proof = new CandidateProof(view, candidates);
-    Optional<List<FencingEvidence>> fences = proof.fences(Optional.empty());
-    Optional<List<Completeness>> completeness = proof.completeness();
+    Optional<List<FencingEvidence>> fences = proof.findFences(Optional.empty());
+    Optional<List<Completeness>> completeness = proof.proveCompleteness();
     return fences.isEmpty() || completeness.isEmpty()
         ? catchingUp(Optional.empty())
         : chosen(
-            choice(
+            buildChoice(
                 view,
                 begun,
                 PrimaryEpoch.Origin.PROMOTED,
@@ -328,21 +332,21 @@ public record PrimaryChoiceResult(
         candidates,
         begun
             .preferred()
-            .or(() -> FailoverDelay.restarting(view, begun))
-            .or(() -> stoppedInPause(view)));
+            .or(() -> FailoverBackoff.findRestartingPrimary(view, begun))
+            .or(() -> findPrimaryStoppedInPause(view)));
   }
 
   /**
    * Returns the primary if it has not served since a pause. The choice needs its WAL end anyway,
    * and only that node has the rows of unlogged tables.
    */
-  private static Optional<NodeId> stoppedInPause(ClusterView view) {
+  private static Optional<NodeId> findPrimaryStoppedInPause(ClusterView view) {
     return Optional.of(view.state().primaryEpochs().getLast())
         .filter(view.state().pauses()::leavesInDoubt)
         .map(last -> last.primary());
   }
 
-  private static PrimaryChoice choice(
+  private static PrimaryChoice buildChoice(
       ClusterView view,
       ChoosingPrimary begun,
       PrimaryEpoch.Origin origin,
@@ -351,7 +355,7 @@ public record PrimaryChoiceResult(
       List<FencingEvidence> fences,
       List<Completeness> completeness,
       List<RankedCandidate> ranking) {
-    List<NodeId> followers = followers(view, candidate, candidates);
+    List<NodeId> followers = chooseFollowers(view, candidate, candidates);
     int own = candidate.end().timeline().number();
     return new PrimaryChoice(
         candidate.node(),
@@ -362,11 +366,11 @@ public record PrimaryChoiceResult(
         completeness,
         ranking,
         followers,
-        required(view.state(), begun.isPlanned(), followers.size()),
+        countRequiredStandbys(view.state(), begun.isPlanned(), followers.size()),
         origin == PrimaryEpoch.Origin.PROMOTED
-            ? Math.max(own + 1, TimelineNumbers.next(view))
+            ? Math.max(own + 1, TimelineNumbers.chooseNext(view))
             : own,
-        view.report(candidate.node()).map(r -> r.incarnation().agent()).orElse(0L));
+        view.findFreshReport(candidate.node()).map(r -> r.incarnation().agent()).orElse(0L));
   }
 
   /**
@@ -374,7 +378,7 @@ public record PrimaryChoiceResult(
    * should follow another standby do so only if too few of the rest have caught up. A delayed
    * standby could not connect in time.
    */
-  public static List<NodeId> followers(
+  public static List<NodeId> chooseFollowers(
       ClusterView view, FailoverCandidate chosen, List<FailoverCandidate> candidates) {
     List<NodeId> able =
         candidates.stream()
@@ -390,9 +394,10 @@ public record PrimaryChoiceResult(
             .map(FailoverCandidate::node)
             .toList();
     List<NodeId> all =
-        new ZonePromise(view.state()).firstStandbys(chosen.node(), able, caughtUp::contains);
+        new ZonePromise(view.state()).chooseFirstStandbys(chosen.node(), able, caughtUp::contains);
     UpstreamTags tags = new UpstreamTags(view.state().nodes(), chosen.node());
-    List<NodeId> untagged = all.stream().filter(node -> tags.choices(node).isEmpty()).toList();
+    List<NodeId> untagged =
+        all.stream().filter(node -> tags.listPossibleUpstreams(node).isEmpty()).toList();
     return untagged.stream().filter(caughtUp::contains).count() >= view.state().policy().required()
         ? untagged
         : all;
@@ -403,7 +408,7 @@ public record PrimaryChoiceResult(
    * policy allows asynchronous commits. Planned work keeps the present W: no node was lost, and
    * none that was missing comes back by it.
    */
-  public static int required(ClusterState state, boolean planned, int followers) {
+  public static int countRequiredStandbys(ClusterState state, boolean planned, int followers) {
     Policy policy = state.policy();
     if (planned) {
       return Math.min(
@@ -413,7 +418,7 @@ public record PrimaryChoiceResult(
     boolean fallsBack =
         policy.otherZone()
             ? new ZonePromise(state).hasFallenBack()
-            : state.fallbackAfter().isPresent();
+            : state.asyncFallbackDelay().isPresent();
     boolean mayDegrade = fallsBack || awaitsFirstStandby(state);
     return mayDegrade ? Math.min(policy.required(), followers) : policy.required();
   }

@@ -24,13 +24,13 @@ import java.util.List;
 public final class TimelineNumbers {
   private TimelineNumbers() {}
 
-  static int next(ClusterView view) {
+  static int chooseNext(ClusterView view) {
     int taken = view.state().lastTimeline() - (hasLastNeverBegun(view) ? 1 : 0);
     if (view.safeguards().isOff(SKIP_ORDERED_TIMELINES)) {
       taken = 0;
     }
     for (NodeId node : view.state().nodes().ids()) {
-      taken = Math.max(taken, knownTo(view, node));
+      taken = Math.max(taken, findHighestKnownTo(view, node));
     }
     return taken + 1;
   }
@@ -38,13 +38,13 @@ public final class TimelineNumbers {
   /**
    * Returns the highest number that only this node knows, and the log does not; 0 if there is none.
    */
-  public static int unlogged(ClusterView view, NodeId node) {
-    int known = knownTo(view, node);
+  public static int findHighestUnlogged(ClusterView view, NodeId node) {
+    int known = findHighestKnownTo(view, node);
     return known > view.state().lastTimeline() ? known : 0;
   }
 
   /** A number stays taken, so a report of any age counts. */
-  private static int knownTo(ClusterView view, NodeId node) {
+  private static int findHighestKnownTo(ClusterView view, NodeId node) {
     return view.observations(node)
         .report()
         .filter(heard -> !view.hasOtherSystemId(heard.report()))
@@ -65,7 +65,7 @@ public final class TimelineNumbers {
     PrimaryEpoch last = state.primaryEpochs().getLast();
     return last.origin() == PrimaryEpoch.Origin.PROMOTED
         && last.timeline().number() == state.lastTimeline()
-        && view.report(last.primary())
+        && view.findFreshReport(last.primary())
             .filter(r -> r.hasPromised(state) && r.memory().attempted().isBefore(last.epoch()))
             .filter(r -> isChosenProcess(state, last, r))
             .isPresent();
@@ -81,7 +81,7 @@ public final class TimelineNumbers {
   }
 
   /** Returns the ordered timelines whose numbers the promotion of this epoch skips. */
-  public static List<OrderedTimeline> skippedBy(ClusterState state, PrimaryEpoch promotion) {
+  public static List<OrderedTimeline> listSkippedBy(ClusterState state, PrimaryEpoch promotion) {
     return state.orderedTimelines().stream()
         .filter(ordered -> promotion.start().timeline().isBelow(ordered.timeline()))
         .filter(ordered -> ordered.timeline().isBelow(promotion.timeline()))

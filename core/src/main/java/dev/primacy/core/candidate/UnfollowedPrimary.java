@@ -40,7 +40,7 @@ public final class UnfollowedPrimary {
     PeerConnections connections = PeerConnections.of(view);
     return isSuspected(view)
         && !connections.isReached(primary)
-        && !connections.failedTo(primary).isEmpty();
+        && !connections.listNodesThatCannotReach(primary).isEmpty();
   }
 
   private static boolean isWaitingFor(ClusterView view, Duration limit) {
@@ -56,7 +56,7 @@ public final class UnfollowedPrimary {
   }
 
   /** Evidence that the new primary must be replaced; empty if it need not, or that is no help. */
-  public static List<Observation> evidence(ClusterView view) {
+  public static List<Observation> collectEvidence(ClusterView view) {
     List<PrimaryEpoch> primaryEpochs = view.state().primaryEpochs();
     NodeId primary = primaryEpochs.getLast().primary();
     PeerConnections connections = PeerConnections.of(view);
@@ -74,7 +74,7 @@ public final class UnfollowedPrimary {
             && isUnreachable(view)
             && isWaitingFor(
                 view, connections.isSlow(primary) ? view.times().patience() : view.times().stuck());
-    return isDue ? connections.evidenceAgainst(primary) : List.of();
+    return isDue ? connections.collectEvidenceAgainst(primary) : List.of();
   }
 
   /**
@@ -84,6 +84,6 @@ public final class UnfollowedPrimary {
   public static boolean isPassedOver(ClusterView view, ChoosingPrimary begun, NodeId node) {
     return begun.cause().verdict() == Verdict.NOT_FOLLOWED
         && begun.cause().node().equals(node)
-        && !view.operationLasts(view.times().patience());
+        && !view.hasOperationLasted(view.times().patience());
   }
 }

@@ -114,30 +114,33 @@ public record AllClusters(
       case CreateCluster(ClusterId id, ClusterConfiguration configuration, boolean observed) ->
           byId.containsKey(id)
               ? new Applied(this, Outcome.EXISTS)
-              : done(with(created(id, configuration, observed, index)));
+              : toDoneResult(withCluster(createCluster(id, configuration, observed, index)));
       case Entry.Change.DeleteCluster(ClusterId id, long basis) -> delete(id, basis);
       case InCluster(ClusterId id, long basis, ReplicatedCommand command) -> {
         ClusterState before = byId.get(id);
         if (before == null) {
           yield new Applied(this, Outcome.UNKNOWN_CLUSTER);
         }
-        long number = before.generation().numberOf(index);
+        long number = before.generation().toGlobalIndex(index);
         ClusterState after = before.apply(command, basis, number, entry.atMillis(), safeguards);
-        yield after.equals(before) ? new Applied(this, Outcome.STALE) : done(with(after));
+        yield after.equals(before)
+            ? new Applied(this, Outcome.STALE)
+            : toDoneResult(withCluster(after));
       }
       case RecoverCluster change -> {
         ClusterState known = byId.get(change.record().id());
         // If two managers recover the same cluster at the same time, only one succeeds.
         yield known != null && !known.generation().isBefore(change.generation())
             ? new Applied(this, Outcome.STALE)
-            : done(with(change.record().recovered(change, index, entry.atMillis())));
+            : toDoneResult(
+                withCluster(change.record().applyRecovery(change, index, entry.atMillis())));
       }
       case RaiseFeatureLevel(int level) ->
-          done(
+          toDoneResult(
               new AllClusters(byId, deleted, Math.max(level, featureLevel), requests, revocations));
       // A manager repeats the entry if its result is unknown.
       case Entry.Change.RecordRequest(RecordedRequest request) ->
-          done(requests.contains(request) ? this : with(request));
+          toDoneResult(requests.contains(request) ? this : withRequest(request));
       case Entry.Change.RevokeCertificate(Revocation revocation) -> revoke(revocation);
     };
   }
@@ -148,16 +151,16 @@ public record AllClusters(
     }
     List<Revocation> next = new ArrayList<>(revocations);
     next.add(revocation);
-    return done(new AllClusters(byId, deleted, featureLevel, requests, next));
+    return toDoneResult(new AllClusters(byId, deleted, featureLevel, requests, next));
   }
 
-  private ClusterState created(
+  private ClusterState createCluster(
       ClusterId id, ClusterConfiguration configuration, boolean observed, long index) {
     Tombstone last = deleted.get(id);
     return last == null
-        ? ClusterState.created(
+        ? ClusterState.create(
             id, configuration, observed, RecoveryGeneration.FIRST, Epoch.NONE, index)
-        : ClusterState.created(id, configuration, observed, last.generation(), last.epoch(), index);
+        : ClusterState.create(id, configuration, observed, last.generation(), last.epoch(), index);
   }
 
   private Applied delete(ClusterId id, long basis) {
@@ -168,20 +171,21 @@ public record AllClusters(
     }
     TreeMap<ClusterId, Tombstone> tombstones = new TreeMap<>(deleted);
     tombstones.put(id, new Tombstone(state.generation(), state.epoch(), state.revision()));
-    return done(new AllClusters(remaining, tombstones, featureLevel, requests, revocations));
+    return toDoneResult(
+        new AllClusters(remaining, tombstones, featureLevel, requests, revocations));
   }
 
-  private static Applied done(AllClusters states) {
+  private static Applied toDoneResult(AllClusters states) {
     return new Applied(states, Outcome.DONE);
   }
 
-  private AllClusters with(ClusterState state) {
+  private AllClusters withCluster(ClusterState state) {
     TreeMap<ClusterId, ClusterState> next = new TreeMap<>(byId);
     next.put(state.id(), state);
     return new AllClusters(next, deleted, featureLevel, requests, revocations);
   }
 
-  private AllClusters with(RecordedRequest request) {
+  private AllClusters withRequest(RecordedRequest request) {
     List<RecordedRequest> next = new ArrayList<>(requests);
     next.add(request);
     if (next.size() > REQUESTS_KEPT) {

@@ -25,7 +25,7 @@ public sealed interface AsyncFallbackPolicy {
    * The time to wait before the fallback in a cluster of {@code standbys} standbys; empty means
    * never.
    */
-  default Optional<Duration> waitWith(int standbys) {
+  default Optional<Duration> computeDelayFor(int standbys) {
     return switch (this) {
       case Never _ -> Optional.empty();
       case After(Duration limit) -> Optional.of(limit);

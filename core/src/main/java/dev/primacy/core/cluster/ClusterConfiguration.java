@@ -7,15 +7,15 @@ package dev.primacy.core.cluster;
  */
 public record ClusterConfiguration(long version, Policy policy, PostgresConfiguration postgres) {
 
-  public static final ClusterConfiguration DEFAULT = first(Policy.QUORUM);
+  public static final ClusterConfiguration DEFAULT = createInitial(Policy.QUORUM);
 
   /** The configuration of a new cluster that sets nothing for PostgreSQL. */
-  public static ClusterConfiguration first(Policy policy) {
+  public static ClusterConfiguration createInitial(Policy policy) {
     return new ClusterConfiguration(1, policy, PostgresConfiguration.NONE);
   }
 
   /** The next version; this one if nothing changes. */
-  public ClusterConfiguration changedTo(Policy newPolicy, PostgresConfiguration newPostgres) {
+  public ClusterConfiguration withNextVersion(Policy newPolicy, PostgresConfiguration newPostgres) {
     return newPolicy.equals(policy) && newPostgres.equals(postgres)
         ? this
         : new ClusterConfiguration(version + 1, newPolicy, newPostgres);

@@ -96,7 +96,8 @@ import java.util.stream.Stream;
  * @param crashes how many of these failovers followed a crash of the server
  * @param adoptedAt the log index at which the cluster was last adopted; 0 if it never was
  * @param history past and present operations, newest last
- * @param revision the log index of the last change, numbered by {@link RecoveryGeneration#numberOf}
+ * @param revision the log index of the last change, numbered by {@link
+ *     RecoveryGeneration#toGlobalIndex}
  */
 public record ClusterState(
     ClusterId id,
@@ -123,13 +124,18 @@ public record ClusterState(
     orderedTimelines = List.copyOf(orderedTimelines);
   }
 
-  public static ClusterState created(ClusterId id, Policy policy, long index) {
-    return created(
-        id, ClusterConfiguration.first(policy), false, RecoveryGeneration.FIRST, Epoch.NONE, index);
+  public static ClusterState create(ClusterId id, Policy policy, long index) {
+    return create(
+        id,
+        ClusterConfiguration.createInitial(policy),
+        false,
+        RecoveryGeneration.FIRST,
+        Epoch.NONE,
+        index);
   }
 
   /** A cluster without nodes, whose first primary gets the epoch after {@code epoch}. */
-  static ClusterState created(
+  static ClusterState create(
       ClusterId id,
       ClusterConfiguration configuration,
       boolean observed,
@@ -153,7 +159,7 @@ public record ClusterState(
         Pauses.NONE,
         0,
         List.of(),
-        generation.numberOf(index));
+        generation.toGlobalIndex(index));
   }
 
   public Policy policy() {
@@ -161,8 +167,8 @@ public record ClusterState(
   }
 
   /** How long commits wait for missing standbys; empty means for ever. */
-  public Optional<Duration> fallbackAfter() {
-    return policy().fallbackAfter(nodes.joinedStandbys());
+  public Optional<Duration> asyncFallbackDelay() {
+    return policy().asyncFallbackDelay(nodes.countJoinedStandbys());
   }
 
   /**
@@ -185,40 +191,41 @@ public record ClusterState(
    * reinstated primary keeps the rules of its earlier primary epoch until it has loaded the new
    * one.
    */
-  public Optional<LeaseTerms> lease(NodeId primary) {
-    return asyncRules(primary).reduce((_, newer) -> newer).flatMap(LoggedDurabilityRule::lease);
+  public Optional<LeaseTerms> findRequiredLease(NodeId primary) {
+    return listAsyncRules(primary).reduce((_, newer) -> newer).flatMap(LoggedDurabilityRule::lease);
   }
 
   public boolean isLeased(NodeId primary) {
-    return lease(primary).isPresent();
+    return findRequiredLease(primary).isPresent();
   }
 
   /** The longest lease that the primary may hold. It may not have heard of a shorter one yet. */
-  public Optional<LeaseTerms> longestLease(NodeId primary) {
-    return asyncRules(primary)
+  public Optional<LeaseTerms> findLongestLease(NodeId primary) {
+    return listAsyncRules(primary)
         .flatMap(r -> r.lease().stream())
-        .max(Comparator.comparing(LeaseTerms::withMargin));
+        .max(Comparator.comparing(LeaseTerms::lengthWithMargin));
   }
 
   /** Whether a watchdog backs every lease under which the primary may acknowledge commits. */
   public boolean isBackedByWatchdog(NodeId primary) {
     return isLeased(primary)
-        && asyncRules(primary).allMatch(r -> r.lease().flatMap(LeaseTerms::watchdog).isPresent());
+        && listAsyncRules(primary)
+            .allMatch(r -> r.lease().flatMap(LeaseTerms::watchdog).isPresent());
   }
 
   /**
    * Whether the primary certainly asks this node before it extends its lease without managers. Each
    * order names all nodes, and the primary has accepted an order with one of its rules.
    */
-  public boolean isAskedBy(NodeId primary, NodeId node) {
+  public boolean isInFollowerCheckOf(NodeId primary, NodeId node) {
     return !node.equals(primary)
         && nodes
             .find(node)
-            .filter(n -> asyncRules(primary).allMatch(r -> n.registrationIndex() < r.number()))
+            .filter(n -> listAsyncRules(primary).allMatch(r -> n.registrationIndex() < r.number()))
             .isPresent();
   }
 
-  private Stream<LoggedDurabilityRule> asyncRules(NodeId primary) {
+  private Stream<LoggedDurabilityRule> listAsyncRules(NodeId primary) {
     return primaryEpochs.stream()
         .filter(r -> r.primary().equals(primary))
         .flatMap(r -> r.rules().stream())
@@ -227,7 +234,7 @@ public record ClusterState(
 
   /** Whether the node's tag names another upstream than the last primary, and is no mistake. */
   public boolean hasUpstreamTag(NodeId node) {
-    return !primaryEpochs.isEmpty() && !upstreamTags().choices(node).isEmpty();
+    return !primaryEpochs.isEmpty() && !upstreamTags().listPossibleUpstreams(node).isEmpty();
   }
 
   /** The tags under the last primary, which must exist. */
@@ -241,7 +248,7 @@ public record ClusterState(
   }
 
   /** The last confirmed primary epoch, which is the one that subscribers see. */
-  public Optional<PrimaryEpoch> confirmed() {
+  public Optional<PrimaryEpoch> lastConfirmedEpoch() {
     return primaryEpochs.isEmpty() || operation instanceof Bootstrapping
         ? Optional.empty()
         : Optional.of(primaryEpochs.getFirst());
@@ -273,8 +280,8 @@ public record ClusterState(
   }
 
   /** This record, which the agents kept, as the starting point for managers of a new generation. */
-  ClusterState recovered(RecoverCluster change, long index, long atMillis) {
-    Draft draft = new Draft(this, change.generation().numberOf(index), Safeguards.ALL);
+  ClusterState applyRecovery(RecoverCluster change, long index, long atMillis) {
+    Draft draft = new Draft(this, change.generation().toGlobalIndex(index), Safeguards.ALL);
     draft.recover(change, atMillis);
     return draft.build();
   }
@@ -304,18 +311,19 @@ public record ClusterState(
     }
     Draft draft = new Draft(this, index, safeguards);
     switch (command) {
-      case Register c -> draft.register(c);
+      case Register c -> draft.registerNode(c);
       case UpdateSettings c when nodes.find(c.node()).isPresent() -> draft.updateSettings(c);
-      case ChangeConfiguration c when isChange(c) -> draft.configure(c);
+      case ChangeConfiguration c when changesConfiguration(c) -> draft.configure(c);
       case Bootstrap(NodeId node) when !hasHadPrimary() && !isObserved() && isStandby(node) ->
           draft.bootstrap(node);
-      case Bootstrapped(long id) when operation instanceof Bootstrapping -> draft.bootstrapped(id);
+      case Bootstrapped(long id) when operation instanceof Bootstrapping ->
+          draft.completeBootstrap(id);
       case PrepareSwitchover(Switchover request)
           when operation instanceof Steady && isValidSwitchover(request) ->
-          draft.prepare(request, atMillis);
+          draft.prepareSwitchover(request, atMillis);
       case CancelSwitchover(OperationProblem problem)
           when operation instanceof PreparingSwitchover ->
-          draft.cancel(problem, atMillis);
+          draft.cancelSwitchover(problem, atMillis);
       case StopPrimary c
           when operation instanceof PreparingSwitchover p && epoch.isBefore(c.epoch()) ->
           draft.stopPrimary(p, c);
@@ -324,41 +332,42 @@ public record ClusterState(
               && isSourceOrTarget(r.request(), c.preferred()) ->
           draft.beginSwitchoverEpoch(c);
       case BeginEpoch c when hasHadPrimary() && epoch.isBefore(c.epoch()) ->
-          draft.begin(c, atMillis);
+          draft.beginEpoch(c, atMillis);
       case BeginForcedFailover c when hasHadPrimary() && isForceable(c.request()) ->
-          draft.force(c, atMillis);
+          draft.beginForcedFailover(c, atMillis);
       case Choose c when mayChoose(c, safeguards) && areNodes(c.choice()) ->
-          draft.choose(c.choice());
+          draft.choosePrimary(c.choice());
       case Confirm c when operation instanceof Promoting && c.epoch().equals(epoch) ->
-          draft.confirm(c, atMillis);
+          draft.confirmPrimary(c, atMillis);
       case ChangeRule c when hasLivePrimary() && mayAcknowledge(c.rule()) ->
           draft.changeRule(c.rule(), c.watchdog());
-      case ActivateRule c when hasLivePrimary() && isPending(c.number()) -> draft.activate(c);
+      case ActivateRule c when hasLivePrimary() && isPending(c.number()) -> draft.activateRule(c);
       case GrantSyncStandby(NodeId node)
           when hasLivePrimary() && isStandby(node) && !isObserved(node) ->
           draft.admit(node);
-      case MeasureLoss c when isUnmeasured(c) -> draft.measure(c);
+      case MeasureLoss c when isLossUnmeasured(c) -> draft.recordMeasuredLoss(c);
       case OrderRebuild c when isObserved(c.node()) -> {
         if (c.reason() != RebuildReason.REQUESTED || !hasLivePrimary()) {
           return this;
         }
         draft.discard(c.node());
       }
-      case OrderRebuild c when hasLivePrimary() && mayLoseData(c.node()) -> draft.rebuild(c);
+      case OrderRebuild c when hasLivePrimary() && mayLoseData(c.node()) -> draft.orderRebuild(c);
       case OrderRebuild c when c.reason() == RebuildReason.REQUESTED && isSpare(c.node()) ->
-          draft.rebuild(c);
+          draft.orderRebuild(c);
       case ResumeFailovers _ when failovers > 0 -> draft.resumeFailovers();
       case RemoveNode(NodeId node) when isRemovable(node) -> draft.remove(node);
       case BeginPause c when hasHadPrimary() && c.node().map(this::isStandby).orElse(true) ->
           draft.pause(c, atMillis);
-      case ResumeNode(NodeId node) when pauses.names(node) -> draft.resume(node);
+      case ResumeNode(NodeId node) when pauses.isNodePaused(node) -> draft.resume(node);
       case ResumeCluster c when isPaused() && c.primary().map(this::mayAdopt).orElse(true) ->
           draft.resume(c, atMillis);
       case BeginAdoption(Adoption request) when mayBegin(request) -> draft.beginAdoption(request);
-      case Adopted c when operation instanceof Adopting(var request, _) && fits(c, request) ->
-          draft.adopted(request, c);
+      case Adopted c
+          when operation instanceof Adopting(var request, _) && matchesRequest(c, request) ->
+          draft.completeAdoption(request, c);
       case NodeAdopted(NodeId node) when hasLivePrimary() && adoptionToken(node).isPresent() ->
-          draft.manage(node);
+          draft.markManaged(node);
       case Release c when hasHadPrimary() || operation instanceof Adopting -> draft.release(c);
       case UpdateSettings _,
           BeginAdoption _,
@@ -432,7 +441,9 @@ public record ClusterState(
   public Optional<DurabilityRule> provenRule() {
     return primaryEpoch()
         .filter(last ->
-            confirmed().equals(Optional.of(last)) && !isPaused() && !pauses.leavesInDoubt(last))
+            lastConfirmedEpoch().equals(Optional.of(last))
+                && !isPaused()
+                && !pauses.leavesInDoubt(last))
         .map(last -> last.rules().getFirst().rule());
   }
 
@@ -445,13 +456,13 @@ public record ClusterState(
             .allMatch(node -> nodes.find(node).isPresent() && isObserved(node));
   }
 
-  private static boolean fits(Adopted c, Adoption request) {
+  private static boolean matchesRequest(Adopted c, Adoption request) {
     return c.lineage().current().equals(request.timeline())
         && request.standbys().containsAll(c.syncStandbys());
   }
 
-  private boolean isChange(ChangeConfiguration c) {
-    return !configuration.changedTo(c.policy(), c.postgres()).equals(configuration);
+  private boolean changesConfiguration(ChangeConfiguration c) {
+    return !configuration.withNextVersion(c.policy(), c.postgres()).equals(configuration);
   }
 
   /** Whether an operator's restart of the primary is under way. */
@@ -472,10 +483,11 @@ public record ClusterState(
    * last commits.
    */
   public boolean isOutOfService(NodeId node) {
-    return (pauses.names(node) || nodes.find(node).flatMap(Node::observed).isPresent())
+    return (pauses.isNodePaused(node) || nodes.find(node).flatMap(Node::observed).isPresent())
         && primaryEpochs.stream()
             .noneMatch(e ->
-                e.primary().equals(node) || e.rules().stream().anyMatch(r -> r.rule().names(node)));
+                e.primary().equals(node)
+                    || e.rules().stream().anyMatch(r -> r.rule().includes(node)));
   }
 
   private boolean mayAdopt(ResumeCluster.PromotedByHand promoted) {
@@ -503,7 +515,7 @@ public record ClusterState(
         && nodes.find(request.to()).isPresent();
   }
 
-  private boolean isUnmeasured(MeasureLoss c) {
+  private boolean isLossUnmeasured(MeasureLoss c) {
     return history.stream()
         .filter(r -> r.id() == c.operation())
         .flatMap(r -> r.losses().stream())
@@ -530,7 +542,7 @@ public record ClusterState(
         && (!isEvidence(node)
             || primaryEpoch()
                 .map(r -> r.newestRule().rule())
-                .filter(rule -> rule.lacksSyncStandbys() && !rule.names(node))
+                .filter(rule -> rule.lacksSyncStandbys() && !rule.includes(node))
                 .isPresent());
   }
 
@@ -559,7 +571,7 @@ public record ClusterState(
     return primaryEpoch()
         .filter(primaryEpoch ->
             primaryEpoch.rules().stream()
-                .anyMatch(r -> r.rule().names(node) && enrolled <= r.number()))
+                .anyMatch(r -> r.rule().includes(node) && enrolled <= r.number()))
         .isPresent();
   }
 
@@ -567,12 +579,13 @@ public record ClusterState(
   public boolean isRemovable(NodeId node) {
     if (operation instanceof Observing) {
       // Subscribers still get the address of the last primary.
-      return isStandby(node) && confirmed().filter(last -> last.primary().equals(node)).isEmpty();
+      return isStandby(node)
+          && lastConfirmedEpoch().filter(last -> last.primary().equals(node)).isEmpty();
     }
 
     return operation instanceof Steady
         && isStandby(node)
-        && primaryEpochs.getLast().rules().stream().noneMatch(r -> r.rule().names(node));
+        && primaryEpochs.getLast().rules().stream().noneMatch(r -> r.rule().includes(node));
   }
 
   private boolean mayAcknowledge(DurabilityRule rule) {
@@ -655,7 +668,7 @@ public record ClusterState(
       history = new ArrayList<>(before.history());
     }
 
-    void register(Register c) {
+    void registerNode(Register c) {
       Optional<Node.Rebuild> rebuild =
           c.outdated()
               ? Optional.of(new Node.Rebuild(index, RebuildReason.MISSED_RECOVERY, true))
@@ -679,7 +692,7 @@ public record ClusterState(
     }
 
     void updateSettings(ReplicatedCommand.UpdateSettings c) {
-      nodes = nodes.changed(c.node(), node -> node.withSettings(c.settings()));
+      nodes = nodes.update(c.node(), node -> node.withSettings(c.settings()));
     }
 
     /**
@@ -711,20 +724,20 @@ public record ClusterState(
               false));
     }
 
-    void bootstrapped(long id) {
+    void completeBootstrap(long id) {
       systemId = OptionalLong.of(id);
-      nodes = nodes.changed(primaryEpochs.getLast().primary(), Node::asJoined);
+      nodes = nodes.update(primaryEpochs.getLast().primary(), Node::asJoined);
       operation = new Steady();
     }
 
-    void prepare(Switchover request, long atMillis) {
+    void prepareSwitchover(Switchover request, long atMillis) {
       operation = new PreparingSwitchover(request, index);
-      addToHistory(OperationRecord.planned(index, epoch.next(), request, atMillis));
+      addToHistory(OperationRecord.forSwitchover(index, epoch.next(), request, atMillis));
     }
 
-    void cancel(OperationProblem problem, long atMillis) {
+    void cancelSwitchover(OperationProblem problem, long atMillis) {
       operation = new Steady();
-      replaceLastRecord(history.getLast().aborted(atMillis, problem));
+      replaceLastRecord(history.getLast().abort(atMillis, problem));
     }
 
     void stopPrimary(PreparingSwitchover prepared, StopPrimary c) {
@@ -740,11 +753,11 @@ public record ClusterState(
       operation =
           new ChoosingPrimary(
               history.getLast().cause(), index, Optional.of(c.preferred()), Optional.empty());
-      nodes = nodes.each(Node::withoutGrant);
+      nodes = nodes.updateAll(Node::withoutGrant);
       replaceLastRecord(history.getLast().withProblem(c.problem()));
     }
 
-    void begin(BeginEpoch c, long atMillis) {
+    void beginEpoch(BeginEpoch c, long atMillis) {
       // A forced failover covers one epoch only: the operator must accept a loss again for the
       // next.
       Optional<ForcedFailover> stillForced =
@@ -761,16 +774,16 @@ public record ClusterState(
       }
       epoch = c.epoch();
       operation = new ChoosingPrimary(c.cause(), index, Optional.empty(), stillForced);
-      nodes = nodes.each(Node::withoutGrant);
-      addToHistory(OperationRecord.begun(index, epoch, c.cause(), stillForced, atMillis));
+      nodes = nodes.updateAll(Node::withoutGrant);
+      addToHistory(OperationRecord.forFailover(index, epoch, c.cause(), stillForced, atMillis));
     }
 
-    void force(BeginForcedFailover c, long atMillis) {
+    void beginForcedFailover(BeginForcedFailover c, long atMillis) {
       Optional<ForcedFailover> request = Optional.of(c.request());
       epoch = c.request().epoch();
       operation = new ChoosingPrimary(c.cause(), index, Optional.of(c.request().to()), request);
-      nodes = nodes.each(Node::withoutGrant);
-      addToHistory(OperationRecord.begun(index, epoch, c.cause(), request, atMillis));
+      nodes = nodes.updateAll(Node::withoutGrant);
+      addToHistory(OperationRecord.forFailover(index, epoch, c.cause(), request, atMillis));
     }
 
     /**
@@ -797,27 +810,27 @@ public record ClusterState(
       EpochCause cause =
           new EpochCause(primaryEpochs.getLast().primary(), Verdict.UNKNOWN, List.of());
       operation = new ChoosingPrimary(cause, index, Optional.empty(), Optional.empty());
-      nodes = nodes.each(Node::withoutGrant);
+      nodes = nodes.updateAll(Node::withoutGrant);
       Node.Rebuild order = new Node.Rebuild(index, RebuildReason.MISSED_RECOVERY, true);
       for (NodeId node : c.gone()) {
         nodes =
-            nodes.changed(
+            nodes.update(
                 node, n -> n.isDiscarded() || n.observed().isPresent() ? n : n.withRebuild(order));
       }
       addToHistory(
-          OperationRecord.begun(index, epoch, cause, Optional.empty(), atMillis)
-              .withProblem(Optional.of(OperationProblem.managersLost(c.gone()))));
+          OperationRecord.forFailover(index, epoch, cause, Optional.empty(), atMillis)
+              .withProblem(Optional.of(OperationProblem.forLostManagers(c.gone()))));
     }
 
     private void addToHistory(OperationRecord record) {
-      history.replaceAll(OperationRecord::superseded);
+      history.replaceAll(OperationRecord::supersede);
       history.add(record);
       if (history.size() > HISTORY) {
         history.removeFirst();
       }
     }
 
-    private void remember(OrderedTimeline ordered) {
+    private void rememberTimeline(OrderedTimeline ordered) {
       // A promotion that never began has given its number back.
       orderedTimelines.removeIf(earlier -> !earlier.timeline().isBelow(ordered.timeline()));
       orderedTimelines.add(ordered);
@@ -826,7 +839,7 @@ public record ClusterState(
       }
     }
 
-    void choose(PrimaryChoice choice) {
+    void choosePrimary(PrimaryChoice choice) {
       for (FencingEvidence fence : choice.fences()) {
         if (!(fence instanceof FencingEvidence.SelfChosen)) {
           primaryEpochs.replaceAll(r -> r.epoch().equals(fence.epoch()) ? r.asFenced() : r);
@@ -838,15 +851,15 @@ public record ClusterState(
           promoted ? new Timeline(choice.timeline(), index) : choice.position().timeline();
       lastTimeline = Math.max(lastTimeline, timeline.number());
       if (promoted) {
-        remember(new OrderedTimeline(timeline, choice.position()));
+        rememberTimeline(new OrderedTimeline(timeline, choice.position()));
       }
       long own = ++lastGrant;
       List<SyncStandbyGrant> syncStandbys = new ArrayList<>();
-      choice.followers().forEach(node -> syncStandbys.add(grant(node)));
+      choice.followers().forEach(node -> syncStandbys.add(issueGrant(node)));
       DurabilityRule rule =
           choice.required() == 0
               ? DurabilityRule.NONE_REQUIRED
-              : DurabilityRule.any(choice.required(), syncStandbys);
+              : DurabilityRule.anyOf(choice.required(), syncStandbys);
       Optional<LoggedDurabilityRule.Floor> floor =
           rule.isAsync()
               ? Optional.of(
@@ -869,22 +882,22 @@ public record ClusterState(
                       index, rule, ACTIVE, floor, before.policy().leaseFor(rule))),
               false));
       operation = new Promoting(choice, index);
-      nodes = nodes.changed(choice.candidate(), Node::asJoined);
+      nodes = nodes.update(choice.candidate(), Node::asJoined);
       pauses = pauses.without(choice.candidate()); // it was not out of service yet
 
-      replaceLastRecord(history.getLast().chosen(choice, losses));
+      replaceLastRecord(history.getLast().withChoice(choice, losses));
     }
 
     /**
      * Forgets all earlier epochs. Their primaries are fenced, and their acknowledged commits
      * precede the epoch marker in the WAL. So evidence for this epoch is now evidence for them too.
      */
-    void confirm(Confirm c, long atMillis) {
+    void confirmPrimary(Confirm c, long atMillis) {
       PrimaryEpoch primaryEpoch = primaryEpochs.getLast().withLineage(c.lineage());
       primaryEpochs.clear();
       primaryEpochs.add(primaryEpoch);
       operation = new Steady();
-      replaceLastRecord(history.getLast().confirmed(atMillis, c.phaseTimes()));
+      replaceLastRecord(history.getLast().confirm(atMillis, c.phaseTimes()));
     }
 
     void changeRule(DurabilityRule rule) {
@@ -895,44 +908,46 @@ public record ClusterState(
       PrimaryEpoch primaryEpoch = primaryEpochs.getLast();
       for (SyncStandbyGrant a : primaryEpoch.newestRule().rule().syncStandbys()) {
         // A paused node keeps its grant, so that it still streams when its agent lets go of it.
-        if (!rule.names(a.node())
-            && !pauses.names(a.node())
+        if (!rule.includes(a.node())
+            && !pauses.isNodePaused(a.node())
             && nodes.grantOf(a.node()).filter(a::equals).isPresent()) {
-          nodes = nodes.changed(a.node(), Node::withoutGrant);
+          nodes = nodes.update(a.node(), Node::withoutGrant);
         }
       }
       List<LoggedDurabilityRule> rules = new ArrayList<>(primaryEpoch.rules());
-      Optional<LeaseTerms> lease = before.policy().leaseFor(rule).map(l -> l.backedBy(watchdog));
+      Optional<LeaseTerms> lease =
+          before.policy().leaseFor(rule).map(l -> l.withWatchdog(watchdog));
       rules.add(new LoggedDurabilityRule(index, rule, PENDING, Optional.empty(), lease));
       replaceLastPrimaryEpoch(primaryEpoch.withRules(rules));
     }
 
-    void activate(ActivateRule c) {
+    void activateRule(ActivateRule c) {
       PrimaryEpoch primaryEpoch = primaryEpochs.getLast();
       List<LoggedDurabilityRule> rules =
           primaryEpoch.rules().stream()
               .filter(r -> r.number() >= c.number())
-              .map(r -> r.number() == c.number() ? r.activated(c.floor()) : r)
+              .map(r -> r.number() == c.number() ? r.activate(c.floor()) : r)
               .toList();
       replaceLastPrimaryEpoch(primaryEpoch.withRules(rules));
     }
 
     void configure(ChangeConfiguration c) {
-      configuration = configuration.changedTo(c.policy(), c.postgres());
+      configuration = configuration.withNextVersion(c.policy(), c.postgres());
     }
 
     void admit(NodeId node) {
-      grant(node);
+      issueGrant(node);
     }
 
-    void measure(MeasureLoss c) {
-      history.replaceAll(r -> r.id() == c.operation() ? r.measured(c.primary(), c.bytes()) : r);
+    void recordMeasuredLoss(MeasureLoss c) {
+      history.replaceAll(
+          r -> r.id() == c.operation() ? r.withMeasuredLoss(c.primary(), c.bytes()) : r);
     }
 
-    void rebuild(OrderRebuild c) {
+    void orderRebuild(OrderRebuild c) {
       lastTimeline = Math.max(lastTimeline, c.takenTimeline());
       Node.Rebuild order = new Node.Rebuild(index, c.reason(), false);
-      nodes = nodes.changed(c.node(), node -> node.withRebuild(order));
+      nodes = nodes.update(c.node(), node -> node.withRebuild(order));
     }
 
     void remove(NodeId node) {
@@ -944,7 +959,7 @@ public record ClusterState(
       pauses = pauses.with(c.node(), c.pause());
       if (c.node().isEmpty() && operation instanceof PreparingSwitchover) {
         // Otherwise poolers would hold their clients for a switchover that does not come.
-        cancel(OperationProblem.of(OperationProblem.Kind.PAUSED), atMillis);
+        cancelSwitchover(OperationProblem.of(OperationProblem.Kind.PAUSED), atMillis);
       }
     }
 
@@ -954,14 +969,14 @@ public record ClusterState(
      */
     void resume(NodeId node) {
       if (before.isOutOfService(node) && nodes.grantOf(node).isPresent()) {
-        nodes = nodes.changed(node, Node::withoutGrant);
+        nodes = nodes.update(node, Node::withoutGrant);
       }
       pauses = pauses.without(node);
     }
 
     /** Lets the primary load and prove its rule again: see {@link Pauses#leavesInDoubt}. */
     void resume(ResumeCluster c, long atMillis) {
-      pauses = pauses.resumed(index);
+      pauses = pauses.withClusterResumed(index);
       resumeFailovers();
       c.primary().ifPresent(promoted -> adopt(promoted, atMillis));
       if (operation instanceof Steady || operation instanceof Promoting) {
@@ -974,20 +989,20 @@ public record ClusterState(
       operation = new Steady();
       nodes =
           nodes
-              .each(Node::withoutGrant)
-              .changed(promoted.node(), n -> n.withGrant(Optional.empty()));
+              .updateAll(Node::withoutGrant)
+              .update(promoted.node(), n -> n.withGrant(Optional.empty()));
       pauses = pauses.without(promoted.node());
       EpochCause cause =
           new EpochCause(primaryEpochs.getLast().primary(), Verdict.REPLACED_ON_REQUEST, List.of());
       addToHistory(
-          OperationRecord.begun(index, epoch, cause, Optional.empty(), atMillis)
-              .withProblem(Optional.of(OperationProblem.promotedByHand(promoted.node())))
-              .confirmed(atMillis, List.of()));
+          OperationRecord.forFailover(index, epoch, cause, Optional.empty(), atMillis)
+              .withProblem(Optional.of(OperationProblem.forManualPromotion(promoted.node())))
+              .confirm(atMillis, List.of()));
       keepRunningPrimary(
           promoted.node(),
           promoted.lineage(),
           promoted.flushed(),
-          DurabilityRule.any(configuration.policy().required(), List.of()));
+          DurabilityRule.anyOf(configuration.policy().required(), List.of()));
     }
 
     /**
@@ -996,7 +1011,7 @@ public record ClusterState(
      */
     private void keepRunningPrimary(
         NodeId node, Lineage lineage, Lsn flushed, DurabilityRule rule) {
-      nodes = nodes.changed(node, Node::asJoined);
+      nodes = nodes.update(node, Node::asJoined);
       Timeline timeline = lineage.current();
       lastTimeline = Math.max(lastTimeline, timeline.number());
       primaryEpochs.clear();
@@ -1024,13 +1039,11 @@ public record ClusterState(
       }
       Optional<Node.Observed> adopting =
           Optional.of(new Node.Observed(OptionalLong.of(request.token())));
-      request
-          .standbys()
-          .forEach(node -> nodes = nodes.changed(node, n -> n.withObserved(adopting)));
+      request.standbys().forEach(node -> nodes = nodes.update(node, n -> n.withObserved(adopting)));
       request.discarded().forEach(this::discard);
     }
 
-    void adopted(Adoption request, Adopted c) {
+    void completeAdoption(Adoption request, Adopted c) {
       boolean isSameDatabase = systemId.equals(OptionalLong.of(request.systemId()));
       lastTimeline = Math.max(isSameDatabase ? lastTimeline : 0, c.takenTimeline());
       orderedTimelines.clear();
@@ -1040,15 +1053,15 @@ public record ClusterState(
       adoptedAt = index;
       // Nobody knows by which rules the primary has acknowledged commits so far.
       if (safeguards.isOn(ADOPTION_BEGINS_IN_DOUBT)) {
-        pauses = pauses.resumed(index);
+        pauses = pauses.withClusterResumed(index);
       }
       for (NodeId node : nodes.ids()) {
         if (request.discarded().contains(node)) {
           discard(node);
         } else if (request.keepsDataOf(node) || c.empty().contains(node)) {
-          manage(node);
+          markManaged(node);
         } else {
-          observe(node);
+          markObserved(node);
         }
       }
       request.standbys().forEach(this::admit);
@@ -1059,24 +1072,24 @@ public record ClusterState(
               .toList();
       int required = Math.min(named.size(), configuration.policy().required());
       DurabilityRule rule =
-          required == 0 ? DurabilityRule.NONE_REQUIRED : DurabilityRule.any(required, named);
+          required == 0 ? DurabilityRule.NONE_REQUIRED : DurabilityRule.anyOf(required, named);
       keepRunningPrimary(request.primary(), c.lineage(), c.flushed(), rule);
       changeRule(rule);
     }
 
-    void manage(NodeId node) {
-      nodes = nodes.changed(node, n -> n.withObserved(Optional.empty()));
+    void markManaged(NodeId node) {
+      nodes = nodes.update(node, n -> n.withObserved(Optional.empty()));
     }
 
-    private void observe(NodeId node) {
-      nodes = nodes.changed(node, n -> n.withObserved(Optional.of(Node.Observed.UNTIL_ADOPTED)));
+    private void markObserved(NodeId node) {
+      nodes = nodes.update(node, n -> n.withObserved(Optional.of(Node.Observed.UNTIL_ADOPTED)));
     }
 
     /** Discarded data may hold more WAL than restored ones, and would win the next failover. */
     void discard(NodeId node) {
       Node.Rebuild order =
           new Node.Rebuild(index, RebuildReason.DISCARDED, safeguards.isOn(DISCARD_VOIDS_DATA));
-      nodes = nodes.changed(node, n -> n.withRebuild(order));
+      nodes = nodes.update(node, n -> n.withRebuild(order));
     }
 
     /** Keeps the primary epochs, so that subscribers keep their topology. */
@@ -1084,10 +1097,10 @@ public record ClusterState(
       operation = new Observing(c.primary());
       pauses = Pauses.NONE;
       resumeFailovers();
-      history.replaceAll(OperationRecord::superseded);
-      nodes = nodes.each(Node::withoutGrant);
+      history.replaceAll(OperationRecord::supersede);
+      nodes = nodes.updateAll(Node::withoutGrant);
       for (NodeId node : nodes.ids()) {
-        nodes.find(node).flatMap(Node::observed).ifPresent(_ -> observe(node));
+        nodes.find(node).flatMap(Node::observed).ifPresent(_ -> markObserved(node));
       }
     }
 
@@ -1100,10 +1113,10 @@ public record ClusterState(
      * Gives a number above all earlier ones. So one comparison tells whether a grant is from before
      * or after the node's data were replaced (see {@link SyncStandbyGrant}).
      */
-    private SyncStandbyGrant grant(NodeId id) {
+    private SyncStandbyGrant issueGrant(NodeId id) {
       lastGrant += safeguards.isOn(UNIQUE_GRANTS) ? 1 : 0;
       SyncStandbyGrant grant = new SyncStandbyGrant(id, lastGrant);
-      nodes = nodes.changed(id, node -> node.withGrant(Optional.of(grant)));
+      nodes = nodes.update(id, node -> node.withGrant(Optional.of(grant)));
       return grant;
     }
 

@@ -135,7 +135,7 @@ public record ClusterTopology(
   }
 
   /** Whether the two are equal except for lag, which changes all the time. */
-  public boolean equalsButForLag(ClusterTopology other) {
+  public boolean equalsIgnoringLag(ClusterTopology other) {
     return withoutLag().equals(other.withoutLag());
   }
 

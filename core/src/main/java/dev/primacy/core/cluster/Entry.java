@@ -23,7 +23,7 @@ public record Entry(Change change, long atMillis) {
       }
 
       public CreateCluster(ClusterId cluster, Policy policy) {
-        this(cluster, ClusterConfiguration.first(policy));
+        this(cluster, ClusterConfiguration.createInitial(policy));
       }
     }
 

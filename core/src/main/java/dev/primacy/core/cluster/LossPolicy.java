@@ -50,7 +50,7 @@ public record LossPolicy(Optional<Long> maxDataLoss, Optional<Long> maxLagLastSe
    * Adds the default limit if there is none. An operator who chooses W = 0 accepts a loss. A
    * cluster that only falls back to W = 0 must lose nothing.
    */
-  public LossPolicy inForceWith(int required) {
+  public LossPolicy withDefaultLimit(int required) {
     if (maxDataLoss.isPresent() || maxLagLastSeen.isPresent()) {
       return this;
     }
@@ -71,7 +71,7 @@ public record LossPolicy(Optional<Long> maxDataLoss, Optional<Long> maxLagLastSe
   /** A lease can stop a healthy primary. So there is one only if it makes a failover possible. */
   public Optional<LeaseTerms> leaseFor(Duration delay) {
     return allowsLoss() && fence != Fence.COMMAND
-        ? Optional.of(LeaseTerms.forDelay(delay).needingWatchdog(fence == Fence.WATCHDOG))
+        ? Optional.of(LeaseTerms.forDelay(delay).withWatchdogRequired(fence == Fence.WATCHDOG))
         : Optional.empty();
   }
 

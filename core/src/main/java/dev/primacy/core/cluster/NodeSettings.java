@@ -25,12 +25,12 @@ public record NodeSettings(
     String zone) {
 
   /** The default settings of a node with this address. */
-  public static NodeSettings at(String address) {
+  public static NodeSettings forAddress(String address) {
     return new NodeSettings(
         address, address, true, true, Optional.empty(), false, PromotionPriority.NEUTRAL, "");
   }
 
-  public NodeSettings inZone(String other) {
+  public NodeSettings withZone(String other) {
     return new NodeSettings(
         address, replicationAddress, acknowledge, reads, upstream, cloneSource, promotion, other);
   }

@@ -47,7 +47,7 @@ public record Nodes(SortedMap<NodeId, Node> byId) implements Iterable<Map.Entry<
    * Counts the standbys for {@code synchronous.fallback=auto}. A new node counts once it has its
    * first copy. Neither a tag nor a fault lowers this number, because that would weaken durability.
    */
-  public int joinedStandbys() {
+  public int countJoinedStandbys() {
     return (int) byId.values().stream().filter(Node::joined).count() - 1;
   }
 
@@ -83,11 +83,11 @@ public record Nodes(SortedMap<NodeId, Node> byId) implements Iterable<Map.Entry<
     return new Nodes(next);
   }
 
-  Nodes changed(NodeId id, UnaryOperator<Node> change) {
+  Nodes update(NodeId id, UnaryOperator<Node> change) {
     return find(id).map(node -> with(id, change.apply(node))).orElse(this);
   }
 
-  Nodes each(UnaryOperator<Node> change) {
+  Nodes updateAll(UnaryOperator<Node> change) {
     TreeMap<NodeId, Node> next = new TreeMap<>(byId);
     next.replaceAll((_, node) -> change.apply(node));
     return new Nodes(next);

@@ -31,17 +31,17 @@ public record Pauses(Optional<Pause> cluster, SortedMap<NodeId, Pause> nodes, lo
   }
 
   /** Returns the pause of the node, or without a node that of the cluster. */
-  public Optional<Pause> of(Optional<NodeId> node) {
+  public Optional<Pause> find(Optional<NodeId> node) {
     return node.isPresent() ? Optional.ofNullable(nodes.get(node.get())) : cluster;
   }
 
-  public boolean names(NodeId node) {
+  public boolean isNodePaused(NodeId node) {
     return nodes.containsKey(node);
   }
 
   /** Whether the log refuses the command, because it would make an agent change its server. */
   public boolean forbids(ReplicatedCommand command) {
-    if (command instanceof ReplicatedCommand.OrderRebuild rebuild && names(rebuild.node())) {
+    if (command instanceof ReplicatedCommand.OrderRebuild rebuild && isNodePaused(rebuild.node())) {
       return true;
     }
     return cluster.isPresent()
@@ -75,7 +75,7 @@ public record Pauses(Optional<Pause> cluster, SortedMap<NodeId, Pause> nodes, lo
     return new Pauses(cluster, next, resumedAt);
   }
 
-  Pauses resumed(long index) {
+  Pauses withClusterResumed(long index) {
     return new Pauses(Optional.empty(), nodes, index);
   }
 }

@@ -103,7 +103,7 @@ public record Policy(
      * slow down the failover after a crash.
      */
     public static Times forDelay(Duration delay) {
-      Duration stuck = longer(DEFAULT.stuck, delay.multipliedBy(2));
+      Duration stuck = max(DEFAULT.stuck, delay.multipliedBy(2));
       return new Times(delay, DEFAULT.grace, DEFAULT.drop, stuck, DEFAULT.caughtUpBytes);
     }
 
@@ -113,15 +113,15 @@ public record Policy(
      */
     public Duration suspectAfter() {
       Duration half = Duration.ofNanos(silent.toNanos() / 2); // dividedBy() is slow
-      return shorter(half, LATEST_SUSPICION);
+      return min(half, LATEST_SUSPICION);
     }
 
     /**
      * How long a report shows what the primary does now. It does not grow with {@code silent}: a
      * primary that is waited for longer may still write, or be dead, in the meantime.
      */
-    public Duration current() {
-      return shorter(silent, DEFAULT.silent);
+    public Duration maxReportAge() {
+      return min(silent, DEFAULT.silent);
     }
 
     /**
@@ -132,12 +132,12 @@ public record Policy(
     }
 
     /** How long a failover waits for WAL that the limit on the lag allows it to lose. */
-    public Duration forKnownWal() {
-      return longer(silent, shorter(stuck, DEFAULT.stuck));
+    public Duration knownWalTimeout() {
+      return max(silent, min(stuck, DEFAULT.stuck));
     }
 
     /** Returns these limits for slow hosts: {@code silent} is longer, but at most {@code stuck}. */
-    public Times tolerating(Duration silence) {
+    public Times withToleratedSilence(Duration silence) {
       Duration limited = silence.compareTo(stuck) < 0 ? silence : stuck;
       return limited.compareTo(silent) > 0
           ? new Times(limited, grace, drop, stuck, caughtUpBytes)
@@ -186,7 +186,7 @@ public record Policy(
   public Optional<Duration> isolationLimitInForce() {
     Duration extra = times.silent().minus(Times.DEFAULT.silent());
     return isolationLimit.map(
-        limit -> extra.isPositive() ? longer(limit, SHORTEST_ISOLATION_LIMIT.plus(extra)) : limit);
+        limit -> extra.isPositive() ? max(limit, SHORTEST_ISOLATION_LIMIT.plus(extra)) : limit);
   }
 
   /** Whether an operator has given {@code synchronous.fallback} a time. */
@@ -202,13 +202,11 @@ public record Policy(
   }
 
   /** How long commits wait for missing standbys in a cluster of so many; empty means for ever. */
-  public Optional<Duration> fallbackAfter(int standbys) {
+  public Optional<Duration> asyncFallbackDelay(int standbys) {
     return fallbackInForce()
-        .waitWith(standbys)
+        .computeDelayFor(standbys)
         .map(wait ->
-            asyncFallback instanceof AsyncFallbackPolicy.BySize
-                ? longer(wait, times.silent())
-                : wait);
+            asyncFallback instanceof AsyncFallbackPolicy.BySize ? max(wait, times.silent()) : wait);
   }
 
   /** The lease that a primary needs for this rule. */
@@ -216,16 +214,16 @@ public record Policy(
     return lease.filter(_ -> rule.isAsync());
   }
 
-  private static Duration longer(Duration one, Duration other) {
+  private static Duration max(Duration one, Duration other) {
     return one.compareTo(other) > 0 ? one : other;
   }
 
-  private static Duration shorter(Duration one, Duration other) {
+  private static Duration min(Duration one, Duration other) {
     return one.compareTo(other) < 0 ? one : other;
   }
 
   public LossPolicy lossInForce() {
-    return loss.inForceWith(required);
+    return loss.withDefaultLimit(required);
   }
 
   public Policy withLossBound(long bytes) {

@@ -15,15 +15,15 @@ public record UpstreamTags(Nodes nodes, NodeId primary) {
   }
 
   /** Returns the node's tag; empty if it has none, names the primary, or is the primary's own. */
-  public Optional<NodeId> of(NodeId id) {
+  public Optional<NodeId> findUpstream(NodeId id) {
     return nodes
         .find(id)
         .flatMap(node -> node.settings().upstream())
         .filter(upstream -> !id.equals(primary) && !upstream.equals(primary));
   }
 
-  public Optional<Mistake> mistake(NodeId id) {
-    Optional<NodeId> tag = of(id);
+  public Optional<Mistake> findMistake(NodeId id) {
+    Optional<NodeId> tag = findUpstream(id);
     if (tag.equals(Optional.of(id))) {
       return Optional.of(Mistake.ITSELF);
     }
@@ -32,7 +32,7 @@ public record UpstreamTags(Nodes nodes, NodeId primary) {
     }
     Optional<NodeId> next = tag;
     for (int step = 0; step < nodes.size() && !next.equals(Optional.of(id)); step++) {
-      next = next.flatMap(this::of);
+      next = next.flatMap(this::findUpstream);
     }
     return next.filter(id::equals).map(_ -> Mistake.CYCLE);
   }
@@ -41,15 +41,16 @@ public record UpstreamTags(Nodes nodes, NodeId primary) {
    * Returns the standbys that the node may stream from, best first: the one that its tag names, and
    * then those of its zone with the same tag. Only earlier names count, so no cycle can form.
    */
-  public List<NodeId> choices(NodeId id) {
-    Optional<NodeId> tag = of(id);
-    if (tag.isEmpty() || mistake(id).isPresent()) {
+  public List<NodeId> listPossibleUpstreams(NodeId id) {
+    Optional<NodeId> tag = findUpstream(id);
+    if (tag.isEmpty() || findMistake(id).isPresent()) {
       return List.of();
     }
     Stream<NodeId> siblings =
         nodes.ids().stream()
             .takeWhile(other -> !other.equals(id))
-            .filter(other -> of(other).equals(tag) && nodes.zoneOf(other).equals(nodes.zoneOf(id)));
+            .filter(other ->
+                findUpstream(other).equals(tag) && nodes.zoneOf(other).equals(nodes.zoneOf(id)));
     return Stream.concat(tag.stream(), siblings).distinct().toList();
   }
 }

@@ -18,16 +18,16 @@ import java.util.function.Predicate;
  */
 public record ZonePromise(ClusterState state) {
 
-  public boolean isMade() {
+  public boolean isEnabled() {
     return state.policy().otherZone();
   }
 
   /** Whether the promise lets the commits of this primary wait for this standby. */
   public boolean allows(NodeId primary, NodeId standby) {
-    return !isMade() || state.nodes().areInDifferentZones(primary, standby);
+    return !isEnabled() || state.nodes().areInDifferentZones(primary, standby);
   }
 
-  public List<NodeId> allowed(NodeId primary, Collection<NodeId> standbys) {
+  public List<NodeId> filterAllowed(NodeId primary, Collection<NodeId> standbys) {
     return standbys.stream().filter(standby -> allows(primary, standby)).toList();
   }
 
@@ -37,7 +37,7 @@ public record ZonePromise(ClusterState state) {
   }
 
   /** Whether commits could wait for this standby, if it were not for its zone. */
-  public boolean keepsOut(NodeId primary, NodeId standby) {
+  public boolean excludesForZone(NodeId primary, NodeId standby) {
     return !allows(primary, standby)
         && state.nodes().find(standby).filter(n -> n.settings().acknowledge()).isPresent();
   }
@@ -46,9 +46,9 @@ public record ZonePromise(ClusterState state) {
    * Returns those of the standbys that the first rule of a new primary may name. After a fallback,
    * only a standby that has caught up brings the promise back.
    */
-  public List<NodeId> firstStandbys(
+  public List<NodeId> chooseFirstStandbys(
       NodeId primary, List<NodeId> standbys, Predicate<NodeId> isCaughtUp) {
-    List<NodeId> allowed = allowed(primary, standbys);
+    List<NodeId> allowed = filterAllowed(primary, standbys);
     if (!hasFallenBack()) {
       return allowed;
     }
@@ -62,7 +62,7 @@ public record ZonePromise(ClusterState state) {
    * Whether commits may be acknowledged that only the primary's zone holds, despite the promise.
    */
   public boolean isBroken() {
-    if (!isMade() || !state.hasHadPrimary()) {
+    if (!isEnabled() || !state.hasHadPrimary()) {
       return false;
     }
     PrimaryEpoch last = state.primaryEpochs().getLast();
@@ -74,7 +74,7 @@ public record ZonePromise(ClusterState state) {
    * wait for the fallback again, also under a new primary.
    */
   public boolean hasFallenBack() {
-    if (!isMade() || !state.hasHadPrimary()) {
+    if (!isEnabled() || !state.hasHadPrimary()) {
       return false;
     }
     for (PrimaryEpoch epoch : state.primaryEpochs().reversed()) {
@@ -90,7 +90,7 @@ public record ZonePromise(ClusterState state) {
 
   /** Whether the promise is made, but ends when the other zones have been missing for some time. */
   public boolean mayFallBack() {
-    return isMade() && state.policy().hasFallbackTime();
+    return isEnabled() && state.policy().hasFallbackTime();
   }
 
   private boolean isKeptBy(NodeId primary, DurabilityRule rule) {

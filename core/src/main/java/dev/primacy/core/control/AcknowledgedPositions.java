@@ -35,8 +35,8 @@ final class AcknowledgedPositions {
   private void update(LoggedDurabilityRule rule, ObservedServer.Primary primary) {
     for (SyncStandbyGrant a : rule.rule().syncStandbys()) {
       primary
-          .walsenders(a.applicationName())
-          .map(w -> primary.lineage().at(w.flushed()))
+          .findWalsenders(a.applicationName())
+          .map(w -> primary.lineage().toPosition(w.flushed()))
           .forEach(
               claim -> furthest.merge(a, claim, (one, other) -> one.isBefore(other) ? other : one));
     }

@@ -105,33 +105,34 @@ public final class Controller {
   }
 
   /** Handles one input and returns the actions that follow from it. */
-  public List<ControllerOutput> on(ControllerInput input, MonoTime now) {
-    take(input, now);
-    return next(now);
+  public List<ControllerOutput> handle(ControllerInput input, MonoTime now) {
+    acceptInput(input, now);
+    return computeOutputs(now);
   }
 
-  /** Handles one input, and leaves the actions to {@link #next}. */
-  public void take(ControllerInput input, MonoTime now) {
+  /** Handles one input, and leaves the actions to {@link #computeOutputs}. */
+  public void acceptInput(ControllerInput input, MonoTime now) {
     switch (input) {
       case Reported(var report) -> {
-        observations.reported(report, state, now);
-        leases.noteReport(report, state, now);
+        observations.recordReport(report, state, now);
+        leases.recordReport(report, state, now);
       }
-      case Connection(var node, var open, var duplicate) -> connection(node, open, duplicate);
-      case Probed(var node, var probe) -> observations.probed(node, probe);
+      case Connection(var node, var open, var duplicate) ->
+          onConnectionChanged(node, open, duplicate);
+      case Probed(var node, var probe) -> observations.recordProbe(node, probe);
       case Asked(var node, var standby, var answer) ->
-          observations.asked(node, standby, new ProbeResult.Asked(answer, now));
-      case Committed(var committed) -> moveTo(committed, now);
-      case LeadershipGained(var newTerm) -> lead(OptionalLong.of(newTerm), now);
-      case LeadershipLost _ -> lead(OptionalLong.empty(), now);
-      case Proven(var of) -> proof.proven(of);
-      case Unproven(var of) -> proof.unproven(of);
+          observations.recordPeerAnswer(node, standby, new ProbeResult.Asked(answer, now));
+      case Committed(var committed) -> onStateCommitted(committed, now);
+      case LeadershipGained(var newTerm) -> onLeadershipChanged(OptionalLong.of(newTerm), now);
+      case LeadershipLost _ -> onLeadershipChanged(OptionalLong.empty(), now);
+      case Proven(var of) -> proof.recordProofSuccess(of);
+      case Unproven(var of) -> proof.recordProofFailure(of);
       case ProposalEnded _ -> proposing = false;
-      case ManagersCounted(int managers) -> observations.managers(managers);
-      case ControllerInput.PoolersChanged(var pause) -> observations.poolers(pause);
+      case ManagersCounted(int managers) -> observations.setManagers(managers);
+      case ControllerInput.PoolersChanged(var hold) -> observations.setPoolers(hold);
       case ControllerInput.FenceCommandsKnown(var timeouts) -> fences.configure(timeouts);
       case ControllerInput.SwitchOffEnded(var request, var failure) ->
-          fences.ended(request, failure, now);
+          fences.recordResult(request, failure, now);
       case Tick _ -> {}
     }
   }
@@ -140,11 +141,11 @@ public final class Controller {
    * Returns a controller that replaces this one after a bug. Like that of a restarted manager, it
    * has no reports. Like a new leader, it assumes that a lease was granted just now.
    */
-  public Controller successor(
+  public Controller createSuccessor(
       ClusterState committed, SortedMap<NodeId, NodeHighWaterMark> remembered, MonoTime now) {
     Controller next = new Controller(committed, observations.managers(), remembered, safeguards);
     next.fences = fences; // so that it knows the commands, and cancels those that run
-    next.lead(term, now);
+    next.onLeadershipChanged(term, now);
     next.proof.continueAfter(proof);
     next.observations.keepSampleOf(observations);
     return next;
@@ -159,44 +160,47 @@ public final class Controller {
   }
 
   /** Returns everything that a decision depends on now. Status and explanations use it, too. */
-  public ClusterView view(MonoTime now) {
-    return observations.view(state, leases, fences, now);
+  public ClusterView buildView(MonoTime now) {
+    return observations.buildView(state, leases, fences, now);
   }
 
-  private void connection(NodeId node, boolean open, boolean duplicate) {
-    observations.connection(node, open, duplicate);
+  private void onConnectionChanged(NodeId node, boolean open, boolean duplicate) {
+    observations.recordConnection(node, open, duplicate);
     sent.remove(node);
   }
 
-  private void moveTo(ClusterState committed, MonoTime now) {
-    observations.stateChanged(state, committed, now);
-    leases.noteChange(state, committed);
+  private void onStateCommitted(ClusterState committed, MonoTime now) {
+    observations.onStateChanged(state, committed, now);
+    leases.recordChange(state, committed);
     if (!state.operation().equals(committed.operation()) || committed.isPaused()) {
       fences.forget();
     }
     state = committed;
   }
 
-  private void lead(OptionalLong newTerm, MonoTime now) {
+  private void onLeadershipChanged(OptionalLong newTerm, MonoTime now) {
     term = newTerm;
     proposing = false;
     proof.forget();
     fences.forget();
-    leases.lead(newTerm.isPresent() ? Optional.of(now) : Optional.empty());
+    leases.setLeaderSince(newTerm.isPresent() ? Optional.of(now) : Optional.empty());
     sent.clear();
     waiting = Optional.empty();
   }
 
   /** Returns the actions that follow from all inputs so far. */
-  public List<ControllerOutput> next(MonoTime now) {
+  public List<ControllerOutput> computeOutputs(MonoTime now) {
     List<ControllerOutput> outputs = new ArrayList<>();
-    ClusterView view = view(now);
-    observations.suspect(view.judgement(), now);
+    ClusterView view = buildView(now);
+    observations.updateSuspicion(view.judgement(), now);
     reportVerdict(view, outputs);
     fences.cancel(outputs);
     if (term.isPresent()) {
       proof
-          .next(observations.heard(), Leases.holder(state), Leases.renewal(state))
+          .requestProofIfDue(
+              observations.collectLastReports(),
+              Leases.findHolder(state),
+              Leases.renewalInterval(state))
           .ifPresent(outputs::add);
       askForConnections(view, now, outputs);
       decide(view, term.getAsLong(), outputs);
@@ -204,7 +208,7 @@ public final class Controller {
         fences.startDue(view, outputs);
       }
       if (!view.isSuperseded()) {
-        order(view, term.getAsLong(), outputs);
+        sendOrders(view, term.getAsLong(), outputs);
       }
     }
     probeOnSuspicion(view, now, outputs); // last: a decision must not wait for probes
@@ -226,14 +230,14 @@ public final class Controller {
    * reach a node that no manager reaches.
    */
   private void probeOnSuspicion(ClusterView view, MonoTime now, List<ControllerOutput> outputs) {
-    Optional<NodeId> suspected = suspect();
+    Optional<NodeId> suspected = findSuspect();
     if (suspected.isPresent()
         && !view.judgement().isUnsuspicious()
         && !hasProbedRecently(view, now)) {
       probedAt = Optional.of(now);
       outputs.add(new ProbeNow(suspected.get()));
       view.state().nodes().ids().stream()
-          .filter(id -> !id.equals(suspected.get()) && view.report(id).isPresent())
+          .filter(id -> !id.equals(suspected.get()) && view.findFreshReport(id).isPresent())
           .forEach(id -> outputs.add(new Ask(id, suspected.get())));
     }
   }
@@ -251,7 +255,7 @@ public final class Controller {
     connectionsAskedAt = Optional.of(now);
     for (NodeId node : state.nodes().ids()) {
       state.nodes().ids().stream()
-          .filter(other -> !other.equals(node) && view.report(other).isPresent())
+          .filter(other -> !other.equals(node) && view.findFreshReport(other).isPresent())
           .forEach(other -> outputs.add(new Ask(other, node)));
     }
   }
@@ -270,10 +274,10 @@ public final class Controller {
             ? observations.suspectedSince()
             : Optional.empty();
     Duration renewal = Duration.ofNanos(view.times().grace().toNanos() / PROBES_PER_GRACE);
-    Duration pause = renewal.compareTo(BETWEEN_PROBES) < 0 ? renewal : BETWEEN_PROBES;
+    Duration interval = renewal.compareTo(BETWEEN_PROBES) < 0 ? renewal : BETWEEN_PROBES;
     return Stream.of(probedAt, byItsAgent)
         .flatMap(Optional::stream)
-        .anyMatch(at -> now.since(at).compareTo(pause) < 0);
+        .anyMatch(at -> now.since(at).compareTo(interval) < 0);
   }
 
   /**
@@ -281,8 +285,8 @@ public final class Controller {
    * lease must still expire. An agent that died cannot stop its server, and only a probe shows that
    * the server still runs.
    */
-  private Optional<NodeId> suspect() {
-    return state.primary().or(() -> Leases.awaited(state)).or(this::mayBeSwitchedOff);
+  private Optional<NodeId> findSuspect() {
+    return state.primary().or(() -> Leases.findAwaitedHolder(state)).or(this::mayBeSwitchedOff);
   }
 
   /** Only a probe shows that a fence command has switched off the wrong host. */
@@ -297,11 +301,11 @@ public final class Controller {
       return;
     }
     switch (DecisionMaker.decide(view)) {
-      case Decision.Commit(var command) when fits(command) && !awaitsProof(command) -> {
+      case Decision.Commit(var command) when isApplicable(command) && !awaitsProof(command) -> {
         proposing = true;
         waiting = Optional.empty();
         if (command instanceof ReplicatedCommand.Choose) {
-          observations.mark(PhaseTime.Phase.CANDIDATES_READY, view.now());
+          observations.recordPhase(PhaseTime.Phase.CANDIDATES_READY, view.now());
         }
         outputs.add(new Propose(raftTerm, state.revision(), command));
       }
@@ -318,20 +322,20 @@ public final class Controller {
   /** An agent promotes only if a proven order from before CHOOSE shows that it ran already. */
   private boolean awaitsProof(ReplicatedCommand command) {
     return command instanceof ReplicatedCommand.Choose choose
-        && !proof.coversAgent(choose.choice().candidate(), observations.heard());
+        && !proof.coversAgent(choose.choice().candidate(), observations.collectLastReports());
   }
 
   // A command that the log would refuse is not proposed: it would be proposed again forever.
-  private boolean fits(ReplicatedCommand command) {
+  private boolean isApplicable(ReplicatedCommand command) {
     return !state.apply(command, state.revision(), state.revision() + 1, 0).equals(state);
   }
 
-  private void order(ClusterView view, long raftTerm, List<ControllerOutput> outputs) {
+  private void sendOrders(ClusterView view, long raftTerm, List<ControllerOutput> outputs) {
     OrderStamp stamp =
         new OrderStamp(state.generation(), state.epoch(), raftTerm, state.revision());
     for (NodeId node : view.observationsByNode().keySet()) {
-      NodeGoals.of(view, node)
-          .map(goal -> order(stamp, node, goal, view.now()))
+      NodeGoals.computeGoal(view, node)
+          .map(goal -> buildOrder(stamp, node, goal, view.now()))
           .filter(order -> isDue(node, order))
           .ifPresent(order -> {
             sent.put(node, order);
@@ -340,14 +344,14 @@ public final class Controller {
     }
   }
 
-  private Order order(OrderStamp stamp, NodeId node, Goal goal, MonoTime now) {
-    Optional<ReportsToConfirmedLeader.Heard> known = proof.of(node);
+  private Order buildOrder(OrderStamp stamp, NodeId node, Goal goal, MonoTime now) {
+    Optional<ReportsToConfirmedLeader.Heard> known = proof.findConfirmedReport(node);
     // A lease answers only a request from before the last proof of leadership. Otherwise a former
     // leader could go on renewing it, while the new leader takes it for expired.
     Optional<ReportsToConfirmedLeader.Heard> asking =
         safeguards.isOn(LEASE_NEEDS_PROVEN_LEADER)
             ? known
-            : Optional.ofNullable(observations.heard().get(node));
+            : Optional.ofNullable(observations.collectLastReports().get(node));
     return new Order(
         stamp,
         goal,
@@ -357,7 +361,7 @@ public final class Controller {
 
   private boolean isDue(NodeId node, Order order) {
     boolean notAccepted =
-        observations.wantsRepeat(node, order); // always call it: it handles a report once
+        observations.shouldRepeatOrder(node, order); // always call it: it handles a report once
     return notAccepted || !order.equals(sent.get(node));
   }
 }

@@ -4,7 +4,7 @@ import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.observation.ProbeResult;
-import dev.primacy.core.view.PoolerPause;
+import dev.primacy.core.view.PoolerHold;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -57,7 +57,7 @@ public sealed interface ControllerInput {
   record Tick() implements ControllerInput {}
 
   /** The poolers of the cluster have come, gone, paused or resumed. */
-  record PoolersChanged(PoolerPause pause) implements ControllerInput {}
+  record PoolersChanged(PoolerHold pause) implements ControllerInput {}
 
   /** This manager has a fence command for each of these nodes, with this timeout. */
   record FenceCommandsKnown(SortedMap<NodeId, Duration> timeouts) implements ControllerInput {}

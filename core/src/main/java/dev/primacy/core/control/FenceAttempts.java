@@ -42,7 +42,7 @@ final class FenceAttempts {
     attempts.clear();
   }
 
-  void ended(SwitchOff request, Optional<String> failure, MonoTime now) {
+  void recordResult(SwitchOff request, Optional<String> failure, MonoTime now) {
     if (running.remove(request.node(), request)) {
       attempts.put(
           request.node(),
@@ -56,7 +56,7 @@ final class FenceAttempts {
   }
 
   void startDue(ClusterView view, List<ControllerOutput> outputs) {
-    for (NodeId node : HostFencing.due(view)) {
+    for (NodeId node : HostFencing.listNodesToFence(view)) {
       SwitchOff request = new SwitchOff(node, view.state().epoch(), view.now());
       running.put(node, request);
       attempts.put(node, new Attempt.Running(view.now()));
@@ -64,7 +64,7 @@ final class FenceAttempts {
     }
   }
 
-  HostFences view(Optional<PrimaryWalSample> sample, MonoTime now) {
+  HostFences buildView(Optional<PrimaryWalSample> sample, MonoTime now) {
     return timeouts.isEmpty()
         ? HostFences.NONE
         : new HostFences(
@@ -72,7 +72,7 @@ final class FenceAttempts {
             attempts,
             sample
                 .filter(s -> hasCommand(s.primary()))
-                .map(s -> s.unseenBytesUntil(offBy(s.primary(), now)))
+                .map(s -> s.estimateUnseenBytesUntil(computeLatestOffTime(s.primary(), now)))
                 .orElseGet(OptionalLong::empty));
   }
 
@@ -80,7 +80,7 @@ final class FenceAttempts {
    * Returns when the host is off at the latest. Until that is known, the whole timeout counts.
    * Otherwise a host could be switched off for a failover that the limit on the loss then forbids.
    */
-  private MonoTime offBy(NodeId node, MonoTime now) {
+  private MonoTime computeLatestOffTime(NodeId node, MonoTime now) {
     Duration timeout = timeouts.getOrDefault(node, Duration.ZERO);
     return switch (attempts.get(node)) {
       case Attempt.Off(MonoTime at) -> at;

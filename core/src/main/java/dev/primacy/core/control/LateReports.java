@@ -37,16 +37,16 @@ final class LateReports {
   private Optional<Answer> last = Optional.empty();
 
   /** Takes a report of the primary's agent. One without an answer of the server counts as none. */
-  void see(AgentReport report, ClusterState state, MonoTime now) {
+  void recordReport(AgentReport report, ClusterState state, MonoTime now) {
     if (!(report.server() instanceof ObservedServer.Unresponsive)) {
       last.filter(
               a -> a.epoch().equals(state.epoch()) && a.incarnation().equals(report.incarnation()))
-          .ifPresent(a -> noteGap(now.since(a.at()), state.policy().times(), now));
+          .ifPresent(a -> recordGap(now.since(a.at()), state.policy().times(), now));
       last = Optional.of(new Answer(state.epoch(), report.incarnation(), now));
     }
   }
 
-  private void noteGap(Duration length, Times configured, MonoTime now) {
+  private void recordGap(Duration length, Times configured, MonoTime now) {
     if (length.compareTo(configured.suspectAfter()) > 0) {
       longestFirst.add(new Gap(length, now));
       longestFirst.sort(Comparator.comparing(Gap::length).reversed());
@@ -55,9 +55,10 @@ final class LateReports {
   }
 
   /** Returns the limits that apply now. */
-  Times adapt(Times configured) {
+  Times adaptTimeouts(Times configured) {
     return longestFirst.size() < REPEATED
         ? configured
-        : configured.tolerating(longestFirst.get(REPEATED - 1).length().multipliedBy(MARGIN));
+        : configured.withToleratedSilence(
+            longestFirst.get(REPEATED - 1).length().multipliedBy(MARGIN));
   }
 }

@@ -54,14 +54,14 @@ final class Leases {
   }
 
   /** Records when this manager became the leader; empty if it no longer is. */
-  void lead(Optional<MonoTime> since) {
+  void setLeaderSince(Optional<MonoTime> since) {
     leadsSince = since;
     granted.clear();
     answered.clear();
   }
 
   /** Notes when a node has stopped confirming to the old primary that it follows. */
-  void noteReport(AgentReport report, ClusterState state, MonoTime now) {
+  void recordReport(AgentReport report, ClusterState state, MonoTime now) {
     if (!report.hasPromised(state)) {
       detached.remove(report.node());
     } else if (state.operation() instanceof ChoosingPrimary
@@ -72,18 +72,21 @@ final class Leases {
     }
   }
 
-  void noteChange(ClusterState from, ClusterState to) {
+  void recordChange(ClusterState from, ClusterState to) {
     if (!from.primaryEpochs().equals(to.primaryEpochs())) {
       detached.clear();
     }
   }
 
-  static Duration renewal(ClusterState state) {
-    return holder(state).flatMap(state::lease).map(LeaseTerms::renewal).orElse(Duration.ZERO);
+  static Duration renewalInterval(ClusterState state) {
+    return findHolder(state)
+        .flatMap(state::findRequiredLease)
+        .map(LeaseTerms::renewalInterval)
+        .orElse(Duration.ZERO);
   }
 
   /** Returns the node whose lease must be renewed; empty while its successor is being chosen. */
-  static Optional<NodeId> holder(ClusterState state) {
+  static Optional<NodeId> findHolder(ClusterState state) {
     // A clean stop may take longer than a lease lasts. So may the step during which an agent hears
     // of a release.
     Optional<NodeId> primary =
@@ -94,7 +97,7 @@ final class Leases {
   }
 
   /** Returns the old primary whose lease must expire before another node is chosen. */
-  static Optional<NodeId> awaited(ClusterState state) {
+  static Optional<NodeId> findAwaitedHolder(ClusterState state) {
     return state.operation() instanceof ChoosingPrimary
         ? Optional.of(state.primaryEpochs().getLast().primary()).filter(state::isLeased)
         : Optional.empty();
@@ -106,8 +109,8 @@ final class Leases {
       NodeId node,
       Optional<ReportsToConfirmedLeader.Heard> heard,
       MonoTime now) {
-    Optional<LeaseTerms> terms = state.lease(node);
-    if (holder(state).filter(node::equals).isEmpty() || heard.isEmpty() || terms.isEmpty()) {
+    Optional<LeaseTerms> terms = state.findRequiredLease(node);
+    if (findHolder(state).filter(node::equals).isEmpty() || heard.isEmpty() || terms.isEmpty()) {
       return Optional.empty();
     }
     Lease lease =
@@ -130,7 +133,7 @@ final class Leases {
    * <p>The primary extends its lease itself while all other nodes follow it. So the end moves on
    * with {@code now} until one of them has detached.
    */
-  SortedMap<NodeId, MonoTime> ends(ClusterState state, MonoTime now) {
+  SortedMap<NodeId, MonoTime> computeExpiryTimes(ClusterState state, MonoTime now) {
     SortedMap<NodeId, MonoTime> ends = new TreeMap<>();
     if (leadsSince.isEmpty()) {
       return ends;
@@ -139,7 +142,7 @@ final class Leases {
       NodeId node = primaryEpoch.primary();
       Optional<LeaseTerms> terms =
           safeguards.isOn(WAIT_FOR_LONGEST_LEASE)
-              ? state.longestLease(node)
+              ? state.findLongestLease(node)
               : state.policy().lease();
       if (safeguards.isOff(LEASE_KNOWN_TO_PRIMARY)) {
         terms = terms.or(state.policy()::lease);
@@ -150,8 +153,9 @@ final class Leases {
       MonoTime last = answered.getOrDefault(node, leadsSince.get());
       boolean waits = safeguards.isOn(NEW_LEADER_ASSUMES_LEASE) || answered.containsKey(node);
       terms.ifPresent(t -> {
-        MonoTime ofGrant = waits ? last.plus(t.withMargin()) : last;
-        MonoTime ofExtension = followedUntil(state, node, now).plus(t.afterDetach());
+        MonoTime ofGrant = waits ? last.plus(t.lengthWithMargin()) : last;
+        MonoTime ofExtension =
+            computeLastFollowedTime(state, node, now).plus(t.waitTimeAfterDetach());
         boolean extended =
             ofGrant.isBefore(ofExtension) && safeguards.isOn(LEASE_COUNTS_FROM_DETACH);
         ends.put(node, extended ? ofExtension : ofGrant);
@@ -160,10 +164,10 @@ final class Leases {
     return ends;
   }
 
-  private MonoTime followedUntil(ClusterState state, NodeId primary, MonoTime now) {
+  private MonoTime computeLastFollowedTime(ClusterState state, NodeId primary, MonoTime now) {
     return detached.entrySet().stream()
         .filter(e ->
-            state.isAskedBy(primary, e.getKey())
+            state.isInFollowerCheckOf(primary, e.getKey())
                 || safeguards.isOff(DETACHED_NODE_KNOWN_TO_PRIMARY))
         .map(Map.Entry::getValue)
         .reduce(now, (one, other) -> one.isBefore(other) ? one : other);

@@ -2,7 +2,7 @@ package dev.primacy.core.control;
 
 import static dev.primacy.core.safeguard.Safeguard.DETECT_RESTORED_HOST;
 
-import dev.primacy.core.candidate.FailoverDelay;
+import dev.primacy.core.candidate.FailoverBackoff;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Policy.Times;
 import dev.primacy.core.durability.DurabilityRule;
@@ -35,7 +35,7 @@ import dev.primacy.core.order.Order;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.view.ClusterView;
-import dev.primacy.core.view.PoolerPause;
+import dev.primacy.core.view.PoolerHold;
 import dev.primacy.core.view.UnacknowledgedWal;
 import dev.primacy.core.wal.Lsn;
 import java.util.ArrayList;
@@ -66,7 +66,7 @@ final class ManagerObservations {
   private final SortedMap<NodeId, StreamProgress> progress = new TreeMap<>();
   private final LateReports lateReports = new LateReports();
   private int managers;
-  private PoolerPause poolers = PoolerPause.NO_POOLERS;
+  private PoolerHold poolers = PoolerHold.NO_POOLERS;
   private Optional<MonoTime> shortSince = Optional.empty();
   private Optional<UnacknowledgedWal> unacknowledged = Optional.empty();
   private Optional<MonoTime> suspectedSince = Optional.empty();
@@ -78,13 +78,13 @@ final class ManagerObservations {
   ManagerObservations(
       int managers, SortedMap<NodeId, NodeHighWaterMark> remembered, Safeguards safeguards) {
     remembered.forEach((node, highWaterMark) ->
-        observationsByNode.put(node, NodeObservations.remembering(highWaterMark)));
+        observationsByNode.put(node, NodeObservations.fromHighWaterMark(highWaterMark)));
     this.managers = managers;
     this.safeguards = safeguards;
   }
 
-  void poolers(PoolerPause pause) {
-    poolers = pause;
+  void setPoolers(PoolerHold hold) {
+    poolers = hold;
   }
 
   /** A dead primary sends no new sample, and without one, an asynchronous loss has no limit. */
@@ -96,7 +96,7 @@ final class ManagerObservations {
     return managers;
   }
 
-  void managers(int present) {
+  void setManagers(int present) {
     managers = present;
   }
 
@@ -105,39 +105,39 @@ final class ManagerObservations {
    * restored from an image, its state file and data still match each other. Its agent then claims
    * to hold all that it acknowledged, and only the managers can know better.
    */
-  void reported(AgentReport report, ClusterState state, MonoTime now) {
+  void recordReport(AgentReport report, ClusterState state, MonoTime now) {
     NodeObservations observations =
         observationsByNode.getOrDefault(report.node(), NodeObservations.NOTHING);
     if (state.primary().filter(report.node()::equals).isPresent()) {
-      lateReports.see(report, state, now);
+      lateReports.recordReport(report, state, now);
     }
     if (report.hasJustEnrolled(state)) {
-      observations = observations.beforeEnrolment(report);
+      observations = observations.resetForEnrolment(report);
     }
     observationsByNode.put(
         report.node(),
         (safeguards.isOn(DETECT_RESTORED_HOST) ? observations : observations.withoutHighWaterMark())
-            .reporting(report, now));
+            .withReport(report, now));
     uncheckedReports.put(report.node(), report);
     state
         .primaryEpoch()
         .filter(r -> r.primary().equals(report.node()))
-        .ifPresent(r -> seePrimary(r, report, state, now));
+        .ifPresent(r -> recordPrimaryReport(r, report, state, now));
     acknowledged.update(state, report);
     progress.put(
         report.node(),
         progress
             .getOrDefault(report.node(), StreamProgress.unknown(now))
-            .after(report, primaryEnd(state), state.policy(), now));
+            .withReport(report, findPrimaryWalEnd(state), state.policy(), now));
     // Also after BEGIN: a primary that is suspected wrongly continues to write.
     if (!state.primaryEpochs().isEmpty()) {
       sample =
-          PrimaryWalSample.after(
+          PrimaryWalSample.updateFromReport(
               sample, state.primaryEpochs().getLast(), report, state.policy().times(), now);
     }
   }
 
-  private Lsn primaryEnd(ClusterState state) {
+  private Lsn findPrimaryWalEnd(ClusterState state) {
     return state
         .primary()
         .flatMap(node -> observationsByNode.getOrDefault(node, NodeObservations.NOTHING).report())
@@ -145,24 +145,26 @@ final class ManagerObservations {
         .orElse(Lsn.ZERO);
   }
 
-  void connection(NodeId node, boolean open, boolean duplicate) {
+  void recordConnection(NodeId node, boolean open, boolean duplicate) {
     NodeObservations observations = observationsByNode.getOrDefault(node, NodeObservations.NOTHING);
     observationsByNode.put(node, observations.withConnection(open, duplicate));
   }
 
-  void probed(NodeId node, ProbeResult probe) {
+  void recordProbe(NodeId node, ProbeResult probe) {
     observationsByNode.put(
-        node, observationsByNode.getOrDefault(node, NodeObservations.NOTHING).probed(probe));
+        node, observationsByNode.getOrDefault(node, NodeObservations.NOTHING).withProbe(probe));
   }
 
-  void asked(NodeId node, NodeId standby, ProbeResult.Asked answer) {
+  void recordPeerAnswer(NodeId node, NodeId standby, ProbeResult.Asked answer) {
     observationsByNode.put(
         node,
-        observationsByNode.getOrDefault(node, NodeObservations.NOTHING).askedBy(standby, answer));
+        observationsByNode
+            .getOrDefault(node, NodeObservations.NOTHING)
+            .withPeerAnswer(standby, answer));
   }
 
   /** Takes a new state from the log. Observations for one operation do not count for the next. */
-  void stateChanged(ClusterState from, ClusterState to, MonoTime now) {
+  void onStateChanged(ClusterState from, ClusterState to, MonoTime now) {
     acknowledged.retainGrantsOf(to);
     if (to.isObserved() || from.adoptedAt() != to.adoptedAt()) {
       unacknowledged = Optional.empty();
@@ -182,13 +184,14 @@ final class ManagerObservations {
         case ChoosingPrimary _ -> {
           if (!(from.operation() instanceof StoppingPrimary)) {
             marks =
-                PhaseTimes.startingAt(suspectedSince.orElse(now)).mark(PhaseTime.Phase.BEGUN, now);
+                PhaseTimes.startingAt(suspectedSince.orElse(now))
+                    .withPhase(PhaseTime.Phase.BEGUN, now);
           }
         }
-        case Promoting _ -> marks = marks.mark(PhaseTime.Phase.CHOSEN, now);
+        case Promoting _ -> marks = marks.withPhase(PhaseTime.Phase.CHOSEN, now);
         // A switchover begins without a suspicion, so its phases are counted from the stop.
         case StoppingPrimary _ ->
-            marks = PhaseTimes.startingAt(now).mark(PhaseTime.Phase.BEGUN, now);
+            marks = PhaseTimes.startingAt(now).withPhase(PhaseTime.Phase.BEGUN, now);
         case Created _,
             Observing _,
             Adopting _,
@@ -201,11 +204,11 @@ final class ManagerObservations {
     }
   }
 
-  void mark(PhaseTime.Phase phase, MonoTime now) {
-    marks = marks.mark(phase, now);
+  void recordPhase(PhaseTime.Phase phase, MonoTime now) {
+    marks = marks.withPhase(phase, now);
   }
 
-  void suspect(VerdictWithEvidence judgement, MonoTime now) {
+  void updateSuspicion(VerdictWithEvidence judgement, MonoTime now) {
     if (judgement.isUnsuspicious()) {
       suspectedSince = Optional.empty();
     } else if (suspectedSince.isEmpty()) {
@@ -217,7 +220,7 @@ final class ManagerObservations {
     return suspectedSince;
   }
 
-  SortedMap<NodeId, ReportsToConfirmedLeader.Heard> heard() {
+  SortedMap<NodeId, ReportsToConfirmedLeader.Heard> collectLastReports() {
     SortedMap<NodeId, ReportsToConfirmedLeader.Heard> all = new TreeMap<>();
     observationsByNode.forEach((node, observations) ->
         observations
@@ -230,7 +233,7 @@ final class ManagerObservations {
    * Whether to repeat the order: the node has reported again and still not accepted it. Or it has
    * accepted an earlier one with the same stamp, which arrived later.
    */
-  boolean wantsRepeat(NodeId node, Order order) {
+  boolean shouldRepeatOrder(NodeId node, Order order) {
     AgentReport report = uncheckedReports.remove(node);
     return report != null
         && (!report.memory().accepted().equals(order.stamp())
@@ -239,16 +242,17 @@ final class ManagerObservations {
                 && !report.memory().goal().equals(order.goal())));
   }
 
-  ClusterView view(ClusterState state, Leases leases, FenceAttempts fences, MonoTime now) {
-    Optional<PrimaryWalSample> last = sample.filter(s -> s.isOf(state));
+  ClusterView buildView(ClusterState state, Leases leases, FenceAttempts fences, MonoTime now) {
+    Optional<PrimaryWalSample> last = sample.filter(s -> s.isOfLastPrimary(state));
     // If this manager started in the middle of an operation, the operation counts from that start.
     operationSince = Optional.of(operationSince.orElse(now));
-    var times = times(state);
-    var judgement = judge(state, now);
+    var times = computeTimeouts(state);
+    var judgement = judgePrimary(state, now);
     // If a healthy primary were cut off now, it would write on until its standbys have detached.
     MonoTime noticed =
         judgement.verdict() == Verdict.HEALTHY && state.primaryEpoch().isPresent()
-            ? now.plus(times.silent().plus(FailoverDelay.forSilence(state)).plus(times.grace()))
+            ? now.plus(
+                times.silent().plus(FailoverBackoff.computeForSilence(state)).plus(times.grace()))
             : now;
     return new ClusterView(
         state,
@@ -263,10 +267,12 @@ final class ManagerObservations {
         unacknowledged,
         last.map(PrimaryWalSample::position),
         last.map(PrimaryWalSample::inFlightBytes).orElse(0L),
-        last.map(s -> s.unseenBytes(leases.ends(state, noticed), state.policy().times(), now))
+        last.map(s ->
+                s.estimateUnseenBytes(
+                    leases.computeExpiryTimes(state, noticed), state.policy().times(), now))
             .orElseGet(OptionalLong::empty),
-        leases.ends(state, now),
-        fences.view(last, noticed),
+        leases.computeExpiryTimes(state, now),
+        fences.buildView(last, noticed),
         acknowledged.furthest(),
         progress,
         marks.list(),
@@ -274,11 +280,11 @@ final class ManagerObservations {
         safeguards);
   }
 
-  private Times times(ClusterState state) {
-    return lateReports.adapt(state.policy().times());
+  private Times computeTimeouts(ClusterState state) {
+    return lateReports.adaptTimeouts(state.policy().times());
   }
 
-  private VerdictWithEvidence judge(ClusterState state, MonoTime now) {
+  private VerdictWithEvidence judgePrimary(ClusterState state, MonoTime now) {
     if (state.primaryEpochs().isEmpty() || state.isObserved()) {
       return VerdictWithEvidence.UNKNOWN;
     }
@@ -286,7 +292,8 @@ final class ManagerObservations {
       return VerdictWithEvidence.REPLACED_ON_REQUEST;
     }
     PrimaryEpoch last = state.primaryEpochs().getLast();
-    return new FailureDetector(observationsByNode, managers, times(state), now, safeguards)
+    return new FailureDetector(
+            observationsByNode, managers, computeTimeouts(state), now, safeguards)
         .judge(
             last.primary(),
             last.grant(),
@@ -305,7 +312,7 @@ final class ManagerObservations {
         observationsByNode.getOrDefault(primaryEpoch.primary(), NodeObservations.NOTHING);
     return (state.operation() instanceof Steady || state.operation() instanceof PreparingSwitchover)
         && observations
-            .furthest()
+            .furthestPosition()
             .filter(end -> end.timeline().equals(primaryEpoch.timeline()))
             .isEmpty()
         && observations
@@ -329,21 +336,21 @@ final class ManagerObservations {
     };
   }
 
-  private void seePrimary(
+  private void recordPrimaryReport(
       PrimaryEpoch primaryEpoch, AgentReport report, ClusterState state, MonoTime now) {
     if (!(report.server() instanceof ObservedServer.Primary primary)
         || !primary.lineage().current().equals(primaryEpoch.timeline())) {
       return;
     }
     unacknowledged =
-        UnacknowledgedWal.after(
+        UnacknowledgedWal.updateFromReport(
             unacknowledged, primaryEpoch, primary, state.policy().remoteApply(), now);
-    marks = marks.mark(PhaseTime.Phase.PROMOTED, now);
+    marks = marks.withPhase(PhaseTime.Phase.PROMOTED, now);
     if (!primary.marker().isBefore(primaryEpoch.epoch())) {
-      marks = marks.mark(PhaseTime.Phase.FIRST_COMMIT, now);
+      marks = marks.withPhase(PhaseTime.Phase.FIRST_COMMIT, now);
     }
     for (SyncStandbyGrant a : primaryEpoch.newestRule().rule().syncStandbys()) {
-      if (primary.walsender(a.applicationName()).isPresent()) {
+      if (primary.findWalsender(a.applicationName()).isPresent()) {
         missingSince.remove(a);
       } else {
         missingSince.putIfAbsent(a, now);
@@ -353,7 +360,7 @@ final class ManagerObservations {
     long present =
         rule.syncStandbys().stream()
             .filter(a -> state.nodes().grantOf(a.node()).filter(a::equals).isPresent())
-            .filter(a -> primary.walsender(a.applicationName()).isPresent())
+            .filter(a -> primary.findWalsender(a.applicationName()).isPresent())
             .count();
     shortSince =
         present >= rule.required() ? Optional.empty() : Optional.of(shortSince.orElse(now));
@@ -372,7 +379,7 @@ final class ManagerObservations {
     }
 
     /** Adds a phase, unless it was seen before or no operation is under way. */
-    PhaseTimes mark(PhaseTime.Phase phase, MonoTime now) {
+    PhaseTimes withPhase(PhaseTime.Phase phase, MonoTime now) {
       if (start.isEmpty() || list.stream().anyMatch(m -> m.phase() == phase)) {
         return this;
       }

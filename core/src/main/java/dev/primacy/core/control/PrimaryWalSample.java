@@ -54,7 +54,7 @@ record PrimaryWalSample(
   private static final Duration LONGEST_GAP = Duration.ofSeconds(10);
 
   /** Returns the newest sample after a report; empty until a primary has reported. */
-  static Optional<PrimaryWalSample> after(
+  static Optional<PrimaryWalSample> updateFromReport(
       Optional<PrimaryWalSample> before,
       PrimaryEpoch primaryEpoch,
       AgentReport report,
@@ -65,12 +65,12 @@ record PrimaryWalSample(
     }
     return switch (report.server()) {
       case ObservedServer.Primary p when p.lineage().current().equals(primaryEpoch.timeline()) ->
-          Optional.of(at(p.end(), false, before, primaryEpoch, report, times, now));
+          Optional.of(create(p.walEnd(), false, before, primaryEpoch, report, times, now));
       // After a clean stop, the end is exact.
       case ObservedServer.Down(_, Optional<Position> end)
           when end.filter(e -> e.timeline().equals(primaryEpoch.timeline())).isPresent() ->
           Optional.of(
-              at(
+              create(
                   // Unless the host was restored from an older copy since.
                   before
                       .filter(s -> s.epoch.equals(primaryEpoch.epoch()))
@@ -95,7 +95,7 @@ record PrimaryWalSample(
     };
   }
 
-  private static PrimaryWalSample at(
+  private static PrimaryWalSample create(
       Position end,
       boolean ended,
       Optional<PrimaryWalSample> before,
@@ -116,7 +116,7 @@ record PrimaryWalSample(
         .filter(s -> s.epoch.equals(primaryEpoch.epoch()))
         .ifPresent(s -> recent.addAll(s.recent));
     recent.removeIf(p -> !p.at().isBefore(at) || at.since(p.at()).compareTo(LONGEST_GAP) > 0);
-    while (recent.size() > 1 && at.since(recent.get(1).at()).compareTo(times.current()) > 0) {
+    while (recent.size() > 1 && at.since(recent.get(1).at()).compareTo(times.maxReportAge()) > 0) {
       recent.removeFirst();
     }
     recent.add(new Point(at, end.lsn()));
@@ -126,7 +126,7 @@ record PrimaryWalSample(
         end,
         before
             .filter(s -> s.epoch.equals(primaryEpoch.epoch()))
-            .map(s -> s.rate.at(end.lsn(), now))
+            .map(s -> s.rate.withSample(end.lsn(), now))
             .orElseGet(() -> WriteRate.from(end.lsn(), now)),
         List.copyOf(recent),
         agent,
@@ -143,7 +143,7 @@ record PrimaryWalSample(
   }
 
   private boolean isRecent(Times times, MonoTime now) {
-    return timeKnown && now.since(at).compareTo(times.current()) <= 0;
+    return timeKnown && now.since(at).compareTo(times.maxReportAge()) <= 0;
   }
 
   /**
@@ -159,7 +159,7 @@ record PrimaryWalSample(
     return Math.max(0, position.lsn().bytesSince(recent.getFirst().end()));
   }
 
-  boolean isOf(ClusterState state) {
+  boolean isOfLastPrimary(ClusterState state) {
     return !state.primaryEpochs().isEmpty()
         && state.primaryEpochs().getLast().epoch().equals(epoch);
   }
@@ -171,23 +171,24 @@ record PrimaryWalSample(
    * until the lease has expired. Without a lease, it is 0 for a recent sample, and otherwise
    * unknown (empty).
    */
-  OptionalLong unseenBytes(SortedMap<NodeId, MonoTime> leaseEnds, Times times, MonoTime now) {
+  OptionalLong estimateUnseenBytes(
+      SortedMap<NodeId, MonoTime> leaseEnds, Times times, MonoTime now) {
     MonoTime end = leaseEnds.get(primary);
     if (ended) {
       return OptionalLong.of(0);
     }
     if (end != null && timeKnown) {
-      return rate.bytesIn(end.since(at));
+      return rate.estimateBytesIn(end.since(at));
     }
     return isRecent(times, now) ? OptionalLong.of(0) : OptionalLong.empty();
   }
 
   /** Returns the most bytes of WAL that it may write from the sample until its host is off. */
-  OptionalLong unseenBytesUntil(MonoTime off) {
+  OptionalLong estimateUnseenBytesUntil(MonoTime off) {
     if (ended) {
       return OptionalLong.of(0);
     }
-    return timeKnown ? rate.bytesIn(off.since(at)) : OptionalLong.empty();
+    return timeKnown ? rate.estimateBytesIn(off.since(at)) : OptionalLong.empty();
   }
 
   /**
@@ -207,7 +208,7 @@ record PrimaryWalSample(
       return new WriteRate(lsn, now, OptionalLong.empty());
     }
 
-    WriteRate at(Lsn lsn, MonoTime now) {
+    WriteRate withSample(Lsn lsn, MonoTime now) {
       Duration passed = now.since(since);
       if (passed.compareTo(WINDOW) < 0) {
         return this;
@@ -221,7 +222,7 @@ record PrimaryWalSample(
     /**
      * Returns the most bytes that it may write in this time; empty until the first window is over.
      */
-    OptionalLong bytesIn(Duration time) {
+    OptionalLong estimateBytesIn(Duration time) {
       if (bytesPerSecond.isEmpty()) {
         return OptionalLong.empty();
       }

@@ -56,7 +56,8 @@ final class ReportsToConfirmedLeader {
    * <p>It is due for a new incarnation of a node. It is also due if the node that needs a lease has
    * asked again since the last confirmation, finished or not.
    */
-  Optional<Prove> next(SortedMap<NodeId, Heard> heard, Optional<NodeId> leased, Duration renewal) {
+  Optional<Prove> requestProofIfDue(
+      SortedMap<NodeId, Heard> heard, Optional<NodeId> leased, Duration renewal) {
     boolean due =
         submitted.isEmpty()
             ? heard.entrySet().stream().anyMatch(e -> isNew(e.getKey(), e.getValue()))
@@ -90,11 +91,13 @@ final class ReportsToConfirmedLeader {
   }
 
   private boolean isNew(NodeId node, Heard heard) {
-    return of(node).filter(p -> p.incarnation().equals(heard.incarnation())).isEmpty();
+    return findConfirmedReport(node)
+        .filter(p -> p.incarnation().equals(heard.incarnation()))
+        .isEmpty();
   }
 
   /** Marks a confirmation as successful, and with it all that were submitted earlier. */
-  void proven(long of) {
+  void recordProofSuccess(long of) {
     SortedMap<NodeId, Heard> known = submitted.get(of);
     if (known != null) {
       proven.putAll(known);
@@ -102,12 +105,12 @@ final class ReportsToConfirmedLeader {
     }
   }
 
-  void unproven(long of) {
+  void recordProofFailure(long of) {
     submitted.remove(of);
   }
 
   /** Returns what the node had reported before the last successful confirmation. */
-  Optional<Heard> of(NodeId node) {
+  Optional<Heard> findConfirmedReport(NodeId node) {
     return Optional.ofNullable(proven.get(node));
   }
 
@@ -115,6 +118,8 @@ final class ReportsToConfirmedLeader {
   boolean coversAgent(NodeId node, SortedMap<NodeId, Heard> heard) {
     Heard last = heard.get(node);
     return last != null
-        && of(node).filter(p -> p.incarnation().agent() == last.incarnation().agent()).isPresent();
+        && findConfirmedReport(node)
+            .filter(p -> p.incarnation().agent() == last.incarnation().agent())
+            .isPresent();
   }
 }

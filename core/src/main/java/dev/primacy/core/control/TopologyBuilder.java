@@ -29,22 +29,23 @@ public final class TopologyBuilder {
 
   private TopologyBuilder() {}
 
-  public static ClusterTopology of(ClusterView view) {
+  public static ClusterTopology build(ClusterView view) {
     ClusterState state = view.state();
-    Optional<PrimaryEpoch> confirmed = state.confirmed();
+    Optional<PrimaryEpoch> confirmed = state.lastConfirmedEpoch();
     List<Member> members = new ArrayList<>();
-    state.nodes().forEach(e -> members.add(member(view, confirmed, e.getKey(), e.getValue())));
+    state.nodes().forEach(e -> members.add(buildMember(view, confirmed, e.getKey(), e.getValue())));
     return new ClusterTopology(
         state.id(),
         confirmed.map(PrimaryEpoch::epoch).orElse(Epoch.NONE),
         state.epoch(),
         state.revision(),
         state.isObserved() && isCertain(state) ? Phase.STEADY : Phase.of(state.operation()),
-        confirmed.map(primaryEpoch -> primary(state, primaryEpoch)),
+        confirmed.map(primaryEpoch -> buildPrimary(state, primaryEpoch)),
         members);
   }
 
-  private static ClusterTopology.Primary primary(ClusterState state, PrimaryEpoch primaryEpoch) {
+  private static ClusterTopology.Primary buildPrimary(
+      ClusterState state, PrimaryEpoch primaryEpoch) {
     String address =
         state.nodes().find(primaryEpoch.primary()).map(n -> n.settings().address()).orElse("");
     List<Position> ends = primaryEpoch.lineage().branches();
@@ -60,7 +61,7 @@ public final class TopologyBuilder {
     if (state.isObserved()) {
       // Subscribers notice nothing of a release.
       return state
-          .confirmed()
+          .lastConfirmedEpoch()
           .filter(last -> last.epoch().equals(state.epoch()))
           .filter(last -> state.releasedPrimary().equals(Optional.of(last.primary())))
           .isPresent();
@@ -69,7 +70,7 @@ public final class TopologyBuilder {
     return state.operation() instanceof Steady || state.operation() instanceof PreparingSwitchover;
   }
 
-  private static Member member(
+  private static Member buildMember(
       ClusterView view, Optional<PrimaryEpoch> confirmed, NodeId id, Node node) {
     DisplayedNode shown = DisplayedNode.of(view, id);
     boolean isPrimary =
@@ -99,10 +100,10 @@ public final class TopologyBuilder {
   private static boolean mayServeReads(
       ClusterView view, PrimaryEpoch confirmed, NodeId id, Node node, DisplayedNode shown) {
     return node.settings().reads()
-        && !view.state().pauses().names(id)
+        && !view.state().pauses().isNodePaused(id)
         && node.observed().isEmpty()
         && node.rebuild().isEmpty()
-        && view.report(id)
+        && view.findFreshReport(id)
             .filter(report -> !view.hasOtherSystemId(report))
             .filter(report ->
                 report.server() instanceof ObservedServer.Standby standby

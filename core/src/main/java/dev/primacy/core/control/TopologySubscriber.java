@@ -56,10 +56,10 @@ public record TopologySubscriber(
    */
   public static TopologySubscriber of(
       Optional<ClusterId> only, SortedMap<ClusterId, Point> seen, PublishedTopologies published) {
-    return new TopologySubscriber(only, notReached(seen, published), 0, Optional.empty());
+    return new TopologySubscriber(only, filterNotReached(seen, published), 0, Optional.empty());
   }
 
-  public boolean wants(ClusterId cluster) {
+  public boolean isSubscribedTo(ClusterId cluster) {
     return only.isEmpty() || only.get().equals(cluster);
   }
 
@@ -73,12 +73,12 @@ public record TopologySubscriber(
    *
    * @param published must not be older than in the previous call
    */
-  public UpdatePart next(PublishedTopologies published) {
-    SortedMap<ClusterId, Point> stillAhead = notReached(ahead, published);
+  public UpdatePart takeNextUpdatePart(PublishedTopologies published) {
+    SortedMap<ClusterId, Point> stillAhead = filterNotReached(ahead, published);
     // Clusters that this update has passed may have changed since. The next update sends them.
     long startVersion = unfinished.isEmpty() ? published.version() : unfinished.get().version();
     List<ClusterTopology> due = new ArrayList<>();
-    for (VersionedTopology known : remaining(published)) {
+    for (VersionedTopology known : listUnsent(published)) {
       ClusterId cluster = known.topology().cluster();
       if (known.version() <= sentVersion || stillAhead.containsKey(cluster)) {
         continue;
@@ -93,7 +93,7 @@ public record TopologySubscriber(
         due, new TopologySubscriber(only, stillAhead, startVersion, Optional.empty()));
   }
 
-  private Collection<VersionedTopology> remaining(PublishedTopologies published) {
+  private Collection<VersionedTopology> listUnsent(PublishedTopologies published) {
     if (only.isPresent()) {
       return published.clusters().subMap(only.get(), true, only.get(), true).values();
     }
@@ -102,7 +102,7 @@ public record TopologySubscriber(
         : published.clusters().tailMap(unfinished.get().next()).values();
   }
 
-  private static SortedMap<ClusterId, Point> notReached(
+  private static SortedMap<ClusterId, Point> filterNotReached(
       SortedMap<ClusterId, Point> points, PublishedTopologies published) {
     SortedMap<ClusterId, Point> left = new TreeMap<>(points);
     left.entrySet().removeIf(point -> published.hasReached(point.getKey(), point.getValue()));

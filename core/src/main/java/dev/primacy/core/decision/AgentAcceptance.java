@@ -53,7 +53,7 @@ public enum AgentAcceptance {
    * <p>The report may be a late one of the registered agent itself, from before it enrolled again.
    * That agent refuses this order, like any other up to its enrolment index.
    */
-  public static Order orderForReplaced(ClusterState state, AgentReport report) {
+  public static Order buildOrderForReplacedAgent(ClusterState state, AgentReport report) {
     OrderStamp last = report.memory().accepted();
     long index =
         Math.max(last.index(), state.nodes().find(report.node()).orElseThrow().enrolmentIndex());

@@ -29,7 +29,7 @@ public final class DecisionMaker {
     }
     if (view.state().isPaused()) {
       // Only a registered agent gets orders, and so learns of the pause.
-      return NodeAdmission.register(view)
+      return NodeProvisioning.register(view)
           .<Decision>map(Commit::new)
           .orElse(new Hold(NoActionReason.PAUSED));
     }
@@ -40,20 +40,20 @@ public final class DecisionMaker {
     List<Decision> others =
         switch (view.state().operation()) {
           case Created _, Observing _, Adopting _, Bootstrapping _, ChoosingPrimary _ ->
-              List.of(NodeAdmission.decide(view));
+              List.of(NodeProvisioning.decide(view));
           // The durability rule must not change while the primary stops, because the next choice of
           // a primary is checked against it.
           case StoppingPrimary _ -> List.of();
           case Steady _, PreparingSwitchover _, Promoting _ ->
-              List.of(DurabilityRuleUpdater.decide(view), NodeAdmission.decide(view));
+              List.of(DurabilityRuleUpdater.decide(view), NodeProvisioning.decide(view));
         };
     return others.stream()
         .filter(d -> d instanceof Commit)
         .findFirst()
-        .orElseGet(() -> mostInformative(first, others));
+        .orElseGet(() -> pickMostInformative(first, others));
   }
 
-  private static Decision mostInformative(Decision first, List<Decision> others) {
+  private static Decision pickMostInformative(Decision first, List<Decision> others) {
     return first.equals(new Hold(NoActionReason.PRIMARY_HEALTHY)) ? others.getFirst() : first;
   }
 }

@@ -28,8 +28,8 @@ final class DelayedStandbys {
    */
   static boolean isNeededForCommits(ClusterView view, NodeId id) {
     return view.isDelayed(id)
-        && NodeAdmission.mayEndWait(view, id)
-        && !streams(view, id)
+        && NodeProvisioning.mayEndWait(view, id)
+        && !isStreaming(view, id)
         && (haveCommitsWaitedLong(view) || isNeededForHigherW(view, id));
   }
 
@@ -49,12 +49,12 @@ final class DelayedStandbys {
     PrimaryEpoch last = view.state().primaryEpochs().getLast();
     DurabilityRule newest = last.newestRule().rule();
     return view.shortSince().isPresent()
-        && newest.names(id)
+        && newest.includes(id)
         && last.rules().stream()
             .anyMatch(logged -> Math.max(1, logged.rule().required()) < newest.required());
   }
 
-  private static boolean streams(ClusterView view, NodeId id) {
+  private static boolean isStreaming(ClusterView view, NodeId id) {
     Timeline timeline = view.state().primaryEpochs().getLast().timeline();
     return view.runningStandby(id)
         .filter(s -> s.receiving() && s.end().timeline().equals(timeline))
@@ -70,19 +70,19 @@ final class DelayedStandbys {
     }
     List<PrimaryEpoch> epochs = view.state().primaryEpochs();
     boolean isNamed =
-        epochs.stream().flatMap(e -> e.rules().stream()).anyMatch(r -> r.rule().names(id));
+        epochs.stream().flatMap(e -> e.rules().stream()).anyMatch(r -> r.rule().includes(id));
     // A former primary has no past to keep.
     return epochs.stream().anyMatch(e -> e.primary().equals(id))
         || ((isNamed || view.canAcknowledge(id) || isLastResort(view, id))
-            && view.operationLasts(view.times().stuck()));
+            && view.hasOperationLasted(view.times().stuck()));
   }
 
   /** Whether the failover would promote this standby, which ends its delay anyway. */
   private static boolean isLastResort(ClusterView view, NodeId id) {
-    List<FailoverCandidate> potential = FailoverCandidate.potential(view);
-    return new CandidateProof(view, potential).completeness().isPresent()
+    List<FailoverCandidate> potential = FailoverCandidate.listPotential(view);
+    return new CandidateProof(view, potential).proveCompleteness().isPresent()
         && new CandidateRanking(view, potential, Optional.empty())
-            .best()
+            .findBest()
             .filter(best -> best.node().equals(id))
             .isPresent();
   }

@@ -65,7 +65,8 @@ public record DisplayedNode(
 
     public static Optional<Lag> of(ClusterState state, NodeId id, ObservedServer.Primary primary) {
 
-      return DisplayedNode.walsender(state, id, primary).map(w -> behind(primary.flushed(), w));
+      return DisplayedNode.findWalsender(state, id, primary)
+          .map(w -> measure(primary.flushed(), w));
     }
 
     /**
@@ -74,19 +75,19 @@ public record DisplayedNode(
      */
     static Optional<Lag> of(ClusterView view, NodeId id, ObservedServer.Primary primary) {
       return view.runningStandby(id)
-          .filter(ObservedServer.Standby::cascades)
+          .filter(ObservedServer.Standby::isCascading)
           .map(standby -> ofReport(view.progress(id).primaryEnd(), standby))
           .or(() -> of(view.state(), id, primary));
     }
 
     public static Lag ofReport(Lsn primaryEnd, ObservedServer.Standby standby) {
       Lsn end = standby.end().lsn();
-      return behind(
+      return measure(
           primaryEnd.isAfter(end) ? primaryEnd : end,
           new ObservedServer.Walsender("", false, end, end, standby.replayed()));
     }
 
-    static Lag behind(Lsn end, ObservedServer.Walsender w) {
+    static Lag measure(Lsn end, ObservedServer.Walsender w) {
       return new Lag(
           end.bytesSince(w.written()),
           end.bytesSince(w.flushed()),
@@ -96,19 +97,20 @@ public record DisplayedNode(
   }
 
   public static DisplayedNode of(ClusterView view, NodeId id) {
-    Optional<AgentReport> report = view.observations(id).fresh(view.now(), view.times().silent());
+    Optional<AgentReport> report =
+        view.observations(id).findFreshReport(view.now(), view.times().silent());
     Optional<ObservedServer> server = report.map(AgentReport::server);
     State state =
         report
-            .map(r -> state(view, id, r))
+            .map(r -> determineState(view, id, r))
             .orElse(view.observations(id).duplicate() ? State.DUPLICATE : State.SILENT);
     return new DisplayedNode(
-        role(view, id, state, server),
+        determineRole(view, id, state, server),
         state,
-        verdict(view, id, state, server),
-        server.flatMap(DisplayedNode::end),
+        determineVerdict(view, id, state, server),
+        server.flatMap(DisplayedNode::findWalEnd),
         view.state().isObserved(id)
-            ? new ObservedNodes(view).lag(id)
+            ? new ObservedNodes(view).computeLag(id)
             : view.runningPrimary()
                 .filter(_ -> state != State.CONNECTING && state != State.REBUILDING)
                 .flatMap(primary -> Lag.of(view, id, primary)));
@@ -119,7 +121,7 @@ public record DisplayedNode(
     if (!view.state().isObserved()) {
       return view.judgement().verdict();
     }
-    return new ObservedNodes(view).primary().isPresent() ? Verdict.HEALTHY : Verdict.UNKNOWN;
+    return new ObservedNodes(view).findPrimary().isPresent() ? Verdict.HEALTHY : Verdict.UNKNOWN;
   }
 
   /**
@@ -141,10 +143,10 @@ public record DisplayedNode(
     };
   }
 
-  private static Role role(
+  private static Role determineRole(
       ClusterView view, NodeId id, State state, Optional<ObservedServer> server) {
     if (view.state().isObserved()) {
-      return new ObservedNodes(view).role(id);
+      return new ObservedNodes(view).determineRole(id);
     }
     Role confirmed = confirmedRole(view.state(), id);
     if (confirmed != Role.UNKNOWN) {
@@ -159,7 +161,7 @@ public record DisplayedNode(
         : Role.UNKNOWN;
   }
 
-  private static State state(ClusterView view, NodeId id, AgentReport report) {
+  private static State determineState(ClusterView view, NodeId id, AgentReport report) {
     if (view.observations(id).isRestored()) {
       return State.RESTORED;
     }
@@ -183,16 +185,17 @@ public record DisplayedNode(
           new ObservedNodes(view).stateOfPrimary(id);
       case ObservedServer.Standby standby when view.state().isObserved(id) ->
           new ObservedNodes(view).stateOfStandby(id, standby);
-      case ObservedServer.Primary _ when !isLastChosen(view, id) -> State.UNEXPECTED_PRIMARY;
+      case ObservedServer.Primary _ when !isLastChosenPrimary(view, id) -> State.UNEXPECTED_PRIMARY;
       case ObservedServer.Primary _ ->
           confirmedRole(view.state(), id) == Role.PRIMARY ? State.RUNNING : State.UNCONFIRMED;
-      case ObservedServer.Standby standby -> stateOfStandby(view, id, standby);
+      case ObservedServer.Standby standby -> determineStandbyState(view, id, standby);
     };
   }
 
   /** A WAL receiver proves no stream: a standby that cannot follow starts one for each attempt. */
-  private static State stateOfStandby(ClusterView view, NodeId id, ObservedServer.Standby standby) {
-    if (view.state().operation() instanceof Operation.Promoting && isLastChosen(view, id)) {
+  private static State determineStandbyState(
+      ClusterView view, NodeId id, ObservedServer.Standby standby) {
+    if (view.state().operation() instanceof Operation.Promoting && isLastChosenPrimary(view, id)) {
       return State.PROMOTING;
     }
     if (standby.upstream().isEmpty()) {
@@ -201,12 +204,12 @@ public record DisplayedNode(
     if (!standby.receiving() || standby.lacksWal() || RemovedWal.isNeededBy(view, id)) {
       return State.CONNECTING;
     }
-    if (standby.cascades() && view.runningPrimary().isPresent()) {
+    if (standby.isCascading() && view.runningPrimary().isPresent()) {
       return view.isCascading(id) ? State.STREAMING : State.CONNECTING;
     }
     return view.runningPrimary()
         .map(primary ->
-            walsender(view.state(), id, primary)
+            findWalsender(view.state(), id, primary)
                 .filter(_ -> primary.lineage().contains(standby.end()))
                 .map(w -> w.streaming() ? State.STREAMING : State.CATCHING_UP)
                 .orElse(State.CONNECTING))
@@ -214,21 +217,21 @@ public record DisplayedNode(
   }
 
   /** A walsender has no positions before its standby answers, as when it refuses the timeline. */
-  private static Optional<ObservedServer.Walsender> walsender(
+  private static Optional<ObservedServer.Walsender> findWalsender(
       ClusterState state, NodeId id, ObservedServer.Primary primary) {
     return state
         .nodes()
         .grantOf(id)
         .flatMap(grant ->
             primary
-                .walsenders(grant.applicationName())
+                .findWalsenders(grant.applicationName())
                 .filter(w -> !w.replayed().equals(Lsn.ZERO))
                 .max(Comparator.comparing(ObservedServer.Walsender::written)));
   }
 
-  private static Verdict verdict(
+  private static Verdict determineVerdict(
       ClusterView view, NodeId id, State state, Optional<ObservedServer> server) {
-    if (isLastChosen(view, id)) {
+    if (isLastChosenPrimary(view, id)) {
       return view.judgement().verdict();
     }
     if (state == State.DUPLICATE) {
@@ -251,16 +254,16 @@ public record DisplayedNode(
         .orElse(Verdict.SUSPECTED);
   }
 
-  private static boolean isLastChosen(ClusterView view, NodeId id) {
+  private static boolean isLastChosenPrimary(ClusterView view, NodeId id) {
     return !view.state().primaryEpochs().isEmpty()
         && !view.state().isObserved()
         && view.state().primaryEpochs().getLast().primary().equals(id);
   }
 
-  private static Optional<Position> end(ObservedServer server) {
+  private static Optional<Position> findWalEnd(ObservedServer server) {
     return switch (server) {
       case ObservedServer.Standby s -> Optional.of(s.end());
-      case ObservedServer.Primary p -> Optional.of(p.end());
+      case ObservedServer.Primary p -> Optional.of(p.walEnd());
       case ObservedServer.Absent _,
           ObservedServer.Unusable _,
           ObservedServer.Down _,

@@ -71,19 +71,19 @@ final class DurabilityRuleUpdater {
       return new Hold(NoActionReason.PRIMARY_SUSPECTED);
     }
     return new DurabilityRuleUpdater(view, view.state().primaryEpochs().getLast(), primary.get())
-        .next();
+        .decideNextStep();
   }
 
-  private Decision next() {
+  private Decision decideNextStep() {
     LoggedDurabilityRule newest = primaryEpoch.newestRule();
-    DurabilityRule wanted = wanted(newest.rule());
+    DurabilityRule wanted = computeWantedRule(newest.rule());
     Optional<LeaseTerms> lease = view.state().policy().leaseFor(wanted);
     // To rely on a watchdog triples the wait, so the policy must ask for that.
     Optional<Duration> armed =
-        view.report(primaryEpoch.primary())
+        view.findFreshReport(primaryEpoch.primary())
             .flatMap(r -> r.facts().watchdog())
             .filter(_ -> lease.filter(LeaseTerms::needsWatchdog).isPresent());
-    boolean hasWantedLease = lease.map(l -> l.backedBy(armed)).equals(newest.lease());
+    boolean hasWantedLease = lease.map(l -> l.withWatchdog(armed)).equals(newest.lease());
     boolean lacksOnlyWatchdog = !hasWantedLease && lease.equals(newest.lease());
     boolean needsNewRule = !wanted.equals(newest.rule()) || !(hasWantedLease || lacksOnlyWatchdog);
     // A silent primary may be dead, and a rule that it never loads could prevent its failover.
@@ -144,7 +144,7 @@ final class DurabilityRuleUpdater {
     }
     long reached =
         pending.rule().syncStandbys().stream()
-            .flatMap(a -> primary.walsender(a.applicationName()).stream())
+            .flatMap(a -> primary.findWalsender(a.applicationName()).stream())
             .filter(w -> !w.flushed().isBefore(loaded.get().barrier()))
             .count();
     return reached >= pending.rule().required()
@@ -153,7 +153,7 @@ final class DurabilityRuleUpdater {
         : new Hold(NoActionReason.WAITING_FOR_BARRIER);
   }
 
-  private DurabilityRule wanted(DurabilityRule current) {
+  private DurabilityRule computeWantedRule(DurabilityRule current) {
     int required = view.state().policy().required();
     if (required == 0) {
       return DurabilityRule.NONE_REQUIRED;
@@ -163,17 +163,19 @@ final class DurabilityRuleUpdater {
     // A standby with "acknowledge: false" is added again below, if writes would stop without it.
     next.removeIf(a -> !view.canAcknowledge(a.node()));
     for (Node node : view.state().nodes().byId().values()) {
-      node.grant().filter(a -> !next.contains(a) && mayEnter(a)).ifPresent(next::add);
+      node.grant().filter(a -> !next.contains(a) && mayEnterRule(a)).ifPresent(next::add);
     }
-    next.removeIf(a -> view.state().pauses().names(a.node()));
+    next.removeIf(a -> view.state().pauses().isNodePaused(a.node()));
     boolean mayDegrade = mayDegrade() || mayDegradeForPause(current);
     // After a fallback, standbys in the primary's zone are better than none.
     boolean ownZoneCounts =
         (mayDegrade || zones.hasFallenBack()) && next.stream().noneMatch(this::keepsZonePromise);
     next.removeIf(a -> !ownZoneCounts && !keepsZonePromise(a));
     if (next.size() >= required) {
-      return DurabilityRule.any(
-          required, newestPerNode(withoutClosed(withoutTagged(next, current, required), required)));
+      return DurabilityRule.anyOf(
+          required,
+          keepNewestPerNode(
+              excludeClosedStandbys(excludeCascadingStandbys(next, current, required), required)));
     }
     // Fewer than W standbys are better than none, also on the way back from a reduced W.
     // One standby in another zone is better than W in the primary's own.
@@ -182,7 +184,7 @@ final class DurabilityRuleUpdater {
         || (zones.hasFallenBack() && !ownZoneCounts)) {
       return next.isEmpty()
           ? DurabilityRule.NONE_REQUIRED
-          : DurabilityRule.any(next.size(), newestPerNode(next));
+          : DurabilityRule.anyOf(next.size(), keepNewestPerNode(next));
     }
     // There are too few standbys for W, and commits may not continue without them. So the standbys
     // stay in the rule, because they may come back. Six kinds leave even if none remains: a
@@ -193,11 +195,11 @@ final class DurabilityRuleUpdater {
     current.syncStandbys().stream()
         .filter(a -> isCurrent(a) && !acknowledgesFalsely(a))
         .filter(a -> ownZoneCounts || keepsZonePromise(a))
-        .filter(a -> !NodeAdmission.needsCopy(view, a.node()))
+        .filter(a -> !NodeProvisioning.needsCopy(view, a.node()))
         .filter(a -> !(view.state().policy().remoteApply() && view.isDelayed(a.node())))
         .filter(a -> !(preventsCopy && isDead(a)))
         .forEach(next::add);
-    return DurabilityRule.any(Math.min(required, current.required()), newestPerNode(next));
+    return DurabilityRule.anyOf(Math.min(required, current.required()), keepNewestPerNode(next));
   }
 
   /**
@@ -210,18 +212,19 @@ final class DurabilityRuleUpdater {
             .filter(since -> view.now().since(since).compareTo(view.times().stuck()) >= 0)
             .isPresent()
         && view.state().nodes().byId().keySet().stream()
-            .filter(id -> NodeAdmission.mayEndWait(view, id))
-            .anyMatch(id -> NodeAdmission.needsCopy(view, id) && !view.state().mayLoseData(id));
+            .filter(id -> NodeProvisioning.mayEndWait(view, id))
+            .anyMatch(id -> NodeProvisioning.needsCopy(view, id) && !view.state().mayLoseData(id));
   }
 
   /**
    * Leaves out standbys that let nobody in, if the others suffice. In a failover, they could not
    * say at once what they hold.
    */
-  private SortedSet<SyncStandbyGrant> withoutClosed(SortedSet<SyncStandbyGrant> all, int required) {
+  private SortedSet<SyncStandbyGrant> excludeClosedStandbys(
+      SortedSet<SyncStandbyGrant> all, int required) {
     TreeSet<SyncStandbyGrant> open = new TreeSet<>(all);
     open.removeIf(a ->
-        view.report(a.node())
+        view.findFreshReport(a.node())
             .filter(r -> r.server() instanceof ObservedServer.Unresponsive u && u.isClosedStandby())
             .isPresent());
     return open.size() >= required ? open : all;
@@ -231,7 +234,7 @@ final class DurabilityRuleUpdater {
    * Leaves out standbys with the tag {@code upstream}, if enough others have caught up. One that is
    * in the rule stays until the others have lasted, so that it does not come and go with them.
    */
-  private SortedSet<SyncStandbyGrant> withoutTagged(
+  private SortedSet<SyncStandbyGrant> excludeCascadingStandbys(
       SortedSet<SyncStandbyGrant> all, DurabilityRule current, int required) {
     List<SyncStandbyGrant> others =
         all.stream().filter(a -> !view.state().hasUpstreamTag(a.node())).toList();
@@ -242,12 +245,13 @@ final class DurabilityRuleUpdater {
             .count();
     TreeSet<SyncStandbyGrant> kept = new TreeSet<>(all);
     kept.removeIf(a ->
-        !others.contains(a) && (current.names(a.node()) ? lasting : caughtUp.size()) >= required);
+        !others.contains(a)
+            && (current.includes(a.node()) ? lasting : caughtUp.size()) >= required);
     return kept;
   }
 
   /** Keeps one grant for each node: the newest. */
-  private static List<SyncStandbyGrant> newestPerNode(SortedSet<SyncStandbyGrant> grants) {
+  private static List<SyncStandbyGrant> keepNewestPerNode(SortedSet<SyncStandbyGrant> grants) {
     return grants.stream()
         .filter(a ->
             grants.stream().noneMatch(b -> b.node().equals(a.node()) && b.number() > a.number()))
@@ -270,15 +274,15 @@ final class DurabilityRuleUpdater {
     return missing != null && view.now().since(missing).compareTo(view.times().drop()) >= 0;
   }
 
-  private boolean mayEnter(SyncStandbyGrant a) {
+  private boolean mayEnterRule(SyncStandbyGrant a) {
 
-    boolean durable = view.report(a.node()).filter(r -> r.facts().fsync()).isPresent();
+    boolean durable = view.findFreshReport(a.node()).filter(r -> r.facts().fsync()).isPresent();
     return view.canAcknowledge(a.node()) && durable && !isDead(a) && isCaughtUp(a);
   }
 
   private boolean isCaughtUp(SyncStandbyGrant a) {
     return primary
-        .walsender(a.applicationName())
+        .findWalsender(a.applicationName())
         .filter(w -> w.streaming())
         .filter(w -> primary.flushed().bytesSince(w.flushed()) <= view.times().caughtUpBytes())
         .isPresent();
@@ -291,7 +295,7 @@ final class DurabilityRuleUpdater {
    */
   private boolean acknowledgesFalsely(SyncStandbyGrant a) {
     return primary
-        .walsenders(a.applicationName())
+        .findWalsenders(a.applicationName())
         .anyMatch(w -> !w.isServer() || w.flushed().isAfter(primary.flushed()));
   }
 
@@ -307,11 +311,11 @@ final class DurabilityRuleUpdater {
   private boolean isAgentSilent(NodeId node) {
     Duration limit = view.times().stuck();
     // A manager that has just started has not heard of every agent yet.
-    return view.observations(node).isSilentFor(view.now(), limit) && view.operationLasts(limit);
+    return view.observations(node).isSilentFor(view.now(), limit) && view.hasOperationLasted(limit);
   }
 
   private boolean isServerDown(NodeId node) {
-    return view.report(node)
+    return view.findFreshReport(node)
         .map(AgentReport::server)
         .filter(s -> s instanceof ObservedServer.Down)
         .isPresent();
@@ -321,7 +325,7 @@ final class DurabilityRuleUpdater {
   private boolean mayDegrade() {
     Optional<Duration> limit =
         view.state()
-            .fallbackAfter()
+            .asyncFallbackDelay()
             .map(wait ->
                 isWaitPlanned() ? Collections.min(List.of(wait, view.times().drop())) : wait);
     return limit
@@ -338,7 +342,8 @@ final class DurabilityRuleUpdater {
     DurabilityRule rule = primaryEpoch.newestRule().rule();
     return view.state().nodes().ids().stream()
         .filter(id ->
-            rule.names(id) || (rule.lacksSyncStandbys() && NodeAdmission.mayEndWait(view, id)))
+            rule.includes(id)
+                || (rule.lacksSyncStandbys() && NodeProvisioning.mayEndWait(view, id)))
         .map(view::observations)
         .filter(node -> !node.isSilentFor(view.now(), view.times().stuck()))
         .flatMap(node -> node.report().stream())
@@ -351,6 +356,6 @@ final class DurabilityRuleUpdater {
    */
   private boolean mayDegradeForPause(DurabilityRule current) {
     return NodePausePreflight.allowsFallback(view.state())
-        && view.state().pauses().nodes().keySet().stream().anyMatch(current::names);
+        && view.state().pauses().nodes().keySet().stream().anyMatch(current::includes);
   }
 }

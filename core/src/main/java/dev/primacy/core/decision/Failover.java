@@ -1,8 +1,8 @@
 package dev.primacy.core.decision;
 
 import dev.primacy.core.candidate.CandidateProof;
+import dev.primacy.core.candidate.FailoverBackoff;
 import dev.primacy.core.candidate.FailoverCandidate;
-import dev.primacy.core.candidate.FailoverDelay;
 import dev.primacy.core.candidate.PrimaryChoiceResult;
 import dev.primacy.core.candidate.UnfollowedPrimary;
 import dev.primacy.core.cluster.ClusterState;
@@ -55,8 +55,8 @@ public final class Failover {
       case Bootstrapping _ -> new Hold(NoActionReason.BOOTSTRAPPING);
       case Observing _ -> new Hold(NoActionReason.OBSERVING);
       case Adopting _ -> new Hold(NoActionReason.ADOPTING);
-      case Steady _ -> watch(view);
-      case PreparingSwitchover switchover -> watchAndPrepare(view, switchover);
+      case Steady _ -> watchPrimary(view);
+      case PreparingSwitchover switchover -> watchAndPrepareSwitchover(view, switchover);
       case StoppingPrimary switchover -> SwitchoverSteps.awaitStop(view, switchover);
       case ChoosingPrimary begun -> detachAndChoose(view, begun);
       case Promoting _ -> promoteAndConfirm(view);
@@ -64,17 +64,18 @@ public final class Failover {
   }
 
   /** Prepares a switchover. If the primary fails meanwhile, the switchover becomes a failover. */
-  private static Decision watchAndPrepare(ClusterView view, PreparingSwitchover switchover) {
-    Decision failure = watch(view);
+  private static Decision watchAndPrepareSwitchover(
+      ClusterView view, PreparingSwitchover switchover) {
+    Decision failure = watchPrimary(view);
     return failure instanceof Commit ? failure : SwitchoverSteps.prepare(view, switchover);
   }
 
-  private static Decision watch(ClusterView view) {
+  private static Decision watchPrimary(ClusterView view) {
     Verdict verdict = view.judgement().verdict();
     if (verdict == Verdict.HEALTHY) {
-      return serve(view);
+      return resetFailoverCountIfStable(view);
     }
-    return NoActionReason.againstFailover(verdict)
+    return NoActionReason.forVerdict(verdict)
         .<Decision>map(Hold::new)
         .orElseGet(() -> begin(view, verdict, view.judgement().evidence()));
   }
@@ -83,9 +84,9 @@ public final class Failover {
    * Resets the count of automatic failovers once a primary has lasted long enough. A stall that it
    * survived does not matter: on hosts that often stall, the count would never be reset.
    */
-  private static Decision serve(ClusterView view) {
+  private static Decision resetFailoverCountIfStable(ClusterView view) {
     ClusterState state = view.state();
-    boolean calm = view.operationLasts(state.policy().budget().calm());
+    boolean calm = view.hasOperationLasted(state.policy().budget().calm());
     return calm && state.failovers() > 0
         ? new Commit(new ResumeFailovers())
         : new Hold(NoActionReason.PRIMARY_HEALTHY);
@@ -97,17 +98,17 @@ public final class Failover {
    */
   private static Decision begin(ClusterView view, Verdict verdict, List<Observation> evidence) {
 
-    List<FailoverCandidate> potential = FailoverCandidate.potential(view);
+    List<FailoverCandidate> potential = FailoverCandidate.listPotential(view);
     CandidateProof proof = new CandidateProof(view, potential);
     boolean replaceable =
         FailoverReadiness.mayOneBePromoted(view, potential)
-            && proof.fences(Optional.empty()).isPresent()
-            && proof.completeness().isPresent();
+            && proof.findFences(Optional.empty()).isPresent()
+            && proof.proveCompleteness().isPresent();
     if (!replaceable) {
       return new Hold(NoActionReason.NOBODY_COULD_REPLACE_IT);
     }
     NodeId lost = view.state().primaryEpochs().getLast().primary();
-    if (FailoverDelay.left(view).isPresent()) {
+    if (FailoverBackoff.computeRemaining(view).isPresent()) {
       return new Hold(NoActionReason.TOO_MANY_FAILOVERS);
     }
     EpochCause cause = new EpochCause(lost, verdict, evidence);
@@ -120,7 +121,7 @@ public final class Failover {
     if (result.choice().isEmpty()) {
       return new Hold(
           result.reason() == NoActionReason.OLD_PRIMARY_NOT_FENCED
-              ? HostFencing.waitingFor(view)
+              ? HostFencing.explainWait(view)
               : result.reason());
     }
     PrimaryChoice choice = result.choice().get();
@@ -128,7 +129,7 @@ public final class Failover {
       return new Hold(NoActionReason.WAITING_FOR_FENCE_COMMAND);
     }
     // If the crashed primary is a candidate and still not the choice, waiting would change nothing.
-    if (FailoverDelay.restarting(view, begun)
+    if (FailoverBackoff.findRestartingPrimary(view, begun)
         .filter(lost ->
             !lost.equals(choice.candidate())
                 && candidates.stream().noneMatch(c -> c.node().equals(lost)))
@@ -153,7 +154,7 @@ public final class Failover {
   /** A limit on the lag is no reason to discard WAL that another node will offer in a moment. */
   static boolean awaitsKnownWal(ClusterView view, ChoosingPrimary begun, PrimaryChoice choice) {
     return losesKnownWal(view, choice)
-        && !view.operationLasts(view.times().forKnownWal())
+        && !view.hasOperationLasted(view.times().knownWalTimeout())
         && isWorthWaiting(view, begun, choice);
   }
 
@@ -180,9 +181,9 @@ public final class Failover {
                 (losesKnownWal(view, choice) && n.equals(begun.cause().node()))
                     || couldEndWait(view, choice.candidate(), n))
             .filter(n -> !UnfollowedPrimary.isPassedOver(view, begun, n))
-            .flatMap(n -> view.report(n).stream())
+            .flatMap(n -> view.findFreshReport(n).stream())
             .anyMatch(r -> mayBecomeCandidate(view, begun, r) && r.facts().trouble().isEmpty());
-    return othersMayCome && !view.operationLasts(view.times().patience());
+    return othersMayCome && !view.hasOperationLasted(view.times().patience());
   }
 
   /** Whether the other node could acknowledge the commits of the chosen one, or the reverse. */
@@ -191,7 +192,7 @@ public final class Failover {
         && (view.canAcknowledgeFor(chosen, other)
             || (view.state().nodes().mayBePromoted(other)
                 && view.canAcknowledgeFor(other, chosen)
-                && !view.operationLasts(view.times().grace())));
+                && !view.hasOperationLasted(view.times().grace())));
   }
 
   /**
@@ -209,12 +210,12 @@ public final class Failover {
     boolean isLastResort = view.isDelayed(choice.candidate());
     if (choice.origin() != PrimaryEpoch.Origin.PROMOTED
         || begun.isPlanned()
-        || view.operationLasts(isLastResort ? view.times().stuck() : view.times().grace())) {
+        || view.hasOperationLasted(isLastResort ? view.times().stuck() : view.times().grace())) {
       return false;
     }
     List<NodeId> coming =
         view.state().nodes().ids().stream()
-            .flatMap(node -> view.report(node).stream())
+            .flatMap(node -> view.findFreshReport(node).stream())
             .filter(r ->
                 mayBecomeCandidate(view, begun, r)
                     && r.facts().trouble().isEmpty()
@@ -225,7 +226,7 @@ public final class Failover {
       return true;
     }
     List<FailoverCandidate> standbys =
-        FailoverCandidate.potential(view).stream()
+        FailoverCandidate.listPotential(view).stream()
             .filter(c -> coming.contains(c.node()) && view.runningStandby(c.node()).isPresent())
             .toList();
     if (standbys.isEmpty()) {
@@ -234,7 +235,7 @@ public final class Failover {
     List<FailoverCandidate> all = Stream.concat(candidates.stream(), standbys.stream()).toList();
     return choice.completeness().stream().anyMatch(Completeness::mayLoseCommits)
         || PrimaryChoiceResult.rank(view, begun, all)
-            .best()
+            .findBest()
             .filter(best ->
                 !best.node().equals(choice.candidate()) || !best.end().equals(choice.position()))
             .isPresent();
@@ -248,7 +249,9 @@ public final class Failover {
       ClusterView view, ChoosingPrimary begun, NodeId node) {
     return begun.isPlanned()
         && view.state().primaryEpochs().getLast().primary().equals(node)
-        && view.report(node).filter(r -> r.server() instanceof ObservedServer.Down).isPresent();
+        && view.findFreshReport(node)
+            .filter(r -> r.server() instanceof ObservedServer.Down)
+            .isPresent();
   }
 
   /**
@@ -260,14 +263,15 @@ public final class Failover {
     return begun
             .preferred()
             .filter(p -> !p.equals(choice.candidate()))
-            .flatMap(view::lateReport)
-            .filter(r -> view.report(r.node()).isEmpty() || mayBecomeCandidate(view, begun, r))
+            .flatMap(view::findReportEvenIfLate)
+            .filter(
+                r -> view.findFreshReport(r.node()).isEmpty() || mayBecomeCandidate(view, begun, r))
             // A server that runs may only be slow. One that failed to start will fail again.
             .filter(
                 r -> r.facts().trouble().isEmpty() || !(r.server() instanceof ObservedServer.Down))
             .isPresent()
         // A start with much shared memory takes long, and the operator wants no other primary.
-        && !view.operationLasts(
+        && !view.hasOperationLasted(
             view.state().isRestarting() ? view.times().patience() : view.times().stuck());
   }
 
@@ -278,7 +282,7 @@ public final class Failover {
   private static boolean isPreferredReconnecting(
       ClusterView view, ChoosingPrimary begun, PrimaryChoice choice) {
     return choice.followers().size() < choice.required()
-        && !view.operationLasts(view.times().patience())
+        && !view.hasOperationLasted(view.times().patience())
         && begun.preferred().filter(node -> isReconnecting(view, node)).isPresent();
   }
 
@@ -299,7 +303,7 @@ public final class Failover {
                 >= choice.required();
     return !begun.isPlanned()
         && !hasStandbys.test(choice.candidate())
-        && !view.operationLasts(view.times().patience())
+        && !view.hasOperationLasted(view.times().patience())
         && left.stream().filter(view.state().nodes()::mayBePromoted).anyMatch(hasStandbys)
         && left.stream().anyMatch(n -> isReconnecting(view, n));
   }
@@ -334,7 +338,7 @@ public final class Failover {
       return new Commit(
           new Confirm(primaryEpoch.epoch(), primary.get().lineage(), view.phaseTimes()));
     }
-    List<Observation> failure = failure(view, primaryEpoch);
+    List<Observation> failure = collectFailureEvidence(view, primaryEpoch);
     if (!failure.isEmpty()) {
       // Clients can reach a promoted server before it is confirmed, so a query may crash it
       // already.
@@ -350,7 +354,7 @@ public final class Failover {
   }
 
   private static Decision replaceUnfollowed(ClusterView view) {
-    List<Observation> evidence = UnfollowedPrimary.evidence(view);
+    List<Observation> evidence = UnfollowedPrimary.collectEvidence(view);
     return !evidence.isEmpty() && begin(view, Verdict.NOT_FOLLOWED, evidence) instanceof Commit next
         ? next
         : new Hold(NoActionReason.NEW_PRIMARY_NOT_FOLLOWED);
@@ -361,16 +365,17 @@ public final class Failover {
    * still may. Giving it up stops a server that may be almost ready, and the next node may be just
    * as slow.
    */
-  private static List<Observation> failure(ClusterView view, PrimaryEpoch primaryEpoch) {
+  private static List<Observation> collectFailureEvidence(
+      ClusterView view, PrimaryEpoch primaryEpoch) {
     String agent = "agent " + primaryEpoch.primary();
     // An agent that lost its memory no longer knows whether it promoted in this epoch.
-    if (view.is(Verdict.STATE_LOST)
-        || view.report(primaryEpoch.primary())
+    if (view.hasVerdict(Verdict.STATE_LOST)
+        || view.findFreshReport(primaryEpoch.primary())
             .filter(r -> hasFailed(r.server(), primaryEpoch))
             .isPresent()) {
       return List.of(new Observation(agent, Observation.Seen.PROMOTION_FAILED, 0));
     }
-    if (!isGone(view, primaryEpoch.primary()) && !hangs(view)) {
+    if (!isGone(view, primaryEpoch.primary()) && !isChosenNodeHung(view)) {
       return List.of();
     }
     List<Observation> seen = view.judgement().evidence();
@@ -381,28 +386,28 @@ public final class Failover {
 
   /** Whether the chosen node's agent is silent, and it or its host shows no sign of life. */
   private static boolean isGone(ClusterView view, NodeId chosen) {
-    Duration limit = withBackoff(view, view.times().grace());
+    Duration limit = applyBackoff(view, view.times().grace());
     boolean unreachable =
         !view.observations(chosen).connected()
-            || view.is(Verdict.UNREACHABLE)
-            || view.is(Verdict.CRASHED);
+            || view.hasVerdict(Verdict.UNREACHABLE)
+            || view.hasVerdict(Verdict.CRASHED);
     return unreachable
-        && view.operationLasts(limit)
+        && view.hasOperationLasted(limit)
         && view.observations(chosen).isSilentFor(view.now(), limit);
   }
 
   /** Whether the chosen node's agent or server has not answered once for a long time. */
-  private static boolean hangs(ClusterView view) {
-    Duration limit = withBackoff(view, view.times().patience());
-    return !view.is(Verdict.DUPLICATE)
-        && view.operationLasts(limit)
+  private static boolean isChosenNodeHung(ClusterView view) {
+    Duration limit = applyBackoff(view, view.times().patience());
+    return !view.hasVerdict(Verdict.DUPLICATE)
+        && view.hasOperationLasted(limit)
         && view.suspectedSince()
             .filter(at -> view.now().since(at).compareTo(limit) >= 0)
             .isPresent();
   }
 
   /** Doubles a limit for each promotion that has failed since the last confirmed primary. */
-  private static Duration withBackoff(ClusterView view, Duration limit) {
+  private static Duration applyBackoff(ClusterView view, Duration limit) {
     int failed =
         view.state().primaryEpochs().size() - 2; // not the confirmed one, nor the present one
     return limit.multipliedBy(1L << Math.clamp(failed, 0, MAX_DOUBLINGS));

@@ -22,7 +22,7 @@ public final class HostFencing {
    * Returns the old primaries whose fence command must start now. That is the last resort: the
    * epoch has begun, no other fence is to be expected, and the failover lacks nothing else.
    */
-  public static List<NodeId> due(ClusterView view) {
+  public static List<NodeId> listNodesToFence(ClusterView view) {
     if (view.hostFences().timeouts().isEmpty()
         || !(view.state().operation() instanceof ChoosingPrimary begun)
         || begun.isPlanned()
@@ -35,7 +35,7 @@ public final class HostFencing {
         != NoActionReason.OLD_PRIMARY_NOT_FENCED) {
       return List.of();
     }
-    return PrimaryChoiceResult.fencesWithHostsOff(view, begun, candidates).stream()
+    return PrimaryChoiceResult.findFencesWithHostsOff(view, begun, candidates).stream()
         .filter(FencingEvidence.HostOff.class::isInstance)
         .map(FencingEvidence::primary)
         .distinct()
@@ -57,9 +57,9 @@ public final class HostFencing {
    * waited for only so long.
    */
   private static boolean mayStopByItself(ClusterView view, ChoosingPrimary begun, NodeId node) {
-    boolean overdue = view.operationLasts(view.times().stuck());
+    boolean overdue = view.hasOperationLasted(view.times().stuck());
     return view.observations(node)
-        .fresh(view.now(), view.times().silent())
+        .findFreshReport(view.now(), view.times().silent())
         .map(report ->
             !(overdue
                 && report.obeys(view.state().epoch(), begun.index())
@@ -68,7 +68,7 @@ public final class HostFencing {
   }
 
   /** Returns why a failover waits that lacks a fence. */
-  static NoActionReason waitingFor(ClusterView view) {
+  static NoActionReason explainWait(ClusterView view) {
     HostFences fences = view.hostFences();
     if (fences.attempts().keySet().stream().anyMatch(fences::isRunning)) {
       return NoActionReason.WAITING_FOR_FENCE_COMMAND;

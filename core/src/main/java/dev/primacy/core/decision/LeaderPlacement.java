@@ -63,24 +63,24 @@ public record LeaderPlacement(
    *
    * @param clusters the current state of every cluster that these managers serve
    */
-  public Optional<ManagerId> move(Collection<ClusterView> clusters, MonoTime now) {
+  public Optional<ManagerId> findBetterLeader(Collection<ClusterView> clusters, MonoTime now) {
     if (now.since(since).compareTo(QUIET) < 0
         || !clusters.stream().allMatch(LeaderPlacement::isQuiet)) {
       return Optional.empty();
     }
-    long here = primariesAt(leader, clusters);
+    long here = countPrimariesAt(leader, clusters);
     return eligible.stream()
         .filter(manager -> hosts.containsKey(manager))
-        .min(Comparator.comparingLong(manager -> primariesAt(manager, clusters)))
+        .min(Comparator.comparingLong(manager -> countPrimariesAt(manager, clusters)))
         // A transfer must at least halve the primaries on the leader's host. With many clusters, a
         // single failover must not move the leadership.
-        .filter(best -> here > 0 && primariesAt(best, clusters) * 2 <= here);
+        .filter(best -> here > 0 && countPrimariesAt(best, clusters) * 2 <= here);
   }
 
   private static boolean isQuiet(ClusterView view) {
     return switch (view.state().operation()) {
       case Created _ -> true;
-      case Steady _ -> view.is(Verdict.HEALTHY) && view.operationLasts(QUIET);
+      case Steady _ -> view.hasVerdict(Verdict.HEALTHY) && view.hasOperationLasted(QUIET);
       case Bootstrapping _,
           Observing _,
           Adopting _,
@@ -92,7 +92,7 @@ public record LeaderPlacement(
     };
   }
 
-  private long primariesAt(ManagerId manager, Collection<ClusterView> clusters) {
+  private long countPrimariesAt(ManagerId manager, Collection<ClusterView> clusters) {
     return Optional.ofNullable(hosts.get(manager)).stream()
         .mapToLong(host -> clusters.stream().filter(v -> isPrimaryAt(v.state(), host)).count())
         .sum();
@@ -102,12 +102,12 @@ public record LeaderPlacement(
     return state
         .primary()
         .flatMap(state.nodes()::find)
-        .map(node -> addresses(node.settings()).anyMatch(address -> isAt(address, host)))
+        .map(node -> listAddresses(node.settings()).anyMatch(address -> isAt(address, host)))
         .orElse(false);
   }
 
   /** A node can have one address for clients and another one for its standbys. */
-  private static Stream<String> addresses(NodeSettings settings) {
+  private static Stream<String> listAddresses(NodeSettings settings) {
     return Stream.of(settings.address(), settings.replicationAddress());
   }
 

@@ -1,7 +1,7 @@
 package dev.primacy.core.decision;
 
+import dev.primacy.core.candidate.FailoverBackoff;
 import dev.primacy.core.candidate.FailoverCandidate;
-import dev.primacy.core.candidate.FailoverDelay;
 import dev.primacy.core.candidate.PrimaryChoiceResult;
 import dev.primacy.core.candidate.TimelineNumbers;
 import dev.primacy.core.candidate.UnfollowedPrimary;
@@ -50,7 +50,7 @@ public final class NodeGoals {
   private NodeGoals() {}
 
   /** Returns the goal of one node; empty if the node should stay as it is. */
-  public static Optional<Goal> of(ClusterView view, NodeId id) {
+  public static Optional<Goal> computeGoal(ClusterView view, NodeId id) {
     if (view.observations(id).duplicate()) {
       return Optional.empty();
     }
@@ -67,7 +67,7 @@ public final class NodeGoals {
           ? Optional.empty()
           : Optional.of(new Goal.Enrol(view.state().lastGrant()));
     }
-    Optional<AgentReport> report = view.report(id);
+    Optional<AgentReport> report = view.findFreshReport(id);
     Optional<Node> node = view.state().nodes().find(id);
     if (report.isEmpty()
         || node.isEmpty()
@@ -75,35 +75,37 @@ public final class NodeGoals {
       return Optional.empty();
     }
     if (view.state().isObserved(id)) {
-      return observed(view, node.get(), report.get());
+      return computeForObservedNode(view, node.get(), report.get());
     }
     if (paused) {
       return Optional.of(
           hasMissedItsReplacement(view.state(), report.get())
               ? new Goal.Stopped()
-              : new Goal.Paused(serving(view.state(), id)));
+              : new Goal.Paused(determineServingRole(view.state(), id)));
     }
     return switch (view.state().operation()) {
       case Created _, Observing _, Adopting _ -> Optional.empty();
-      case Bootstrapping _ -> bootstrapping(view.state(), id);
+      case Bootstrapping _ -> computeForBootstrap(view.state(), id);
       case PreparingSwitchover switchover ->
-          Optional.of(preparing(view, switchover, id, node.get()));
+          Optional.of(computeForSwitchover(view, switchover, id, node.get()));
       // Only the old primary gets a goal. The standbys keep acknowledging under the last epoch.
       case StoppingPrimary switchover ->
           switchover.request().from().equals(id)
               ? Optional.of(new Goal.StopPrimary())
               : Optional.empty();
-      case ChoosingPrimary begun -> Optional.of(begun(view, begun, id, report.get()));
-      case Promoting _ -> Optional.of(chosen(view, id, node.get()));
-      case Steady _ -> Optional.of(steady(view, id, node.get()));
+      case ChoosingPrimary begun ->
+          Optional.of(computeWhileChoosing(view, begun, id, report.get()));
+      case Promoting _ -> Optional.of(computeWhilePromoting(view, id, node.get()));
+      case Steady _ -> Optional.of(computeForSteadyState(view, id, node.get()));
     };
   }
 
-  private static Optional<Goal> observed(ClusterView view, Node node, AgentReport report) {
+  private static Optional<Goal> computeForObservedNode(
+      ClusterView view, Node node, AgentReport report) {
     ClusterState state = view.state();
     OptionalLong token = state.adoptionToken(report.node());
     if (token.isPresent()) {
-      return adopt(view, report.node(), token.getAsLong());
+      return computeForAdoption(view, report.node(), token.getAsLong());
     }
     boolean isPrimary = state.releasedPrimary().equals(Optional.of(report.node()));
     return Optional.of(
@@ -112,13 +114,14 @@ public final class NodeGoals {
             : new Goal.Observe(
                 isPrimary,
                 node.observed().isEmpty() && !view.hasVoidData(report),
-                otherPrimary(view, report)));
+                findOtherPrimary(view, report)));
   }
 
   /**
    * An agent keeps the first answer, because the managers forget where an observed node's WAL ends.
    */
-  private static Optional<Goal.OtherPrimary> otherPrimary(ClusterView view, AgentReport report) {
+  private static Optional<Goal.OtherPrimary> findOtherPrimary(
+      ClusterView view, AgentReport report) {
     if (report.memory().goal() instanceof Goal.Observe accepted) {
       return accepted.otherPrimary().filter(_ -> !view.hasVoidData(report));
     }
@@ -135,12 +138,12 @@ public final class NodeGoals {
                     new Goal.OtherPrimary(
                         node.settings().replicationAddress(),
                         new ReleasePreflight(view).canFollow(id, primary)
-                            ? Optional.of(releasedName(state, id))
+                            ? Optional.of(findReleasedStandbyName(state, id))
                             : Optional.empty())));
   }
 
   /** Returns the name for which the last durability rule waits, if it names the node. */
-  private static String releasedName(ClusterState state, NodeId id) {
+  private static String findReleasedStandbyName(ClusterState state, NodeId id) {
     return state.primaryEpochs().reversed().stream()
         .flatMap(epoch -> epoch.newestRule().rule().syncStandbys().stream())
         .filter(grant -> grant.node().equals(id))
@@ -150,7 +153,7 @@ public final class NodeGoals {
   }
 
   /** A standby waits for the primary, which creates the role with which it must log in. */
-  private static Optional<Goal> adopt(ClusterView view, NodeId id, long token) {
+  private static Optional<Goal> computeForAdoption(ClusterView view, NodeId id, long token) {
     ClusterState state = view.state();
     if (state.operation() instanceof Adopting(var request, _)) {
       Optional<String> upstream =
@@ -189,50 +192,51 @@ public final class NodeGoals {
             .noneMatch(report.node()::equals);
   }
 
-  private static Goal.Paused.Serving serving(ClusterState state, NodeId id) {
+  private static Goal.Paused.Serving determineServingRole(ClusterState state, NodeId id) {
     if (state.operation() instanceof Steady && state.primary().filter(id::equals).isPresent()) {
       return Goal.Paused.Serving.WRITES;
     }
-    return state.pauses().names(id) || state.nodes().find(id).flatMap(Node::rebuild).isPresent()
+    return state.pauses().isNodePaused(id)
+            || state.nodes().find(id).flatMap(Node::rebuild).isPresent()
         ? Goal.Paused.Serving.NOTHING
         : Goal.Paused.Serving.READS;
   }
 
   private static boolean needsEnrolment(ClusterView view, NodeId id) {
     return view.observations(id)
-        .fresh(view.now(), view.times().silent())
+        .findFreshReport(view.now(), view.times().silent())
         .filter(r -> !r.memory().enrolled() || view.observations(id).isRestored())
         .filter(r -> !view.isForeign(r))
         .isPresent();
   }
 
-  private static Optional<Goal> bootstrapping(ClusterState state, NodeId id) {
+  private static Optional<Goal> computeForBootstrap(ClusterState state, NodeId id) {
     PrimaryEpoch primaryEpoch = state.primaryEpochs().getLast();
     return primaryEpoch.primary().equals(id)
         ? Optional.of(new Goal.Bootstrap(primaryEpoch.grant()))
         : Optional.empty();
   }
 
-  private static Goal preparing(
+  private static Goal computeForSwitchover(
       ClusterView view, PreparingSwitchover switchover, NodeId id, Node node) {
     ClusterState state = view.state();
     return switchover.request().from().equals(id)
         ? new Goal.PrepareSwitchover(
-            bePrimary(state, state.primaryEpochs().getLast()), switchover.index())
-        : steady(view, id, node);
+            buildPrimaryGoal(state, state.primaryEpochs().getLast()), switchover.index())
+        : computeForSteadyState(view, id, node);
   }
 
-  private static Goal begun(
+  private static Goal computeWhileChoosing(
       ClusterView view, ChoosingPrimary begun, NodeId id, AgentReport report) {
     if (view.hasDiscardedData(report)) {
       return new Goal.Stopped(); // as a standby, it would show the discarded rows
     }
     Optional<PrimaryEpoch> old =
-        PrimaryChoiceResult.reinstatable(view).stream()
+        PrimaryChoiceResult.listReinstatableEpochs(view).stream()
             .filter(r -> r.primary().equals(id))
             .findFirst();
     if (report.server() instanceof ObservedServer.Standby && !view.hasVoidData(report)) {
-      return candidate(view, begun, id);
+      return computeForCandidate(view, begun, id);
     }
     // A standby that lets nobody in shows its progress only when a detach has restarted it.
     if (report.server() instanceof ObservedServer.Unresponsive closed
@@ -271,7 +275,7 @@ public final class NodeGoals {
     };
   }
 
-  private static Goal candidate(ClusterView view, ChoosingPrimary begun, NodeId id) {
+  private static Goal computeForCandidate(ClusterView view, ChoosingPrimary begun, NodeId id) {
     PrimaryChoiceResult result =
         PrimaryChoiceResult.of(view, begun, FailoverCandidate.of(view, begun));
     Optional<Goal.CatchUp.Source> source =
@@ -298,7 +302,7 @@ public final class NodeGoals {
   }
 
   /** A standby gets a grant only when the end of its WAL is known. */
-  private static Goal withoutGrant(ClusterView view, NodeId id) {
+  private static Goal computeWithoutGrant(ClusterView view, NodeId id) {
     return DelayedStandbys.isNeededForCommits(view, id)
         ? new Goal.CatchUp(Optional.empty())
         : new Goal.Detached();
@@ -323,8 +327,8 @@ public final class NodeGoals {
    * only delays the failover.
    */
   private static boolean isReinstatementOverdue(ClusterView view, ChoosingPrimary begun) {
-    return PrimaryChoiceResult.promisedPrimary(view, begun).isPresent()
-        && view.operationLasts(view.times().grace())
+    return PrimaryChoiceResult.findPromisedPrimary(view, begun).isPresent()
+        && view.hasOperationLasted(view.times().grace())
         && PrimaryChoiceResult.of(view, begun, FailoverCandidate.of(view, begun))
             .choice()
             .filter(c -> c.origin() == PrimaryEpoch.Origin.REINSTATED)
@@ -343,7 +347,7 @@ public final class NodeGoals {
     PrimaryChoiceResult result =
         PrimaryChoiceResult.of(view, begun, FailoverCandidate.of(view, begun));
     if (result.reason() == NoActionReason.CATCHING_UP) {
-      return view.operationLasts(view.times().grace());
+      return view.hasOperationLasted(view.times().grace());
     }
     boolean enough =
         result
@@ -355,16 +359,16 @@ public final class NodeGoals {
         view.state().nodes().ids().stream()
             .filter(n -> !n.equals(view.state().primaryEpochs().getLast().primary()))
             .filter(n -> !view.state().isOutOfService(n))
-            .flatMap(n -> view.report(n).stream())
+            .flatMap(n -> view.findFreshReport(n).stream())
             .filter(r -> r.server() instanceof ObservedServer.Standby)
             .allMatch(r -> isCandidate(view, begun, r));
-    return !enough && (othersAreCandidates || view.operationLasts(view.times().grace()));
+    return !enough && (othersAreCandidates || view.hasOperationLasted(view.times().grace()));
   }
 
   private static boolean isOldPrimaryPreferred(ClusterView view, ChoosingPrimary begun) {
     return begun
         .preferred()
-        .or(() -> FailoverDelay.restarting(view, begun))
+        .or(() -> FailoverBackoff.findRestartingPrimary(view, begun))
         .filter(view.state().primaryEpochs().getLast().primary()::equals)
         .isPresent();
   }
@@ -377,8 +381,8 @@ public final class NodeGoals {
   private static boolean isRecoveryOverdue(ClusterView view, ChoosingPrimary begun) {
     return view.state().policy().lossInForce().limitsOnlyLag()
         && view.state().primaryEpochs().getLast().mayBeAsync()
-        && view.operationLasts(view.times().forKnownWal())
-        && !view.operationLasts(view.times().patience())
+        && view.hasOperationLasted(view.times().knownWalTimeout())
+        && !view.hasOperationLasted(view.times().patience())
         && !isOldPrimaryPreferred(view, begun)
         && PrimaryChoiceResult.couldServeOnceFenced(view, begun);
   }
@@ -390,21 +394,21 @@ public final class NodeGoals {
         && s.settled();
   }
 
-  private static Goal chosen(ClusterView view, NodeId id, Node node) {
+  private static Goal computeWhilePromoting(ClusterView view, NodeId id, Node node) {
     ClusterState state = view.state();
     PrimaryEpoch primaryEpoch = state.primaryEpochs().getLast();
     if (primaryEpoch.primary().equals(id)) {
-      return bePrimary(state, primaryEpoch);
+      return buildPrimaryGoal(state, primaryEpoch);
     }
     if (node.grant().isPresent()) {
-      return beStandby(view, node.grant().get());
+      return buildStandbyGoal(view, node.grant().get());
     }
     if (node.rebuild().isPresent()) {
       Node.Rebuild order = node.rebuild().get();
       // A node without data has nothing to keep intact, and may repeat an interrupted rewind.
       boolean mayRewind =
-          order.reason() == RebuildReason.DIVERGED || NodeAdmission.isEmpty(view, id);
-      return rebuild(view, id, order, !mayRewind);
+          order.reason() == RebuildReason.DIVERGED || NodeProvisioning.isEmpty(view, id);
+      return buildRebuildGoal(view, id, order, !mayRewind);
     }
     // A stopped old primary stays stopped while the new one starts, unless it has to acknowledge.
     boolean wasPrimary = state.primaryEpochs().stream().anyMatch(r -> r.primary().equals(id));
@@ -414,28 +418,32 @@ public final class NodeGoals {
     return wasPrimary
             && !lacksSyncStandbys
             && !isStandby(view, id)
-            && !view.operationLasts(view.times().grace())
+            && !view.hasOperationLasted(view.times().grace())
         ? new Goal.Stopped()
-        : withoutGrant(view, id);
+        : computeWithoutGrant(view, id);
   }
 
   private static boolean isStandby(ClusterView view, NodeId id) {
-    return view.report(id).filter(r -> r.server() instanceof ObservedServer.Standby).isPresent();
+    return view.findFreshReport(id)
+        .filter(r -> r.server() instanceof ObservedServer.Standby)
+        .isPresent();
   }
 
-  private static Goal steady(ClusterView view, NodeId id, Node node) {
+  private static Goal computeForSteadyState(ClusterView view, NodeId id, Node node) {
     ClusterState state = view.state();
     PrimaryEpoch primaryEpoch = state.primaryEpochs().getLast();
     if (primaryEpoch.primary().equals(id)) {
-      return bePrimary(state, primaryEpoch);
+      return buildPrimaryGoal(state, primaryEpoch);
     }
     if (node.rebuild().isPresent()) {
-      return rebuild(view, id, node.rebuild().get(), false);
+      return buildRebuildGoal(view, id, node.rebuild().get(), false);
     }
-    return node.grant().isPresent() ? beStandby(view, node.grant().get()) : withoutGrant(view, id);
+    return node.grant().isPresent()
+        ? buildStandbyGoal(view, node.grant().get())
+        : computeWithoutGrant(view, id);
   }
 
-  private static Goal rebuild(
+  private static Goal buildRebuildGoal(
       ClusterView view, NodeId id, Node.Rebuild rebuild, boolean keepsData) {
     ClusterState state = view.state();
     if (rebuild.reason() == RebuildReason.REQUESTED && !state.mayLoseData(id)) {
@@ -455,11 +463,11 @@ public final class NodeGoals {
         source,
         state.lastGrant(),
         cloneOnly,
-        cloneOptions(view, id, rebuild, needed));
+        chooseCloneOptions(view, id, rebuild, needed));
   }
 
   /** Old data are overwritten only while the primary and another standby have theirs. */
-  private static CloneOptions cloneOptions(
+  private static CloneOptions chooseCloneOptions(
       ClusterView view, NodeId id, Node.Rebuild rebuild, boolean needed) {
     ClusterState state = view.state();
     List<NodeSettings> standbys =
@@ -473,7 +481,7 @@ public final class NodeGoals {
     boolean anyStandby = state.configuration().postgres().cloning().fromStandby();
     // A copy from the node's own upstream stays within its site.
     Optional<NodeSettings> upstream =
-        state.upstreamTags().choices(id).stream()
+        state.upstreamTags().listPossibleUpstreams(id).stream()
             .findFirst()
             .flatMap(state.nodes()::find)
             .map(Node::settings);
@@ -490,7 +498,7 @@ public final class NodeGoals {
             .toList());
   }
 
-  private static Goal.BePrimary bePrimary(ClusterState state, PrimaryEpoch primaryEpoch) {
+  private static Goal.BePrimary buildPrimaryGoal(ClusterState state, PrimaryEpoch primaryEpoch) {
     LoggedDurabilityRule rule = primaryEpoch.newestRule();
     return new Goal.BePrimary(
         primaryEpoch.epoch(),
@@ -500,16 +508,16 @@ public final class NodeGoals {
         rule.number(),
         rule.rule(),
         primaryEpoch.decision(),
-        state.lease(primaryEpoch.primary()).map(LeaseTerms::length),
-        state.lease(primaryEpoch.primary()).flatMap(LeaseTerms::watchdog),
+        state.findRequiredLease(primaryEpoch.primary()).map(LeaseTerms::length),
+        state.findRequiredLease(primaryEpoch.primary()).flatMap(LeaseTerms::watchdog),
         state.policy().isolationLimitInForce(),
         state.policy().remoteApply(),
-        TimelineNumbers.skippedBy(state, primaryEpoch),
-        state.isLeased(primaryEpoch.primary()) ? nodesToAsk(state) : List.of());
+        TimelineNumbers.listSkippedBy(state, primaryEpoch),
+        state.isLeased(primaryEpoch.primary()) ? listNodesToAsk(state) : List.of());
   }
 
-  /** Leaves no node out, because {@link ClusterState#isAskedBy} relies on that. */
-  private static List<NodeToAsk> nodesToAsk(ClusterState state) {
+  /** Leaves no node out, because {@link ClusterState#isInFollowerCheckOf} relies on that. */
+  private static List<NodeToAsk> listNodesToAsk(ClusterState state) {
     return state.nodes().byId().entrySet().stream()
         .map(e ->
             new NodeToAsk(
@@ -517,7 +525,7 @@ public final class NodeGoals {
         .toList();
   }
 
-  private static Goal beStandby(ClusterView view, SyncStandbyGrant grant) {
+  private static Goal buildStandbyGoal(ClusterView view, SyncStandbyGrant grant) {
     ClusterState state = view.state();
     Upstreams upstreams = new Upstreams(view);
     if (upstreams.awaitsUpstream(grant.node())) {
@@ -526,13 +534,13 @@ public final class NodeGoals {
     String primary = replicationAddress(state, state.primaryEpochs().getLast());
     Optional<String> standby =
         upstreams
-            .of(grant.node())
+            .chooseFor(grant.node())
             .flatMap(state.nodes()::find)
             .map(n -> n.settings().replicationAddress());
     return new Goal.BeStandby(
         standby.orElse(primary),
         grant,
-        followLimit(state).orElseThrow(),
+        computeFollowLimit(state).orElseThrow(),
         standby.map(_ -> primary),
         DelayedStandbys.isNeededForCommits(view, grant.node()));
   }
@@ -548,7 +556,7 @@ public final class NodeGoals {
    * <p>Without this exception, a standby that lost its connection before CONFIRM could not come
    * back to acknowledge the epoch marker, for which CONFIRM waits.
    */
-  static Optional<MaxWalEndToFollow> followLimit(ClusterState state) {
+  static Optional<MaxWalEndToFollow> computeFollowLimit(ClusterState state) {
     return state
         .primaryEpoch()
         .map(primaryEpoch ->
@@ -557,7 +565,7 @@ public final class NodeGoals {
                 ? new MaxWalEndToFollow(
                     primaryEpoch
                         .lineage()
-                        .forkedAt(primaryEpoch.start().lsn(), primaryEpoch.timeline()),
+                        .forkAt(primaryEpoch.start().lsn(), primaryEpoch.timeline()),
                     Optional.empty())
                 : new MaxWalEndToFollow(primaryEpoch.lineage(), Optional.empty()));
   }

@@ -18,33 +18,33 @@ import java.util.Optional;
 public record ObservedNodes(ClusterView view) {
 
   /** Returns the primary; in an observed cluster, empty unless exactly one runs. */
-  public Optional<NodeId> primary() {
+  public Optional<NodeId> findPrimary() {
     if (!view.state().isObserved()) {
       return view.state().primary();
     }
-    List<NodeId> running = view.nodesRunningAsPrimary();
+    List<NodeId> running = view.listNodesRunningAsPrimary();
     return running.size() == 1 ? Optional.of(running.getFirst()) : Optional.empty();
   }
 
-  public Optional<Primary> primaryServer() {
-    return primary()
-        .flatMap(view::report)
+  public Optional<Primary> findPrimaryServer() {
+    return findPrimary()
+        .flatMap(view::findFreshReport)
         .map(AgentReport::server)
         .filter(Primary.class::isInstance)
         .map(Primary.class::cast);
   }
 
-  Role role(NodeId id) {
-    if (view.nodesRunningAsPrimary().contains(id)) {
+  Role determineRole(NodeId id) {
+    if (view.listNodesRunningAsPrimary().contains(id)) {
       return Role.PRIMARY;
     }
-    return view.runningStandby(id).isPresent() || primary().isPresent()
+    return view.runningStandby(id).isPresent() || findPrimary().isPresent()
         ? Role.STANDBY
         : Role.UNKNOWN;
   }
 
   State stateOfPrimary(NodeId id) {
-    return primary().equals(Optional.of(id)) ? State.RUNNING : State.UNEXPECTED_PRIMARY;
+    return findPrimary().equals(Optional.of(id)) ? State.RUNNING : State.UNEXPECTED_PRIMARY;
   }
 
   State stateOfStandby(NodeId id, Standby standby) {
@@ -56,10 +56,10 @@ public record ObservedNodes(ClusterView view) {
     }
     if (!standby.receiving()
         || standby.lacksWal()
-        || primaryServer().filter(p -> !p.lineage().contains(standby.end())).isPresent()) {
+        || findPrimaryServer().filter(p -> !p.lineage().contains(standby.end())).isPresent()) {
       return State.CONNECTING;
     }
-    return walsender(standby).filter(sender -> !sender.streaming()).isPresent()
+    return findWalsender(standby).filter(sender -> !sender.streaming()).isPresent()
         ? State.CATCHING_UP
         : State.STREAMING;
   }
@@ -67,16 +67,16 @@ public record ObservedNodes(ClusterView view) {
   /**
    * A standby that the primary does not see, such as a cascading one, is judged by its own report.
    */
-  Optional<Lag> lag(NodeId id) {
+  Optional<Lag> computeLag(NodeId id) {
     return view.runningStandby(id)
         .filter(_ -> !hasOtherDatabase(id))
         .flatMap(standby ->
-            primaryServer()
+            findPrimaryServer()
                 .filter(primary -> primary.lineage().contains(standby.end()))
                 .map(primary ->
-                    Lag.behind(
+                    Lag.measure(
                         primary.flushed(),
-                        walsender(standby)
+                        findWalsender(standby)
                             .orElseGet(() ->
                                 new Walsender(
                                     "",
@@ -89,13 +89,13 @@ public record ObservedNodes(ClusterView view) {
   /**
    * Standbys that were made by hand often have the same name. Then their positions tell them apart.
    */
-  private Optional<Walsender> walsender(Standby standby) {
+  private Optional<Walsender> findWalsender(Standby standby) {
     return standby
         .upstream()
         .filter(source -> standby.receiving() && !isStandbyAt(source.address()))
         .flatMap(source ->
-            primaryServer().stream()
-                .flatMap(primary -> primary.walsenders(source.applicationName()))
+            findPrimaryServer().stream()
+                .flatMap(primary -> primary.findWalsenders(source.applicationName()))
                 .filter(sender -> !sender.replayed().equals(Lsn.ZERO))
                 .min(
                     Comparator.comparingLong(sender ->
@@ -104,16 +104,16 @@ public record ObservedNodes(ClusterView view) {
 
   private boolean isStandbyAt(String address) {
     return view.state().nodes().ids().stream()
-        .flatMap(id -> view.report(id).stream())
+        .flatMap(id -> view.findFreshReport(id).stream())
         .anyMatch(r ->
             r.server() instanceof Standby && r.settings().replicationAddress().equals(address));
   }
 
   private boolean hasOtherDatabase(NodeId id) {
-    return primary()
-        .flatMap(view::report)
+    return findPrimary()
+        .flatMap(view::findFreshReport)
         .flatMap(primary ->
-            view.report(id)
+            view.findFreshReport(id)
                 .filter(own -> !own.facts().systemId().equals(primary.facts().systemId())))
         .isPresent();
   }

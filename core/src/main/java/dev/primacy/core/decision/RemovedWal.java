@@ -24,13 +24,13 @@ public final class RemovedWal {
     Optional<ObservedServer.Primary> primary =
         view.runningPrimary().filter(_ -> view.state().primary().filter(id::equals).isEmpty());
     return primary.isPresent()
-        && view.report(id)
+        && view.findFreshReport(id)
             .filter(r -> r.hasPromised(view.state()))
             .flatMap(r ->
                 r.server() instanceof ObservedServer.Standby s ? Optional.of(s) : Optional.empty())
-            .filter(s -> (s.lacksWal() && !s.cascades()) || (s.isDetached() && s.settled()))
+            .filter(s -> (s.lacksWal() && !s.isCascading()) || (s.isDetached() && s.settled()))
             .filter(s -> s.end().lsn().isBefore(primary.get().oldestWal()))
-            .filter(s -> NodeAdmission.isOnHistory(view, s))
+            .filter(s -> NodeProvisioning.isOnHistory(view, s))
             .filter(_ -> !isSentWal(view, id, primary.get()))
             .isPresent();
   }
@@ -44,7 +44,7 @@ public final class RemovedWal {
         .nodes()
         .find(id)
         .flatMap(Node::grant)
-        .flatMap(grant -> primary.walsender(grant.applicationName()))
+        .flatMap(grant -> primary.findWalsender(grant.applicationName()))
         .filter(w -> !w.flushed().equals(Lsn.ZERO))
         .isPresent();
   }

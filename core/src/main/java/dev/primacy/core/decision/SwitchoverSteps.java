@@ -38,12 +38,14 @@ public final class SwitchoverSteps {
    */
   static Decision prepare(ClusterView view, PreparingSwitchover switchover) {
     NodeId target = switchover.request().to();
-    Optional<OperationProblem> firstProblem = SwitchoverPreflight.firstProblem(view, target);
+    Optional<OperationProblem> firstProblem = SwitchoverPreflight.findFirstProblem(view, target);
     if (firstProblem.isPresent()) {
       // Clients notice nothing of this wait, so a target that runs gets as long as the checkpoint.
       boolean runs =
-          view.lateReport(target).filter(r -> ClusterView.isRunning(r.server())).isPresent();
-      return view.operationLasts(runs ? preparation(view) : view.times().stuck())
+          view.findReportEvenIfLate(target)
+              .filter(r -> ClusterView.isRunning(r.server()))
+              .isPresent();
+      return view.hasOperationLasted(runs ? preparationTimeout(view) : view.times().stuck())
           ? new Commit(new ReplicatedCommand.CancelSwitchover(firstProblem.get()))
           : new Hold(NoActionReason.WAITING_FOR_TARGET);
     }
@@ -52,24 +54,24 @@ public final class SwitchoverSteps {
     if (written) {
       return awaitPoolers(view, switchover);
     }
-    return view.operationLasts(preparation(view))
+    return view.hasOperationLasted(preparationTimeout(view))
         ? new Commit(
             new ReplicatedCommand.CancelSwitchover(OperationProblem.of(Kind.CHECKPOINT_TOO_SLOW)))
         : new Hold(NoActionReason.WAITING_FOR_CHECKPOINT);
   }
 
-  private static Duration preparation(ClusterView view) {
+  private static Duration preparationTimeout(ClusterView view) {
     return view.times().patience().multipliedBy(2);
   }
 
   /** The poolers pause last, so that their clients do not wait for the checkpoint. */
   public static Decision awaitPoolers(ClusterView view, PreparingSwitchover switchover) {
     boolean failed = view.poolers().anyFailedFor() == switchover.index();
-    if (view.poolers().allPausedFor() >= switchover.index()
+    if (view.poolers().allHeldFor() >= switchover.index()
         || (failed && switchover.request().isForShutdown())) {
       return new Commit(new ReplicatedCommand.StopPrimary(view.nextEpoch()));
     }
-    return failed || view.operationLasts(preparation(view).plus(view.times().stuck()))
+    return failed || view.hasOperationLasted(preparationTimeout(view).plus(view.times().stuck()))
         ? new Commit(
             new ReplicatedCommand.CancelSwitchover(OperationProblem.of(Kind.POOLER_NOT_PAUSED)))
         : new Hold(NoActionReason.WAITING_FOR_POOLERS);
@@ -79,7 +81,7 @@ public final class SwitchoverSteps {
     NodeId from = switchover.request().from();
     NodeId to = switchover.request().to();
     Optional<AgentReport> old =
-        view.report(from).filter(r -> r.obeys(view.state().epoch(), switchover.index()));
+        view.findFreshReport(from).filter(r -> r.obeys(view.state().epoch(), switchover.index()));
     // The last report counts even if it is not fresh: the agent of a slow host is often late.
     Optional<LocalFacts> facts = view.observations(from).report().map(h -> h.report().facts());
     Duration limit = view.times().stuck();
@@ -87,12 +89,12 @@ public final class SwitchoverSteps {
       return new Hold(NoActionReason.WAITING_FOR_PRIMARY_TO_STOP); // its agent ends a hanging stop
     }
     int took = facts.flatMap(LocalFacts::shutdown).map(LocalFacts.Shutdown::seconds).orElse(0);
-    boolean late = view.operationLasts(limit.plusSeconds(took));
+    boolean late = view.hasOperationLasted(limit.plusSeconds(took));
     String heldUpBy = facts.map(LocalFacts::stopHeldUpBy).orElse("");
     if (old.isPresent()
         && old.get().server() instanceof ObservedServer.Down(boolean attached, var end)
         && !attached) {
-      return stopped(view, switchover, end, late, heldUpBy);
+      return decideAfterStop(view, switchover, end, late, heldUpBy);
     }
     if (isGone(view, from)) {
       return beginEpochPreferring(to, Kind.PRIMARY_AGENT_SILENT, heldUpBy);
@@ -105,7 +107,7 @@ public final class SwitchoverSteps {
         : new Hold(NoActionReason.WAITING_FOR_PRIMARY_TO_STOP);
   }
 
-  private static Decision stopped(
+  private static Decision decideAfterStop(
       ClusterView view,
       StoppingPrimary switchover,
       Optional<Position> end,
@@ -127,7 +129,7 @@ public final class SwitchoverSteps {
 
   private static boolean hasFlushed(ClusterView view, NodeId target, Position end) {
     PrimaryEpoch primaryEpoch = view.state().primaryEpochs().getLast();
-    return view.report(target)
+    return view.findFreshReport(target)
         .filter(r ->
             r.server() instanceof ObservedServer.Standby s
                 && s.end().timeline().equals(primaryEpoch.timeline())
@@ -136,9 +138,9 @@ public final class SwitchoverSteps {
   }
 
   private static boolean isGone(ClusterView view, NodeId node) {
-    return view.lateReport(node).isEmpty()
+    return view.findReportEvenIfLate(node).isEmpty()
         && view.observations(node).isSilentFor(view.now(), view.times().grace())
-        && view.operationLasts(view.times().grace());
+        && view.hasOperationLasted(view.times().grace());
   }
 
   private static Decision beginEpochPreferring(NodeId preferred, Kind problem, String heldUpBy) {

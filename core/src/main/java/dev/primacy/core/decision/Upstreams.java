@@ -29,13 +29,13 @@ public record Upstreams(ClusterView view) {
   private static final int MAX_DOUBLINGS = 6;
 
   /** Returns the standby that the node is to stream from; empty for the primary. */
-  Optional<NodeId> of(NodeId id) {
-    List<NodeId> choices = view.state().upstreamTags().choices(id);
+  Optional<NodeId> chooseFor(NodeId id) {
+    List<NodeId> choices = view.state().upstreamTags().listPossibleUpstreams(id);
     if (choices.isEmpty() || isNeededForCommits(id)) {
       return Optional.empty();
     }
-    Optional<Upstream> ordered = ordered(id);
-    Optional<NodeId> present = ordered.flatMap(this::standbyAt).filter(choices::contains);
+    Optional<Upstream> ordered = findOrderedUpstream(id);
+    Optional<NodeId> present = ordered.flatMap(this::findStandbyAt).filter(choices::contains);
     if (present.isEmpty() && ordered.filter(upstream -> !upstream.isStandby()).isEmpty()) {
       return choices.stream().filter(upstream -> mayFollow(id, upstream)).findFirst();
     }
@@ -54,24 +54,25 @@ public record Upstreams(ClusterView view) {
    * upstream is attached at the same time, and a whole site would otherwise connect to the primary.
    */
   boolean awaitsUpstream(NodeId id) {
-    return !view.operationLasts(view.times().grace())
-        && ordered(id).isEmpty()
-        && view.state().upstreamTags().choices(id).stream()
+    return !view.hasOperationLasted(view.times().grace())
+        && findOrderedUpstream(id).isEmpty()
+        && view.state().upstreamTags().listPossibleUpstreams(id).stream()
             .anyMatch(upstream -> view.runningStandby(upstream).isPresent())
         && !isNeededForCommits(id)
-        && of(id).isEmpty();
+        && chooseFor(id).isEmpty();
   }
 
   /** Whether commits may wait for the node, or would wait in vain without it. */
   public boolean isNeededForCommits(NodeId id) {
     PrimaryEpoch last = view.state().primaryEpochs().getLast();
-    if (last.rules().stream().anyMatch(logged -> logged.rule().names(id))) {
+    if (last.rules().stream().anyMatch(logged -> logged.rule().includes(id))) {
       return true;
     }
     int required = view.state().policy().required();
     boolean waits =
-        isShortFor(view.times().stuck())
-            || (isShortFor(view.times().drop()) && firstStandIns(last).contains(id));
+        lacksSyncStandbysFor(view.times().stuck())
+            || (lacksSyncStandbysFor(view.times().drop())
+                && chooseFirstStandIns(last).contains(id));
     ZonePromise zones = new ZonePromise(view.state());
     boolean inRightZone = zones.allows(last.primary(), id);
     boolean weakened =
@@ -80,21 +81,23 @@ public record Upstreams(ClusterView view) {
     return view.canAcknowledge(id)
         && (inRightZone || zones.mayFallBack())
         && (waits
-            || (inRightZone && view.operationLasts(view.times().stuck()) && usable(last) < required)
+            || (inRightZone
+                && view.hasOperationLasted(view.times().stuck())
+                && countUsableStandbys(last) < required)
             || (weakened
-                && view.operationLasts(view.times().grace())
-                && untagged(last.primary()) < required));
+                && view.hasOperationLasted(view.times().grace())
+                && countUntaggedStandbys(last.primary()) < required));
   }
 
-  private boolean isShortFor(Duration time) {
+  private boolean lacksSyncStandbysFor(Duration time) {
     return view.shortSince().filter(at -> view.now().since(at).compareTo(time) >= 0).isPresent();
   }
 
   /** Returns the W nodes that try first, so that a short fault does not move a whole site. */
-  private List<NodeId> firstStandIns(PrimaryEpoch last) {
+  private List<NodeId> chooseFirstStandIns(PrimaryEpoch last) {
     ZonePromise zones = new ZonePromise(view.state());
     return view.state().nodes().ids().stream()
-        .filter(id -> view.state().hasUpstreamTag(id) && !last.newestRule().rule().names(id))
+        .filter(id -> view.state().hasUpstreamTag(id) && !last.newestRule().rule().includes(id))
         .filter(id -> view.canAcknowledge(id))
         .filter(id -> view.runningStandby(id).isPresent() && !isUnfit(id))
         .sorted(Comparator.comparing(id -> !zones.allows(last.primary(), id)))
@@ -106,21 +109,22 @@ public record Upstreams(ClusterView view) {
    * Counts the standbys that a rule could keep without a further stand-in. One whose agent is dead
    * still acknowledges commits, but is no evidence in a failover.
    */
-  private long usable(PrimaryEpoch last) {
+  private long countUsableStandbys(PrimaryEpoch last) {
     return new ZonePromise(view.state())
-        .allowed(last.primary(), view.state().nodes().ids()).stream()
+        .filterAllowed(last.primary(), view.state().nodes().ids()).stream()
             .filter(id -> !id.equals(last.primary()))
-            .filter(id -> !view.state().hasUpstreamTag(id) || last.newestRule().rule().names(id))
+            .filter(id -> !view.state().hasUpstreamTag(id) || last.newestRule().rule().includes(id))
             .filter(id -> view.canAcknowledge(id))
             .filter(id -> !view.observations(id).isSilentFor(view.now(), view.times().stuck()))
             .count();
   }
 
   /** Counts the running standbys that may enter a rule, and follow no other standby. */
-  private long untagged(NodeId primary) {
+  private long countUntaggedStandbys(NodeId primary) {
     return new ZonePromise(view.state())
-        .allowed(primary, view.state().nodes().ids()).stream()
-            .filter(id -> !view.state().hasUpstreamTag(id) && !view.state().pauses().names(id))
+        .filterAllowed(primary, view.state().nodes().ids()).stream()
+            .filter(
+                id -> !view.state().hasUpstreamTag(id) && !view.state().pauses().isNodePaused(id))
             .filter(id -> view.canAcknowledge(id) && isAttached(id))
             .count();
   }
@@ -128,7 +132,7 @@ public record Upstreams(ClusterView view) {
   /**
    * Returns the standby that has this address; empty for the primary, or a server without agent.
    */
-  public Optional<NodeId> standbyAt(Upstream upstream) {
+  public Optional<NodeId> findStandbyAt(Upstream upstream) {
     return view.state().nodes().byId().entrySet().stream()
         .filter(e -> upstream.isStandby())
         .filter(e -> e.getValue().settings().replicationAddress().equals(upstream.address()))
@@ -137,8 +141,8 @@ public record Upstreams(ClusterView view) {
   }
 
   /** Returns what the node was told under its present grant, and so in this epoch. */
-  private Optional<Upstream> ordered(NodeId id) {
-    return view.report(id)
+  private Optional<Upstream> findOrderedUpstream(NodeId id) {
+    return view.findFreshReport(id)
         .flatMap(report ->
             report.memory().goal() instanceof Goal.BeStandby goal
                     && view.state().nodes().grantOf(id).equals(Optional.of(goal.grant()))
@@ -148,8 +152,8 @@ public record Upstreams(ClusterView view) {
 
   /** Each epoch has new grants, and an agent checks its history before it uses one. */
   private boolean isAttached(NodeId id) {
-    return ordered(id).isPresent()
-        && view.runningStandby(id).flatMap(Standby::upstream).equals(ordered(id));
+    return findOrderedUpstream(id).isPresent()
+        && view.runningStandby(id).flatMap(Standby::upstream).equals(findOrderedUpstream(id));
   }
 
   /**
@@ -171,13 +175,13 @@ public record Upstreams(ClusterView view) {
   /** Whether the upstream is known to send nothing, or may send WAL of another history. */
   private boolean isUnfit(NodeId upstream) {
     ClusterState state = view.state();
-    return state.pauses().names(upstream)
+    return state.pauses().isNodePaused(upstream)
         || state.nodes().find(upstream).flatMap(Node::rebuild).isPresent()
         || view.observations(upstream).isRestored()
-        || view.report(upstream)
+        || view.findFreshReport(upstream)
             .filter(report ->
                 switch (report.server()) {
-                  case Standby standby -> !NodeAdmission.isOnHistory(view, standby);
+                  case Standby standby -> !NodeProvisioning.isOnHistory(view, standby);
                   case ObservedServer.Unresponsive _ -> false;
                   case ObservedServer.Primary _,
                       ObservedServer.Down _,
@@ -190,7 +194,8 @@ public record Upstreams(ClusterView view) {
 
   /** A silent agent alone is no failure: its server may send WAL as before. */
   private boolean hasFailed(NodeId upstream, NodeId follower) {
-    Duration limit = view.report(upstream).isEmpty() ? view.times().grace() : view.times().stuck();
+    Duration limit =
+        view.findFreshReport(upstream).isEmpty() ? view.times().grace() : view.times().stuck();
     return isUnfit(upstream) || view.progress(follower).isStalledFor(limit);
   }
 

@@ -44,26 +44,27 @@ public record ClientRule(List<String> words) {
         FIELD.matcher(line.replaceAll(",\\s+", ",")).results().map(r -> r.group()).toList());
   }
 
-  public Optional<Mistake> mistake() {
+  public Optional<Mistake> findMistake() {
     if (words.isEmpty() || !TYPES.contains(words.getFirst())) {
-      return mistake("is not a line for pg_hba.conf", "begin it with host or hostssl");
+      return buildMistake("is not a line for pg_hba.conf", "begin it with host or hostssl");
     }
     int method = methodIndex();
     if (words.size() <= method) {
-      return mistake(
+      return buildMistake(
           "is too short for pg_hba.conf",
           words.getFirst().equals(LOCAL)
               ? "write: local DATABASE USER METHOD"
               : "write: host DATABASE USER ADDRESS METHOD");
     }
     if (words.get(method).equals("trust")) {
-      return mistake("allows logins without a password", "write scram-sha-256 instead of trust");
+      return buildMistake(
+          "allows logins without a password", "write scram-sha-256 instead of trust");
     }
     return METHODS.contains(words.get(method))
         ? Optional.empty()
-        : mistake(
+        : buildMistake(
             "has '%s' where the login method belongs".formatted(words.get(method)),
-            SpellingSuggestion.closest(words.get(method), METHODS)
+            SpellingSuggestion.findClosest(words.get(method), METHODS)
                 .map(close -> "did you mean " + close + "?")
                 .orElse("write scram-sha-256 there"));
   }
@@ -79,7 +80,7 @@ public record ClientRule(List<String> words) {
     return hasMask ? ADDRESS + 2 : ADDRESS + 1;
   }
 
-  private static Optional<Mistake> mistake(String what, String fix) {
+  private static Optional<Mistake> buildMistake(String what, String fix) {
     return Optional.of(new Mistake(what, fix));
   }
 }

@@ -26,17 +26,17 @@ public record ConfigurationDiff(ClusterConfiguration before, ClusterConfiguratio
   private static final Pattern LOGIN_OPTIONS = Pattern.compile("([=#]).*");
 
   /** The old values after "- " and the new ones after "+ ", each with its key. */
-  public List<String> lines() {
+  public List<String> formatLines() {
     return describe((_, value) -> value.isEmpty() ? "''" : value);
   }
 
   /** The same in one line and without anything that may be a password, for logs and the history. */
-  public String summary() {
-    return String.join("; ", describe(ConfigurationDiff::withoutSecret));
+  public String summarize() {
+    return String.join("; ", describe(ConfigurationDiff::redactSecret));
   }
 
   /** Returns the value of a key without anything that may be a password. */
-  public static String withoutSecret(String key, String value) {
+  public static String redactSecret(String key, String value) {
     if (key.equals(HBA)) {
       return LOGIN_OPTIONS.matcher(value).replaceFirst("$1" + HIDDEN);
     }
@@ -91,7 +91,7 @@ public record ConfigurationDiff(ClusterConfiguration before, ClusterConfiguratio
   }
 
   /** What an operator must confirm, in a cluster of so many standbys. */
-  public List<String> warnings(int standbys) {
+  public List<String> listWarnings(int standbys) {
     Policy from = before.policy();
     Policy to = after.policy();
     List<String> warnings = new ArrayList<>();
@@ -106,9 +106,9 @@ public record ConfigurationDiff(ClusterConfiguration before, ClusterConfiguratio
       warnings.add(
           "this weakens durability: commits no longer wait for another zone, so they can be lost with the primary's zone");
     }
-    Optional<Duration> earlier = from.fallbackInForce().waitWith(standbys);
+    Optional<Duration> earlier = from.fallbackInForce().computeDelayFor(standbys);
     to.fallbackInForce()
-        .waitWith(standbys)
+        .computeDelayFor(standbys)
         .filter(
             wait -> to.required() > 0 && earlier.map(old -> wait.compareTo(old) < 0).orElse(true))
         .ifPresent(wait ->

@@ -100,69 +100,74 @@ public final class ConfigurationDocument {
     put(CLONE_MAX_RATE, cloning.maxRate().map(Units::formatSize).orElse("unlimited"));
   }
 
-  private BackupSettings backup() {
+  private BackupSettings toBackupSettings() {
     return new BackupSettings(
         get(RESTORE_COMMAND).stream().findFirst(),
-        Units.parseTime(text(MAX_ARCHIVE_DELAY)).orElseThrow(),
+        Units.parseTime(getText(MAX_ARCHIVE_DELAY)).orElseThrow(),
         get(VERIFY_COMMAND).stream().findFirst(),
-        Units.parseTime(text(MAX_VERIFY_AGE)),
+        Units.parseTime(getText(MAX_VERIFY_AGE)),
         get(HISTORY_COPIED_UP_TO).stream().mapToInt(Integer::parseInt).findFirst().orElse(0));
   }
 
-  private CloneSettings cloning() {
+  private CloneSettings toCloneSettings() {
     return new CloneSettings(
         get(CLONE_COMMAND).stream().findFirst(),
-        text(CLONE_FROM).equals("standby"),
-        Units.parseSize(text(CLONE_MAX_RATE)));
+        getText(CLONE_FROM).equals("standby"),
+        Units.parseSize(getText(CLONE_MAX_RATE)));
   }
 
-  Policy policy() {
-    Duration delay = Units.parseTime(text(DELAY)).orElseThrow();
-    int required = Integer.parseInt(text(STANDBYS));
+  Policy toPolicy() {
+    Duration delay = Units.parseTime(getText(DELAY)).orElseThrow();
+    int required = Integer.parseInt(getText(STANDBYS));
     LossPolicy loss =
         new LossPolicy(
-            Units.parseSize(text(MAX_DATA_LOSS)),
-            Units.parseSize(text(MAX_LAG_LAST_SEEN)),
-            LossPolicy.Fence.valueOf(text(FENCE).toUpperCase(Locale.ROOT)));
+            Units.parseSize(getText(MAX_DATA_LOSS)),
+            Units.parseSize(getText(MAX_LAG_LAST_SEEN)),
+            LossPolicy.Fence.valueOf(getText(FENCE).toUpperCase(Locale.ROOT)));
     return new Policy(
         required,
-        fallback(),
+        toFallbackPolicy(),
         loss,
         Policy.Times.forDelay(delay),
-        loss.inForceWith(required).leaseFor(delay),
-        new Policy.Budget(Integer.parseInt(text(MAX_IN_A_ROW)), Policy.Budget.DEFAULT.calm()),
-        Units.parseTime(text(ISOLATION_LIMIT)),
-        Boolean.parseBoolean(text(REMOTE_APPLY)),
-        Boolean.parseBoolean(text(OTHER_ZONE)));
+        loss.withDefaultLimit(required).leaseFor(delay),
+        new Policy.Budget(Integer.parseInt(getText(MAX_IN_A_ROW)), Policy.Budget.DEFAULT.calm()),
+        Units.parseTime(getText(ISOLATION_LIMIT)),
+        Boolean.parseBoolean(getText(REMOTE_APPLY)),
+        Boolean.parseBoolean(getText(OTHER_ZONE)));
   }
 
-  private AsyncFallbackPolicy fallback() {
-    return Units.parseTime(text(FALLBACK))
+  private AsyncFallbackPolicy toFallbackPolicy() {
+    return Units.parseTime(getText(FALLBACK))
         .<AsyncFallbackPolicy>map(AsyncFallbackPolicy.After::new)
         .orElse(
-            text(FALLBACK).equals("auto")
+            getText(FALLBACK).equals("auto")
                 ? new AsyncFallbackPolicy.BySize()
                 : new AsyncFallbackPolicy.Never());
   }
 
-  PostgresConfiguration postgres() {
-    SortedMap<String, String> initdb = section(INITDB);
+  PostgresConfiguration toPostgresConfiguration() {
+    SortedMap<String, String> initdb = getSection(INITDB);
     // Otherwise a default that is written out would count as a change.
     INITDB_DEFAULTS.forEach(option -> initdb.remove(option.getKey(), option.getValue()));
     return new PostgresConfiguration(
-        section(PARAMETERS), get(HBA), get(IDENT), initdb, backup(), cloning());
+        getSection(PARAMETERS),
+        get(HBA),
+        get(IDENT),
+        initdb,
+        toBackupSettings(),
+        toCloneSettings());
   }
 
-  private SortedMap<String, String> section(String prefix) {
+  private SortedMap<String, String> getSection(String prefix) {
     SortedMap<String, String> byName = new TreeMap<>();
     keys().stream()
         .filter(key -> key.startsWith(prefix))
-        .forEach(key -> byName.put(key.substring(prefix.length()), text(key)));
+        .forEach(key -> byName.put(key.substring(prefix.length()), getText(key)));
     return byName;
   }
 
   /** All keys that have a value, also a default one, in the order in which they are shown. */
-  public List<Setting> settings() {
+  public List<Setting> listSettings() {
     return keys().stream().map(key -> new Setting(key, get(key), "")).toList();
   }
 
@@ -174,12 +179,12 @@ public final class ConfigurationDocument {
     return values.getOrDefault(key, List.of());
   }
 
-  String text(String key) {
+  String getText(String key) {
     return String.join("\n", get(key));
   }
 
-  int bytes() {
-    return keys().stream().mapToInt(key -> (key + text(key)).getBytes(UTF_8).length).sum();
+  int sizeInBytes() {
+    return keys().stream().mapToInt(key -> (key + getText(key)).getBytes(UTF_8).length).sum();
   }
 
   private void put(String key, String value) {

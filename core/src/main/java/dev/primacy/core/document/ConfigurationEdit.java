@@ -59,29 +59,30 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
     document.reset(key -> replacesAll && !(hasDatabase && key.startsWith(INITDB)));
     unsetKeys(document, problems);
     setKeys(document, problems);
-    zoneProblem(document).ifPresent(problems::add);
-    Optional<String> tooLarge = sizeProblem(document);
+    findZoneProblem(document).ifPresent(problems::add);
+    Optional<String> tooLarge = findSizeProblem(document);
     tooLarge.ifPresent(problems::add);
     if (hasDatabase) {
-      problems.addAll(initdbProblems(new ConfigurationDocument(current), document));
+      problems.addAll(findInitdbProblems(new ConfigurationDocument(current), document));
     }
     return problems.isEmpty()
-        ? new Result.Valid(current.changedTo(document.policy(), document.postgres()))
+        ? new Result.Valid(
+            current.withNextVersion(document.toPolicy(), document.toPostgresConfiguration()))
         : new Result.Invalid(
             List.copyOf(problems),
             tooLarge.isPresent()
                 ? current
-                : current.changedTo(current.policy(), document.postgres()));
+                : current.withNextVersion(current.policy(), document.toPostgresConfiguration()));
   }
 
   /** Returns a message about a key, with its file and line if this edit has them. */
-  private String problem(String key, String what) {
-    return written(key).orElse(Setting.of(key)).problem(what);
+  private String formatProblem(String key, String what) {
+    return findSetting(key).orElse(Setting.of(key)).formatProblem(what);
   }
 
   /** Returns the managers' and the nodes' messages as one list, in the order of the file. */
   public List<String> mergeProblems(List<String> ofManagers, List<String> ofNodes) {
-    return Stream.concat(ofManagers.stream(), ofNodes.stream().map(this::withPlace))
+    return Stream.concat(ofManagers.stream(), ofNodes.stream().map(this::prefixLocation))
         .sorted(Comparator.comparingInt(this::findPosition))
         .toList();
   }
@@ -94,7 +95,7 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
   /**
    * Puts the file and line before a message of a node, if it names a parameter or quotes a line.
    */
-  private String withPlace(String message) {
+  private String prefixLocation(String message) {
     return set.stream()
         .filter(setting -> !setting.place().isEmpty() && isAbout(message, setting))
         .findFirst()
@@ -108,7 +109,7 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
         : message.contains(setting.key() + ":");
   }
 
-  private Optional<Setting> written(String key) {
+  private Optional<Setting> findSetting(String key) {
     return set.stream().filter(setting -> setting.key().equals(key)).findFirst();
   }
 
@@ -119,7 +120,7 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
       } else if (ConfigurationKeys.typeOf(key).isPresent()) {
         document.reset(key::equals);
       } else {
-        problems.add(problem(key, ConfigurationKeys.whyUnknown(key)));
+        problems.add(formatProblem(key, ConfigurationKeys.explainUnknownKey(key)));
       }
     }
   }
@@ -127,31 +128,31 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
   private void setKeys(ConfigurationDocument document, List<String> problems) {
     SortedMap<String, List<String>> taken = new TreeMap<>();
     for (Setting setting : set) {
-      Optional<String> mistake = mistake(setting, taken.containsKey(setting.key()));
+      Optional<String> mistake = findMistake(setting, taken.containsKey(setting.key()));
       if (mistake.isPresent()) {
-        problems.add(setting.problem(mistake.get()));
+        problems.add(setting.formatProblem(mistake.get()));
       } else {
-        taken.computeIfAbsent(setting.key(), _ -> new ArrayList<>()).addAll(normalized(setting));
+        taken.computeIfAbsent(setting.key(), _ -> new ArrayList<>()).addAll(normalize(setting));
       }
     }
     taken.forEach(document::set);
   }
 
-  private static List<String> normalized(Setting setting) {
+  private static List<String> normalize(Setting setting) {
     ValueType type = ConfigurationKeys.typeOf(setting.key()).orElseThrow();
     return setting.values().stream()
         .flatMap(text -> type.normalizer().apply(text).stream())
         .toList();
   }
 
-  private static Optional<String> mistake(Setting setting, boolean isRepeated) {
+  private static Optional<String> findMistake(Setting setting, boolean isRepeated) {
     Optional<ValueType> type = ConfigurationKeys.typeOf(setting.key());
     if (setting.key().equals("parameters") && !setting.place().isEmpty()) {
       return Optional.of(
           "this line sets no parameter; write name = 'value' in pasted text, and otherwise NAME: VALUE");
     }
     if (type.isEmpty()) {
-      return Optional.of(ConfigurationKeys.whyUnknown(setting.key()));
+      return Optional.of(ConfigurationKeys.explainUnknownKey(setting.key()));
     }
     if (setting.values().stream().anyMatch(UNPRINTABLE.asPredicate())) {
       return Optional.of("contains a line break or an unprintable character; remove it");
@@ -162,7 +163,7 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
     }
     if (ConfigurationKeys.hasLines(setting.key())) {
       return setting.values().stream()
-          .flatMap(line -> lineMistake(setting.key(), line).stream())
+          .flatMap(line -> findLineMistake(setting.key(), line).stream())
           .findFirst();
     }
     if (isRepeated || setting.values().size() > 1) {
@@ -171,16 +172,17 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
     if (setting.values().isEmpty()) {
       return Optional.of("has no value; remove the key, or write " + type.get().expected());
     }
-    return normalized(setting).isEmpty()
+    return normalize(setting).isEmpty()
         ? Optional.of(
             "'%s' is not valid; write %s"
                 .formatted(setting.values().getFirst(), type.get().expected()))
-        : ConfigurationKeys.harmOf(setting.key(), setting.values().getFirst().strip())
+        : ConfigurationKeys.describeHarm(setting.key(), setting.values().getFirst().strip())
             .or(() ->
-                ConfigurationKeys.missingPlaceholder(setting.key(), setting.values().getFirst()));
+                ConfigurationKeys.findMissingPlaceholder(
+                    setting.key(), setting.values().getFirst()));
   }
 
-  private static Optional<String> lineMistake(String key, String line) {
+  private static Optional<String> findLineMistake(String key, String line) {
     ClientRule rule = ClientRule.of(line);
     if (key.equals(ConfigurationKeys.IDENT)) {
       return rule.words().size() < 3
@@ -188,40 +190,41 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
           : Optional.empty();
     }
     // The history keeps this message, so the check must not quote a password.
-    String shown = ConfigurationDiff.withoutSecret(key, line);
-    return rule.mistake()
+    String shown = ConfigurationDiff.redactSecret(key, line);
+    return rule.findMistake()
         .map(m -> "'%s' %s; %s".formatted(shown, m.what().replaceFirst("=.*'", "=...'"), m.fix()));
   }
 
-  private Optional<String> zoneProblem(ConfigurationDocument document) {
-    return document.policy().otherZone() && document.policy().required() == 0
+  private Optional<String> findZoneProblem(ConfigurationDocument document) {
+    return document.toPolicy().otherZone() && document.toPolicy().required() == 0
         ? Optional.of(
-            problem(
-                written(STANDBYS).isPresent() ? STANDBYS : OTHER_ZONE,
+            formatProblem(
+                findSetting(STANDBYS).isPresent() ? STANDBYS : OTHER_ZONE,
                 "commits cannot wait for another zone and for no standby; set %s=false, or %s=1"
                     .formatted(OTHER_ZONE, STANDBYS)))
         : Optional.empty();
   }
 
-  private static Optional<String> sizeProblem(ConfigurationDocument document) {
-    return document.bytes() <= LARGEST_BYTES
+  private static Optional<String> findSizeProblem(ConfigurationDocument document) {
+    return document.sizeInBytes() <= LARGEST_BYTES
         ? Optional.empty()
         : Optional.of(
             "the configuration would have "
-                + document.bytes()
+                + document.sizeInBytes()
                 + " bytes, and the limit is "
                 + LARGEST_BYTES
                 + "; put long lists into the hosts' files");
   }
 
-  private List<String> initdbProblems(ConfigurationDocument before, ConfigurationDocument after) {
+  private List<String> findInitdbProblems(
+      ConfigurationDocument before, ConfigurationDocument after) {
     return ConfigurationKeys.names().stream()
         .filter(key -> key.startsWith(INITDB) && !before.get(key).equals(after.get(key)))
         .map(key ->
-            problem(
+            formatProblem(
                 key,
                 "cannot change, because the database exists already; "
-                    + (before.get(key).isEmpty() ? "leave it out" : "keep " + before.text(key))))
+                    + (before.get(key).isEmpty() ? "leave it out" : "keep " + before.getText(key))))
         .toList();
   }
 }

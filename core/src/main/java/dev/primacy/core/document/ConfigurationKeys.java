@@ -47,7 +47,7 @@ public final class ConfigurationKeys {
   private static final Duration DAY = Duration.ofDays(1);
   private static final Pattern PARAMETER =
       Pattern.compile("parameters(\\.[a-z_][a-z0-9_]{0,62}){1,4}");
-  private static final SequencedMap<String, ValueType> TYPES = types();
+  private static final SequencedMap<String, ValueType> TYPES = buildTypes();
 
   private static final List<Map.Entry<String, String>> OF_PATRONI =
       List.of(
@@ -66,42 +66,44 @@ public final class ConfigurationKeys {
 
   private ConfigurationKeys() {}
 
-  private static SequencedMap<String, ValueType> types() {
+  private static SequencedMap<String, ValueType> buildTypes() {
     SequencedMap<String, ValueType> types = new LinkedHashMap<>();
-    types.put(DELAY, ValueType.time(Policy.Times.SHORTEST_DELAY, Duration.ofHours(1)));
-    types.put(MAX_LAG_LAST_SEEN, ValueType.words("auto").or(ValueType.SIZE));
-    types.put(MAX_DATA_LOSS, ValueType.words("auto").or(ValueType.SIZE));
-    types.put(MAX_IN_A_ROW, ValueType.number(1, 1_000_000));
+    types.put(DELAY, ValueType.ofTime(Policy.Times.SHORTEST_DELAY, Duration.ofHours(1)));
+    types.put(MAX_LAG_LAST_SEEN, ValueType.ofWords("auto").or(ValueType.SIZE));
+    types.put(MAX_DATA_LOSS, ValueType.ofWords("auto").or(ValueType.SIZE));
+    types.put(MAX_IN_A_ROW, ValueType.ofNumber(1, 1_000_000));
     types.put(
         ISOLATION_LIMIT,
-        ValueType.words("never").or(ValueType.time(Policy.SHORTEST_ISOLATION_LIMIT, DAY)));
-    types.put(FENCE, ValueType.words("lease", "watchdog", "command"));
-    types.put(STANDBYS, ValueType.number(0, 100));
+        ValueType.ofWords("never").or(ValueType.ofTime(Policy.SHORTEST_ISOLATION_LIMIT, DAY)));
+    types.put(FENCE, ValueType.ofWords("lease", "watchdog", "command"));
+    types.put(STANDBYS, ValueType.ofNumber(0, 100));
     types.put(
-        FALLBACK, ValueType.words("auto", "never").or(ValueType.time(Duration.ofSeconds(1), DAY)));
+        FALLBACK,
+        ValueType.ofWords("auto", "never").or(ValueType.ofTime(Duration.ofSeconds(1), DAY)));
     types.put(REMOTE_APPLY, ValueType.SWITCH);
     types.put(OTHER_ZONE, ValueType.SWITCH);
     types.put(RESTORE_COMMAND, ValueType.TEXT);
-    types.put(MAX_ARCHIVE_DELAY, ValueType.time(Duration.ofSeconds(1), DAY));
+    types.put(MAX_ARCHIVE_DELAY, ValueType.ofTime(Duration.ofSeconds(1), DAY));
     types.put(VERIFY_COMMAND, ValueType.TEXT);
     types.put(
         MAX_VERIFY_AGE,
-        ValueType.words("never").or(ValueType.time(Duration.ofSeconds(1), Duration.ofDays(365))));
-    types.put(HISTORY_COPIED_UP_TO, ValueType.number(1, 1_000_000));
+        ValueType.ofWords("never")
+            .or(ValueType.ofTime(Duration.ofSeconds(1), Duration.ofDays(365))));
+    types.put(HISTORY_COPIED_UP_TO, ValueType.ofNumber(1, 1_000_000));
     types.put(CLONE_COMMAND, ValueType.TEXT);
-    types.put(CLONE_FROM, ValueType.words("primary", "standby"));
-    types.put(CLONE_MAX_RATE, ValueType.words("unlimited").or(ValueType.RATE));
+    types.put(CLONE_FROM, ValueType.ofWords("primary", "standby"));
+    types.put(CLONE_MAX_RATE, ValueType.ofWords("unlimited").or(ValueType.RATE));
     types.put(HBA, ValueType.TEXT);
     types.put(IDENT, ValueType.TEXT);
-    types.put(INITDB + "encoding", ValueType.name("UTF8"));
+    types.put(INITDB + "encoding", ValueType.ofName("UTF8"));
     for (String locale :
         List.of("locale", "lc_collate", "lc_ctype", "lc_monetary", "lc_numeric", "lc_time")) {
-      types.put(INITDB + locale, ValueType.name("en_US.UTF-8"));
+      types.put(INITDB + locale, ValueType.ofName("en_US.UTF-8"));
     }
-    types.put(INITDB + "locale_provider", ValueType.words("libc", "icu", "builtin"));
-    types.put(INITDB + "icu_locale", ValueType.name("en-US"));
-    types.put(INITDB + "builtin_locale", ValueType.name("C.UTF-8"));
-    types.put(INITDB + "text_search_config", ValueType.name("english"));
+    types.put(INITDB + "locale_provider", ValueType.ofWords("libc", "icu", "builtin"));
+    types.put(INITDB + "icu_locale", ValueType.ofName("en-US"));
+    types.put(INITDB + "builtin_locale", ValueType.ofName("C.UTF-8"));
+    types.put(INITDB + "text_search_config", ValueType.ofName("english"));
     types.put(INITDB + "wal_segsize", ValueType.WAL_SEGMENT);
     types.put(INITDB + "data_checksums", ValueType.SWITCH);
     return types;
@@ -128,7 +130,7 @@ public final class ConfigurationKeys {
   }
 
   /** Says what a command lacks. It may hold a password, so the message does not quote it. */
-  static Optional<String> missingPlaceholder(String key, String value) {
+  static Optional<String> findMissingPlaceholder(String key, String value) {
     String command = value.replace("%%", "");
     if (key.equals(RESTORE_COMMAND) && !(command.contains("%f") && command.contains("%p"))) {
       return Optional.of(
@@ -142,7 +144,7 @@ public final class ConfigurationKeys {
   }
 
   /** Says why all nodes together must not have a value that PostgreSQL accepts. */
-  static Optional<String> harmOf(String key, String value) {
+  static Optional<String> describeHarm(String key, String value) {
     if (value.matches("0+ *[a-z]*")) {
       return Optional.empty();
     }
@@ -182,7 +184,7 @@ public final class ConfigurationKeys {
   }
 
   /** Says what to write instead of a key that has no type. */
-  static String whyUnknown(String key) {
+  static String explainUnknownKey(String key) {
     if (SECTIONS.contains(key)) {
       return "is a section; write " + key + ".KEY=VALUE, or in a file KEY: VALUE below it";
     }
@@ -190,10 +192,12 @@ public final class ConfigurationKeys {
       return "is not a name of a parameter; these consist of letters, digits, _ and dots";
     }
     return "there is no such key; "
-        + meant(key).map(meant -> "did you mean " + meant + "?").orElseGet(() -> choices(key));
+        + guessIntendedKey(key)
+            .map(meant -> "did you mean " + meant + "?")
+            .orElseGet(() -> describeValidKeys(key));
   }
 
-  private static Optional<String> meant(String key) {
+  private static Optional<String> guessIntendedKey(String key) {
     if (key.contains("." + PARAMETERS)) {
       return Optional.of(key.substring(key.indexOf(PARAMETERS)));
     }
@@ -203,21 +207,21 @@ public final class ConfigurationKeys {
         .map(Map.Entry::getValue)
         .findFirst()
         .or(() -> names().stream().filter(name -> ("." + name).endsWith("." + last)).findFirst())
-        .or(() -> SpellingSuggestion.closest(key, names()))
+        .or(() -> SpellingSuggestion.findClosest(key, names()))
         .or(() ->
-            SpellingSuggestion.closest(section(key), List.of(PARAMETERS))
-                .map(meant -> meant + key.substring(section(key).length())));
+            SpellingSuggestion.findClosest(sectionOf(key), List.of(PARAMETERS))
+                .map(meant -> meant + key.substring(sectionOf(key).length())));
   }
 
-  private static String choices(String key) {
-    List<String> beside = names().stream().filter(name -> name.startsWith(section(key))).toList();
-    return section(key).isEmpty() || beside.isEmpty()
+  private static String describeValidKeys(String key) {
+    List<String> beside = names().stream().filter(name -> name.startsWith(sectionOf(key))).toList();
+    return sectionOf(key).isEmpty() || beside.isEmpty()
         ? "if it is a parameter of PostgreSQL, write " + PARAMETERS + key
         : "there are " + String.join(", ", beside);
   }
 
   /** The first part of a key with its dot; empty if it has only one part. */
-  private static String section(String key) {
+  private static String sectionOf(String key) {
     return key.substring(0, key.indexOf('.') + 1);
   }
 }

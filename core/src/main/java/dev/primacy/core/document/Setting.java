@@ -22,7 +22,7 @@ public record Setting(String key, List<String> values, String place) {
   }
 
   /** Returns a message that says where the mistake is. */
-  public String problem(String what) {
+  public String formatProblem(String what) {
     return (place.isEmpty() ? "" : place + ": ") + key + ": " + what;
   }
 }

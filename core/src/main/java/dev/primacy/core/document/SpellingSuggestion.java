@@ -12,16 +12,16 @@ public final class SpellingSuggestion {
   private SpellingSuggestion() {}
 
   /** Returns the known word that is most similar to the written one; empty if none is similar. */
-  public static Optional<String> closest(String written, Collection<String> known) {
+  public static Optional<String> findClosest(String written, Collection<String> known) {
     return known.stream()
-        .filter(word -> editDistance(written, word) <= allowed(word))
+        .filter(word -> editDistance(written, word) <= maxEditDistance(word))
         .min(
             Comparator.<String>comparingInt(word -> editDistance(written, word))
                 .thenComparing(Comparator.naturalOrder()));
   }
 
   /** Two swapped letters count as two slips. In a very short word, two slips could be any word. */
-  private static int allowed(String word) {
+  private static int maxEditDistance(String word) {
     return word.length() <= LETTERS_PER_TYPO ? 1 : Math.max(2, word.length() / LETTERS_PER_TYPO);
   }
 

@@ -44,21 +44,21 @@ record ValueType(String expected, Function<String, Optional<String>> normalizer)
       new ValueType(
           "true or false",
           text ->
-              oneOf(text, "true", "on", "yes")
+              matchWord(text, "true", "on", "yes")
                   .map(_ -> "true")
-                  .or(() -> oneOf(text, "false", "off", "no").map(_ -> "false")));
+                  .or(() -> matchWord(text, "false", "off", "no").map(_ -> "false")));
 
-  static ValueType words(String... words) {
-    return new ValueType(String.join(" or ", words), text -> oneOf(text, words));
+  static ValueType ofWords(String... words) {
+    return new ValueType(String.join(" or ", words), text -> matchWord(text, words));
   }
 
-  static ValueType name(String example) {
+  static ValueType ofName(String example) {
     return new ValueType(
         "a name such as " + example,
         text -> Optional.of(text).filter(t -> t.matches("\\w[\\w.@=;-]*")));
   }
 
-  static ValueType number(int least, int most) {
+  static ValueType ofNumber(int least, int most) {
     return new ValueType(
         "a whole number from " + least + " to " + most,
         text ->
@@ -69,7 +69,7 @@ record ValueType(String expected, Function<String, Optional<String>> normalizer)
                 .map(Object::toString));
   }
 
-  static ValueType time(Duration least, Duration most) {
+  static ValueType ofTime(Duration least, Duration most) {
     return new ValueType(
         "a time with its unit, from %s to %s"
             .formatted(Units.formatTime(least), Units.formatTime(most)),
@@ -85,7 +85,7 @@ record ValueType(String expected, Function<String, Optional<String>> normalizer)
         text -> normalizer.apply(text).or(() -> other.normalizer.apply(text)));
   }
 
-  private static Optional<String> oneOf(String text, String... words) {
+  private static Optional<String> matchWord(String text, String... words) {
     return Arrays.stream(words).filter(text::equalsIgnoreCase).findFirst();
   }
 }

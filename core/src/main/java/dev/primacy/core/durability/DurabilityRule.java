@@ -62,7 +62,7 @@ public record DurabilityRule(List<SyncStandbyGrant> syncStandbys, int required) 
     }
   }
 
-  public static DurabilityRule any(int required, Collection<SyncStandbyGrant> syncStandbys) {
+  public static DurabilityRule anyOf(int required, Collection<SyncStandbyGrant> syncStandbys) {
     return new DurabilityRule(List.copyOf(syncStandbys), required);
   }
 
@@ -86,7 +86,7 @@ public record DurabilityRule(List<SyncStandbyGrant> syncStandbys, int required) 
     return syncStandbys.size() < required;
   }
 
-  public boolean names(NodeId node) {
+  public boolean includes(NodeId node) {
     return syncStandbys.stream().anyMatch(a -> a.node().equals(node));
   }
 
@@ -94,7 +94,7 @@ public record DurabilityRule(List<SyncStandbyGrant> syncStandbys, int required) 
    * The value of {@code synchronous_standby_names}. With too few synchronous standbys, no commit
    * can ever satisfy it.
    */
-  public String standbyNames() {
+  public String formatStandbyNames() {
     if (isAsync()) {
       return "";
     }

@@ -47,11 +47,11 @@ public record LeaseTerms(
     return new LeaseTerms(Duration.ofMillis(millis), Duration.ofMillis(millis / 10));
   }
 
-  public Duration renewal() {
-    return renewalOf(length);
+  public Duration renewalInterval() {
+    return computeRenewalInterval(length);
   }
 
-  public static Duration renewalOf(Duration length) {
+  public static Duration computeRenewalInterval(Duration length) {
     return Duration.ofNanos(length.toNanos() / RENEWALS);
   }
 
@@ -60,20 +60,21 @@ public record LeaseTerms(
    * failover waits for an extension after its delay. So a long lease is extended only by what
    * {@link #forDelay} has added to the delay.
    */
-  public static Duration extensionOf(Duration length) {
+  public static Duration computeExtension(Duration length) {
     return length.compareTo(SHORTEST_EXTENSION) < 0
         ? length
-        : Collections.max(List.of(SHORTEST_EXTENSION, renewalOf(length).plus(TO_RENEW)));
+        : Collections.max(
+            List.of(SHORTEST_EXTENSION, computeRenewalInterval(length).plus(TO_RENEW)));
   }
 
   /** How long the managers wait after a node has detached, and so prevents further extensions. */
-  public Duration afterDetach() {
-    return withMargin().minus(length).plus(extensionOf(length));
+  public Duration waitTimeAfterDetach() {
+    return lengthWithMargin().minus(length).plus(computeExtension(length));
   }
 
   /** How long a silent primary is not fenced, if its failover begins after {@code noticed}. */
-  public Duration untilFenced(Duration noticed) {
-    return Collections.max(List.of(withMargin(), noticed.plus(afterDetach())));
+  public Duration computeTimeUntilFenced(Duration noticed) {
+    return Collections.max(List.of(lengthWithMargin(), noticed.plus(waitTimeAfterDetach())));
   }
 
   /**
@@ -83,7 +84,7 @@ public record LeaseTerms(
    * feed it once more just before that: it may have stalled between its look at the clock and its
    * write, and Linux feeds the device when it closes the files of a killed process.
    */
-  public Duration withMargin() {
+  public Duration lengthWithMargin() {
     return length.plus(margin).plus(watchdog.orElse(Duration.ZERO).multipliedBy(2));
   }
 
@@ -92,11 +93,11 @@ public record LeaseTerms(
     return watchdog.isPresent() || !needsWatchdog;
   }
 
-  public LeaseTerms needingWatchdog(boolean needs) {
+  public LeaseTerms withWatchdogRequired(boolean needs) {
     return new LeaseTerms(length, margin, needs, watchdog);
   }
 
-  public LeaseTerms backedBy(Optional<Duration> timeout) {
+  public LeaseTerms withWatchdog(Optional<Duration> timeout) {
     return new LeaseTerms(length, margin, needsWatchdog, timeout);
   }
 }

@@ -29,7 +29,9 @@ public record LoggedDurabilityRule(
     this(number, rule, stage, floor, Optional.empty());
   }
 
-  /** The number of a mixture of rules, which is in no log ({@link PrimaryEpoch#rulesToProve}). */
+  /**
+   * The number of a mixture of rules, which is in no log ({@link PrimaryEpoch#listRulesToProve}).
+   */
   public static final long MIXTURE = 0;
 
   /** Whether the primary is known to have loaded the rule. */
@@ -53,7 +55,7 @@ public record LoggedDurabilityRule(
     record Marker(Epoch epoch) implements Floor {}
   }
 
-  public LoggedDurabilityRule activated(Optional<Floor> at) {
+  public LoggedDurabilityRule activate(Optional<Floor> at) {
     return new LoggedDurabilityRule(number, rule, Stage.ACTIVE, at, lease);
   }
 }

@@ -60,8 +60,8 @@ public record PrimaryEpoch(
    * @param primaryEpochs all since the last confirmed one. A reinstated primary changes from the
    *     rules of its earlier primary epoch
    */
-  public List<LoggedDurabilityRule> rulesToProve(List<PrimaryEpoch> primaryEpochs) {
-    return Stream.concat(rules.stream(), mixture(primaryEpochs).stream()).toList();
+  public List<LoggedDurabilityRule> listRulesToProve(List<PrimaryEpoch> primaryEpochs) {
+    return Stream.concat(rules.stream(), computeMixedRule(primaryEpochs).stream()).toList();
   }
 
   /**
@@ -73,7 +73,7 @@ public record PrimaryEpoch(
    * use W = 1 while that of b still finds itself named. Then b alone acknowledges a commit, which
    * neither rule allows. So a failover must also satisfy 1 of (b, c).
    */
-  private Optional<LoggedDurabilityRule> mixture(List<PrimaryEpoch> primaryEpochs) {
+  private Optional<LoggedDurabilityRule> computeMixedRule(List<PrimaryEpoch> primaryEpochs) {
     List<DurabilityRule> syncRules =
         primaryEpochs.stream()
             .filter(r -> r.timeline.equals(timeline) && !epoch.isBefore(r.epoch))
@@ -90,7 +90,7 @@ public record PrimaryEpoch(
     SortedMap<NodeId, SyncStandbyGrant> oldest = new TreeMap<>();
     syncRules.forEach(
         r -> r.syncStandbys().forEach(grant -> oldest.putIfAbsent(grant.node(), grant)));
-    DurabilityRule mixed = DurabilityRule.any(required.getMin(), oldest.values());
+    DurabilityRule mixed = DurabilityRule.anyOf(required.getMin(), oldest.values());
     return syncRules.contains(mixed)
         ? Optional.empty()
         : Optional.of(
@@ -121,7 +121,7 @@ public record PrimaryEpoch(
   public Lineage writtenLineage() {
     return lineage.current().equals(timeline)
         ? lineage
-        : lineage.forkedAt(start.lsn(), timeline); // chosen, and not confirmed yet
+        : lineage.forkAt(start.lsn(), timeline); // chosen, and not confirmed yet
   }
 
   public PrimaryEpoch withRules(List<LoggedDurabilityRule> next) {

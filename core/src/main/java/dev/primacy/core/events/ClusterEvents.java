@@ -61,36 +61,38 @@ public final class ClusterEvents {
   }
 
   /** Logs what has happened since the last view. */
-  public void see(ClusterView view, Optional<NoActionReason> waiting) {
-    noteOwnStall(view);
-    Optional<Duration> gap = gaps.next(view);
+  public void logChanges(ClusterView view, Optional<NoActionReason> waiting) {
+    recordOwnStall(view);
+    Optional<Duration> gap = gaps.measure(view);
     ClusterState state = view.state();
     if (told.isEmpty()) {
       if (mayReplayOldEntries(view)) {
         return;
       }
       state
-          .confirmed()
+          .lastConfirmedEpoch()
           .ifPresent(p ->
               log.accept(
                   info(
                       "the last confirmed primary is %s (epoch %s)"
                           .formatted(p.primary(), p.epoch()))));
     } else if (told.get().revision() != state.revision()) {
-      new StateChanges(told.get(), state, log).tell(gap);
+      new StateChanges(told.get(), state, log).logAll(gap);
     }
     Optional<PrimaryEpoch> primary =
-        state.confirmed().filter(p -> p.epoch().equals(state.epoch()) && !state.isObserved());
+        state
+            .lastConfirmedEpoch()
+            .filter(p -> p.epoch().equals(state.epoch()) && !state.isObserved());
     if (told.filter(old -> old.epoch().equals(state.epoch())).isEmpty()) {
       toldVerdicts.clear();
     }
     told = Optional.of(state);
-    primary.ifPresent(p -> primary(p.primary(), view));
+    primary.ifPresent(p -> logPrimaryVerdict(p.primary(), view));
     for (NodeId node : state.nodes().ids()) {
-      node(node, primary.filter(p -> p.primary().equals(node)).isPresent(), view);
+      logNodeChanges(node, primary.filter(p -> p.primary().equals(node)).isPresent(), view);
     }
-    outage(view, primary.isPresent(), waiting);
-    commits(view);
+    logOutage(view, primary.isPresent(), waiting);
+    logWaitingCommits(view);
   }
 
   /**
@@ -98,7 +100,7 @@ public final class ClusterEvents {
    * where the present is.
    */
   private boolean mayReplayOldEntries(ClusterView view) {
-    return !lasts(listensSince, LASTING.multipliedBy(2), view)
+    return !hasLasted(listensSince, LASTING.multipliedBy(2), view)
         && view.state().revision()
             < view.observationsByNode().values().stream()
                 .flatMap(node -> node.report().stream())
@@ -108,23 +110,24 @@ public final class ClusterEvents {
   }
 
   /** A manager whose own host has stalled must not blame the agents for the silence. */
-  private void noteOwnStall(ClusterView view) {
-    if (lasts(nextViewDue, LASTING, view)) {
+  private void recordOwnStall(ClusterView view) {
+    if (hasLasted(nextViewDue, LASTING, view)) {
       log.accept(
           warning(
               "this manager did not run for %s, probably because its host has stalled"
-                  .formatted(Amounts.millis(view.now().millisSince(nextViewDue)))));
+                  .formatted(Amounts.formatMillis(view.now().millisSince(nextViewDue)))));
       hadPrimaryAt = view.now();
     }
     // A stall may be too short for that warning, or lie in the time in which no view was due.
-    if (lasts(nextViewDue, LASTING_SUSPICION, view) || lasts(lastViewAt, LASTING, view)) {
+    if (hasLasted(nextViewDue, LASTING_SUSPICION, view) || hasLasted(lastViewAt, LASTING, view)) {
       listensSince = view.now();
     }
     lastViewAt = view.now();
-    nextViewDue = view.calmUntil().isBefore(view.now()) ? view.now() : view.calmUntil();
+    nextViewDue =
+        view.computeIdleDeadline().isBefore(view.now()) ? view.now() : view.computeIdleDeadline();
   }
 
-  private void primary(NodeId node, ClusterView view) {
+  private void logPrimaryVerdict(NodeId node, ClusterView view) {
     Verdict verdict = view.judgement().verdict();
     if (view.judgement().isUnsuspicious()) {
       if (!toldVerdicts.isEmpty()) {
@@ -133,31 +136,32 @@ public final class ClusterEvents {
       toldVerdicts.clear();
     } else if ((hasFailed(view)
             || view.suspectedSince()
-                .filter(since -> lasts(since, LASTING_SUSPICION, view))
+                .filter(since -> hasLasted(since, LASTING_SUSPICION, view))
                 .isPresent())
         && toldVerdicts.add(verdict)) {
       log.accept(
-          warning(VerdictText.of(new EpochCause(node, verdict, view.judgement().evidence()))));
+          warning(
+              VerdictText.describe(new EpochCause(node, verdict, view.judgement().evidence()))));
     }
   }
 
-  private void node(NodeId node, boolean isPrimary, ClusterView view) {
+  private void logNodeChanges(NodeId node, boolean isPrimary, ClusterView view) {
     Optional<NodeObservations.Heard> last = view.observations(node).report();
     MonoTime heardAt = last.map(NodeObservations.Heard::at).orElse(listensSince);
-    if (lasts(heardAt, LASTING, view)) {
-      if (!isPrimary && lasts(listensSince, LASTING, view) && silent.add(node)) {
+    if (hasLasted(heardAt, LASTING, view)) {
+      if (!isPrimary && hasLasted(listensSince, LASTING, view) && silent.add(node)) {
         log.accept(
             warning(
                 "the agent of %s has not answered for %s"
-                    .formatted(node, Amounts.millis(view.now().millisSince(heardAt)))));
+                    .formatted(node, Amounts.formatMillis(view.now().millisSince(heardAt)))));
       }
     } else if (silent.remove(node)) {
       log.accept(info("the agent of " + node + " answers again"));
     }
-    last.map(NodeObservations.Heard::report).ifPresent(this::standby);
+    last.map(NodeObservations.Heard::report).ifPresent(this::logStandbyChanges);
   }
 
-  private void standby(AgentReport report) {
+  private void logStandbyChanges(AgentReport report) {
     if (report.server() instanceof ObservedServer.Down
         && report.memory().goal() instanceof Goal.BeStandby
         && down.add(report.node())) {
@@ -167,27 +171,27 @@ public final class ClusterEvents {
     }
   }
 
-  private void outage(ClusterView view, boolean isConfirmed, Optional<NoActionReason> waiting) {
+  private void logOutage(ClusterView view, boolean isConfirmed, Optional<NoActionReason> waiting) {
     if (!view.state().hasHadPrimary() || (isConfirmed && !hasFailed(view))) {
       hadPrimaryAt = view.now();
       if (view.isPrimaryUp()) {
         toldReasons.clear();
       }
-    } else if (lasts(hadPrimaryAt, LASTING, view)) {
+    } else if (hasLasted(hadPrimaryAt, LASTING, view)) {
       String why = waiting.map(reasons).orElse("");
       if ((toldReasons.isEmpty() || !why.isEmpty()) && toldReasons.add(why)) {
         log.accept(
             warning(
                 "there has been no working primary for %s; %s"
                     .formatted(
-                        Amounts.millis(view.now().millisSince(hadPrimaryAt)),
+                        Amounts.formatMillis(view.now().millisSince(hadPrimaryAt)),
                         why.isEmpty() ? "to see why: primacy status " + view.state().id() : why)));
       }
     }
   }
 
-  private void commits(ClusterView view) {
-    boolean waits = view.shortSince().filter(since -> lasts(since, LASTING, view)).isPresent();
+  private void logWaitingCommits(ClusterView view) {
+    boolean waits = view.shortSince().filter(since -> hasLasted(since, LASTING, view)).isPresent();
     if (view.isPrimaryUp() && waits != commitsWait) {
       commitsWait = waits;
       log.accept(
@@ -199,10 +203,10 @@ public final class ClusterEvents {
   }
 
   private static boolean hasFailed(ClusterView view) {
-    return NoActionReason.againstFailover(view.judgement().verdict()).isEmpty();
+    return NoActionReason.forVerdict(view.judgement().verdict()).isEmpty();
   }
 
-  private static boolean lasts(MonoTime since, Duration time, ClusterView view) {
+  private static boolean hasLasted(MonoTime since, Duration time, ClusterView view) {
     return view.now().since(since).compareTo(time) >= 0;
   }
 }

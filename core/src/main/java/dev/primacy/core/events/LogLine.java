@@ -15,7 +15,7 @@ public record LogLine(boolean isWarning, String text) {
   }
 
   /** Lists names as a sentence does: "a, b and c". */
-  public static String listOf(Collection<?> names) {
+  public static String joinWithAnd(Collection<?> names) {
     List<String> all = names.stream().map(Object::toString).toList();
     if (all.size() < 2) {
       return all.isEmpty() ? "none" : all.getFirst();

@@ -39,8 +39,8 @@ public final class NodeEvents {
   }
 
   /** Takes the newest report, and the step that follows from it. */
-  public void see(AgentReport report, NodeControllerResult step, MonoTime now) {
-    last.ifPresent(before -> changes(before, report));
+  public void logReport(AgentReport report, NodeControllerResult step, MonoTime now) {
+    last.ifPresent(before -> logChanges(before, report));
     if (report.memory().isPaused() != last.filter(r -> r.memory().isPaused()).isPresent()) {
       isExpectedToRun = false;
       told.clear();
@@ -62,7 +62,7 @@ public final class NodeEvents {
                       report.node(),
                       report.memory().isObserving() ? "only observes" : "now manages")));
     }
-    changesInPause(report);
+    logChangesInPause(report);
     last = Optional.of(report);
     if (lastStep.filter(step::equals).isEmpty()) {
       lastStep = Optional.of(step);
@@ -76,15 +76,15 @@ public final class NodeEvents {
             || effect instanceof LocalEffect.Rewind) {
           isExpectedToRun = false;
         }
-        doing(effect, report).ifPresent(this::once);
+        describeEffect(effect, report).ifPresent(this::logOnce);
       }
       case NodeControllerResult.Rest(var why) when why == NodeControllerResult.Why.AS_ORDERED ->
-          asOrdered(report);
+          logGoalReached(report);
       case NodeControllerResult.Rest(var why) -> {
         if (now.since(stepSince).compareTo(LASTING) >= 0) {
-          waiting(why, report)
+          describeWait(why, report)
               .ifPresent(line -> {
-                once(line);
+                logOnce(line);
                 hasToldOfWaiting = true;
               });
         }
@@ -92,7 +92,7 @@ public final class NodeEvents {
     }
   }
 
-  private void asOrdered(AgentReport report) {
+  private void logGoalReached(AgentReport report) {
     isExpectedToRun =
         report.server() instanceof ObservedServer.Primary
             || report.server() instanceof ObservedServer.Standby
@@ -104,7 +104,7 @@ public final class NodeEvents {
     told.clear();
   }
 
-  private void changes(AgentReport before, AgentReport now) {
+  private void logChanges(AgentReport before, AgentReport now) {
     if (isExpectedToRun && now.server() instanceof ObservedServer.Down down) {
       isExpectedToRun = false;
       log.accept(
@@ -124,10 +124,10 @@ public final class NodeEvents {
     }
     if (before.knowsOfAPrimary()
         && !before.memory().isObserving()
-        && before.promised().isBefore(now.promised())) {
+        && before.promisedEpoch().isBefore(now.promisedEpoch())) {
       told.clear();
       log.accept(
-          info("the managers have begun a change of primary (epoch " + now.promised() + ")"));
+          info("the managers have begun a change of primary (epoch " + now.promisedEpoch() + ")"));
     }
     if (before.memory().rebuilt() < now.memory().rebuilt()) {
       told.clear();
@@ -136,8 +136,8 @@ public final class NodeEvents {
   }
 
   /** A paused agent takes no steps that would tell what happens to its server. */
-  private void changesInPause(AgentReport report) {
-    Optional<LogLine> state = serverState(report);
+  private void logChangesInPause(AgentReport report) {
+    Optional<LogLine> state = describeServerState(report);
     if (state.isPresent()) {
       if (report.memory().isPassive() && serverState.isPresent() && !state.equals(serverState)) {
         log.accept(state.get());
@@ -146,7 +146,7 @@ public final class NodeEvents {
     }
   }
 
-  private static Optional<LogLine> serverState(AgentReport report) {
+  private static Optional<LogLine> describeServerState(AgentReport report) {
     String server =
         "PostgreSQL on the %s node %s"
             .formatted(report.memory().isObserving() ? "observed" : "paused", report.node());
@@ -165,13 +165,13 @@ public final class NodeEvents {
     };
   }
 
-  private void once(LogLine line) {
+  private void logOnce(LogLine line) {
     if (told.add(line.text())) {
       log.accept(line);
     }
   }
 
-  private static Optional<LogLine> doing(LocalEffect effect, AgentReport report) {
+  private static Optional<LogLine> describeEffect(LocalEffect effect, AgentReport report) {
     NodeId node = report.node();
     return switch (effect) {
       case LocalEffect.CreateDatabaseCluster _ ->
@@ -214,7 +214,7 @@ public final class NodeEvents {
           Optional.of(
               info(
                   "%s sets synchronous_standby_names to '%s'"
-                      .formatted(node, load.rule().standbyNames())));
+                      .formatted(node, load.rule().formatStandbyNames())));
       case LocalEffect.TakeOver _ ->
           Optional.of(info(node + " prepares PostgreSQL for the adoption"));
       case LocalEffect.LetGo _ ->
@@ -227,7 +227,7 @@ public final class NodeEvents {
     };
   }
 
-  private Optional<LogLine> waiting(NodeControllerResult.Why why, AgentReport report) {
+  private Optional<LogLine> describeWait(NodeControllerResult.Why why, AgentReport report) {
     NodeId node = report.node();
     return switch (why) {
       // The managers know more about these, and tell it.

@@ -44,39 +44,42 @@ final class StateChanges {
    * Logs the differences. {@code gap} is the time without writes before the newest primary, if it
    * is known.
    */
-  void tell(Optional<Duration> gap) {
+  void logAll(Optional<Duration> gap) {
     if (before.configuration().version() != after.configuration().version()) {
       log.accept(
           info("the configuration has changed to version " + after.configuration().version()));
     }
-    pause(Optional.empty());
-    after.nodes().ids().forEach(id -> pause(Optional.of(id)));
-    adoption();
+    logPause(Optional.empty());
+    after.nodes().ids().forEach(id -> logPause(Optional.of(id)));
+    logAdoption();
     if (!before.hasHadPrimary() && !before.isObserved()) {
-      firstPrimary();
+      logFirstPrimary();
     }
     for (OperationRecord operation : after.history()) {
-      operation(
+      logOperation(
           before.history().stream().filter(old -> old.id() == operation.id()).findFirst(),
           operation,
-          gap.filter(
-              _ -> after.confirmed().filter(p -> p.epoch().equals(operation.epoch())).isPresent()));
+          gap.filter(_ ->
+              after
+                  .lastConfirmedEpoch()
+                  .filter(p -> p.epoch().equals(operation.epoch()))
+                  .isPresent()));
     }
-    after.nodes().byId().forEach(this::node);
+    after.nodes().byId().forEach(this::logNodeChanges);
     before.nodes().ids().stream()
         .filter(id -> after.nodes().find(id).isEmpty())
         .forEach(id -> log.accept(info(id + " was removed from the cluster")));
-    Optional<LogLine> rule = rule(after);
-    if (!rule.equals(rule(before))) {
+    Optional<LogLine> rule = describeRule(after);
+    if (!rule.equals(describeRule(before))) {
       rule.ifPresent(log);
     }
-    zonePromise();
+    logZonePromise();
     if (before.failoversLeft() <= 0 && after.failoversLeft() > 0) {
       log.accept(info("automatic failovers happen without an added delay again"));
     }
   }
 
-  private void zonePromise() {
+  private void logZonePromise() {
     ZonePromise now = new ZonePromise(after);
     if (now.isBroken() == new ZonePromise(before).isBroken()) {
       return;
@@ -88,15 +91,15 @@ final class StateChanges {
                   + (after.primaryEpochs().getLast().newestRule().rule().isAsync()
                       ? "commits wait for no standby, and the loss of the primary alone can lose them"
                       : "the loss of the primary's zone can lose commits")));
-    } else if (now.isMade() && after.hasHadPrimary()) {
+    } else if (now.isEnabled() && after.hasHadPrimary()) {
       log.accept(info("synchronous.other_zone is in force: every commit waits for another zone"));
     }
   }
 
-  private void adoption() {
+  private void logAdoption() {
     if (before.adoptedAt() != after.adoptedAt()) {
       after
-          .confirmed()
+          .lastConfirmedEpoch()
           .ifPresent(p ->
               log.accept(
                   info(
@@ -119,10 +122,10 @@ final class StateChanges {
     }
   }
 
-  private void pause(Optional<NodeId> node) {
+  private void logPause(Optional<NodeId> node) {
     String subject = node.map(NodeId::name).orElse("the cluster");
-    Optional<Pauses.Pause> now = after.pauses().of(node);
-    if (now.isPresent() != before.pauses().of(node).isPresent()) {
+    Optional<Pauses.Pause> now = after.pauses().find(node);
+    if (now.isPresent() != before.pauses().find(node).isPresent()) {
       log.accept(
           info(
               now.map(p ->
@@ -132,35 +135,37 @@ final class StateChanges {
                               p.requestedBy(),
                               p.reason().isEmpty() ? "" : ": " + p.reason()))
                   .orElse(subject + " is no longer paused")));
-    } else if (!now.equals(before.pauses().of(node))) {
+    } else if (!now.equals(before.pauses().find(node))) {
       now.ifPresent(p ->
           log.accept(
               info("the pause of %s was renewed by %s".formatted(subject, p.requestedBy()))));
     }
   }
 
-  private void firstPrimary() {
+  private void logFirstPrimary() {
     if (!before.epoch().equals(after.epoch())) {
       after.primary().ifPresent(node -> log.accept(info(node + " is chosen as the first primary")));
     }
     after
-        .confirmed()
+        .lastConfirmedEpoch()
         .ifPresent(first ->
             log.accept(
                 info("%s is now primary (epoch %s)".formatted(first.primary(), first.epoch()))));
   }
 
-  private void operation(
+  private void logOperation(
       Optional<OperationRecord> old, OperationRecord now, Optional<Duration> gap) {
     if (old.isEmpty()) {
-      log.accept(begun(now));
+      log.accept(describeStart(now));
     }
     if (old.flatMap(OperationRecord::choice).isEmpty()) {
-      now.choice().ifPresent(choice -> log.accept(chosen(choice.candidate(), now.losses())));
+      now.choice()
+          .ifPresent(choice -> log.accept(describeChoice(choice.candidate(), now.losses())));
     }
     if (old.filter(o -> o.outcome() == now.outcome()).isEmpty()) {
       String writes =
-          gap.map(time -> "; writes stopped for " + Amounts.millis(time.toMillis())).orElse("");
+          gap.map(time -> "; writes stopped for " + Amounts.formatMillis(time.toMillis()))
+              .orElse("");
       switch (now.outcome()) {
         case CONFIRMED ->
             now.choice()
@@ -194,19 +199,19 @@ final class StateChanges {
                         "the failover of epoch %s has lost %s of the WAL of %s"
                             .formatted(
                                 now.epoch(),
-                                bytes > 0 ? Amounts.bytes(bytes) : "none",
+                                bytes > 0 ? Amounts.formatBytes(bytes) : "none",
                                 loss.primary()))));
       }
     }
   }
 
-  private static LogLine begun(OperationRecord operation) {
+  private static LogLine describeStart(OperationRecord operation) {
     Optional<OperationProblem> byHand =
         operation.problem().filter(p -> p.kind() == OperationProblem.Kind.PROMOTED_BY_HAND);
     if (byHand.isPresent()) {
       return info(
           "%s is now primary (epoch %s), after its promotion by hand"
-              .formatted(LogLine.listOf(byHand.get().nodes()), operation.epoch()));
+              .formatted(LogLine.joinWithAnd(byHand.get().nodes()), operation.epoch()));
     }
     return operation
         .planned()
@@ -227,19 +232,20 @@ final class StateChanges {
         .orElseGet(() ->
             warning(
                 "a failover begins (epoch %s), because %s"
-                    .formatted(operation.epoch(), VerdictText.of(operation.cause()))));
+                    .formatted(operation.epoch(), VerdictText.describe(operation.cause()))));
   }
 
-  private static LogLine chosen(NodeId node, List<Loss> losses) {
+  private static LogLine describeChoice(NodeId node, List<Loss> losses) {
     return losses.isEmpty()
         ? info(node + " is chosen as the next primary; it holds every acknowledged commit")
         : warning(
             "%s is chosen as the next primary; it may lack the last commits of %s"
                 .formatted(
-                    node, LogLine.listOf(losses.stream().map(Loss::primary).distinct().toList())));
+                    node,
+                    LogLine.joinWithAnd(losses.stream().map(Loss::primary).distinct().toList())));
   }
 
-  private void node(NodeId id, Node now) {
+  private void logNodeChanges(NodeId id, Node now) {
     Optional<Node> old = before.nodes().find(id);
     if (old.isEmpty()) {
       log.accept(info("%s has joined the cluster, at %s".formatted(id, now.settings().address())));
@@ -261,7 +267,7 @@ final class StateChanges {
       log.accept(info(id + " is adopted"));
     }
     if (!old.flatMap(Node::rebuild).equals(now.rebuild())) {
-      now.rebuild().ifPresent(order -> log.accept(rebuild(id, order.reason())));
+      now.rebuild().ifPresent(order -> log.accept(describeRebuild(id, order.reason())));
     }
     if (now.grant().isPresent() && old.flatMap(Node::grant).isEmpty()) {
       after
@@ -271,13 +277,13 @@ final class StateChanges {
                   info(
                       id
                           + " becomes a standby of "
-                          + after.upstreamTags().choices(id).stream()
+                          + after.upstreamTags().listPossibleUpstreams(id).stream()
                               .findFirst()
                               .orElse(primary))));
     }
   }
 
-  private static LogLine rebuild(NodeId node, RebuildReason reason) {
+  private static LogLine describeRebuild(NodeId node, RebuildReason reason) {
     String because = node + " is rebuilt, because ";
     return switch (reason) {
       case NO_DATA -> info(node + " is cloned, because it has no data");
@@ -290,9 +296,9 @@ final class StateChanges {
   }
 
   /** Describes the oldest rule of the confirmed primary, which is the active one. */
-  private static Optional<LogLine> rule(ClusterState state) {
+  private static Optional<LogLine> describeRule(ClusterState state) {
     return state
-        .confirmed()
+        .lastConfirmedEpoch()
         // An adopted primary has yet to prove its first rule.
         .filter(primary ->
             !state.isObserved() && primary.rules().getFirst().number() >= state.adoptedAt())
@@ -314,7 +320,7 @@ final class StateChanges {
           return info(
               "commits are now confirmed by "
                   + some
-                  + LogLine.listOf(
+                  + LogLine.joinWithAnd(
                       rule.syncStandbys().stream().map(SyncStandbyGrant::node).toList()));
         });
   }

@@ -11,15 +11,16 @@ public final class VerdictText {
 
   private VerdictText() {}
 
-  public static String of(EpochCause cause) {
+  public static String describe(EpochCause cause) {
     NodeId node = cause.node();
     return switch (cause.verdict()) {
       case HEALTHY -> node + " is healthy";
-      case CRASHED -> "PostgreSQL on " + node + ended(cause);
-      case AGENT_SILENT -> "the agent of " + silence(cause) + ", but its PostgreSQL answers";
+      case CRASHED -> "PostgreSQL on " + node + describeExit(cause);
+      case AGENT_SILENT ->
+          "the agent of " + describeSilence(cause) + ", but its PostgreSQL answers";
       case CUT_OFF -> "no manager reaches " + node + ", but a standby does";
-      case SUSPECTED, UNREACHABLE -> silence(cause);
-      case FROZEN -> silence(cause) + ", although its host is up";
+      case SUSPECTED, UNREACHABLE -> describeSilence(cause);
+      case FROZEN -> describeSilence(cause) + ", although its host is up";
       case STORAGE_HUNG -> "commits hang on the disk of " + node;
       case OVERLOADED -> "PostgreSQL on " + node + " is too slow for its agent, but answers others";
       case STOPPING -> "PostgreSQL on " + node + " is shutting down";
@@ -33,23 +34,23 @@ public final class VerdictText {
     };
   }
 
-  private static String ended(EpochCause cause) {
+  private static String describeExit(EpochCause cause) {
     if (cause.isCrash()) {
       return " has crashed";
     }
-    return find(cause, Observation.Seen.CLEAN_STOP_REPORTED).isPresent()
+    return findObservation(cause, Observation.Seen.CLEAN_STOP_REPORTED).isPresent()
         ? " was shut down"
         : " is down";
   }
 
-  private static String silence(EpochCause cause) {
+  private static String describeSilence(EpochCause cause) {
     return cause.node()
-        + find(cause, Observation.Seen.AGENT_SILENT)
-            .map(silent -> " has not answered for " + Amounts.millis(silent.millisAgo()))
+        + findObservation(cause, Observation.Seen.AGENT_SILENT)
+            .map(silent -> " has not answered for " + Amounts.formatMillis(silent.millisAgo()))
             .orElse(" does not answer");
   }
 
-  private static Optional<Observation> find(EpochCause cause, Observation.Seen seen) {
+  private static Optional<Observation> findObservation(EpochCause cause, Observation.Seen seen) {
     return cause.evidence().stream().filter(one -> one.seen() == seen).findFirst();
   }
 }

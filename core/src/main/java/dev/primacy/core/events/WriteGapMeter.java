@@ -35,22 +35,24 @@ final class WriteGapMeter {
    * Returns the gap if this view is the first with a new primary, and this manager has watched both
    * of its ends.
    */
-  Optional<Duration> next(ClusterView view) {
-    view.observationsByNode().values().forEach(node -> node.report().ifPresent(this::heard));
+  Optional<Duration> measure(ClusterView view) {
+    view.observationsByNode()
+        .values()
+        .forEach(node -> node.report().ifPresent(this::recordContact));
     Optional<Duration> gap = Optional.empty();
-    Optional<PrimaryEpoch> confirmed = view.state().confirmed();
+    Optional<PrimaryEpoch> confirmed = view.state().lastConfirmedEpoch();
     if (confirmed.isPresent() && !confirmed.get().epoch().equals(serving)) {
-      gap = until(confirmed.get(), view.now());
+      gap = measureUntil(confirmed.get(), view.now());
       serving = confirmed.get().epoch();
       servedAt = Optional.empty();
     }
     if (view.isPrimaryUp()) {
-      servedAt = lastSignOfLife(view);
+      servedAt = findLastSignOfLife(view);
     }
     return gap;
   }
 
-  private void heard(NodeObservations.Heard heard) {
+  private void recordContact(NodeObservations.Heard heard) {
     contacts.merge(
         heard.report().node(),
         new Contact(heard.at(), heard.at()),
@@ -65,7 +67,7 @@ final class WriteGapMeter {
     }
   }
 
-  private Optional<Duration> until(PrimaryEpoch next, MonoTime now) {
+  private Optional<Duration> measureUntil(PrimaryEpoch next, MonoTime now) {
     Contact contact = contacts.get(next.primary());
     if (contact == null || now.since(contact.last()).compareTo(LOST_CONTACT) >= 0) {
       return Optional.empty();
@@ -76,7 +78,7 @@ final class WriteGapMeter {
         .map(end::since);
   }
 
-  private static Optional<MonoTime> lastSignOfLife(ClusterView view) {
+  private static Optional<MonoTime> findLastSignOfLife(ClusterView view) {
     long hanging = view.runningPrimary().map(ObservedServer.Primary::commitWaitMillis).orElse(0L);
     return view.judgement().evidence().stream()
         .filter(one ->

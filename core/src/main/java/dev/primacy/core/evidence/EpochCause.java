@@ -12,10 +12,11 @@ public record EpochCause(NodeId node, Verdict verdict, List<Observation> evidenc
 
   /** Whether the server ended without a clean stop, on a host that still runs. */
   public boolean isCrash() {
-    return has(Observation.Seen.EXIT_REPORTED) && !has(Observation.Seen.CLEAN_STOP_REPORTED);
+    return hasEvidence(Observation.Seen.EXIT_REPORTED)
+        && !hasEvidence(Observation.Seen.CLEAN_STOP_REPORTED);
   }
 
-  private boolean has(Observation.Seen seen) {
+  private boolean hasEvidence(Observation.Seen seen) {
     return evidence.stream().anyMatch(observation -> observation.seen() == seen);
   }
 }

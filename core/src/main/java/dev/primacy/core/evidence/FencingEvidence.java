@@ -77,7 +77,7 @@ public sealed interface FencingEvidence {
       counted = List.copyOf(counted);
     }
 
-    public boolean suffices() {
+    public boolean isSufficient() {
       return counted.size() >= needed;
     }
   }

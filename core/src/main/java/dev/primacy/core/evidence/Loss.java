@@ -35,7 +35,10 @@ public record Loss(NodeId primary, Timeline timeline, long grant, Lsn kept, Opti
                 primaryEpoch.primary(),
                 primaryEpoch.timeline(),
                 primaryEpoch.grant(),
-                primaryEpoch.writtenLineage().sharedWith(choice.lineage(), choice.position()).lsn(),
+                primaryEpoch
+                    .writtenLineage()
+                    .findLastSharedPosition(choice.lineage(), choice.position())
+                    .lsn(),
                 Optional.empty()));
   }
 
@@ -47,7 +50,7 @@ public record Loss(NodeId primary, Timeline timeline, long grant, Lsn kept, Opti
     return bytes.isEmpty() && end.timeline().equals(timeline);
   }
 
-  public Loss measured(long found) {
+  public Loss withMeasurement(long found) {
     return new Loss(primary, timeline, grant, kept, Optional.of(found));
   }
 }

@@ -4,7 +4,7 @@ package dev.primacy.core.id;
 public record ClusterId(String name) implements Comparable<ClusterId> {
 
   public ClusterId {
-    Names.require("cluster", name);
+    Names.requireValid("cluster", name);
   }
 
   @Override

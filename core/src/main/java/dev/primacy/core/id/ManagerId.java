@@ -4,7 +4,7 @@ package dev.primacy.core.id;
 public record ManagerId(String name) implements Comparable<ManagerId> {
 
   public ManagerId {
-    Names.require("manager", name);
+    Names.requireValid("manager", name);
   }
 
   @Override

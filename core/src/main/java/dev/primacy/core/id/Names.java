@@ -19,7 +19,7 @@ public final class Names {
     return PATTERN.matcher(text).matches();
   }
 
-  static String require(String kind, String text) {
+  static String requireValid(String kind, String text) {
     if (!isName(text)) {
       throw new IllegalArgumentException(
           "%s name '%s' is not of the form %s".formatted(kind, text, GRAMMAR));

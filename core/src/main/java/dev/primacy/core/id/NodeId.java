@@ -4,7 +4,7 @@ package dev.primacy.core.id;
 public record NodeId(String name) implements Comparable<NodeId> {
 
   public NodeId {
-    Names.require("node", name);
+    Names.requireValid("node", name);
   }
 
   @Override

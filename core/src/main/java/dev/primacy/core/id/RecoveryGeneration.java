@@ -39,7 +39,7 @@ public record RecoveryGeneration(long number, long draw) implements Comparable<R
    * Converts a log index to a number that keeps growing across generations. The log of a new
    * manager group begins at 0, but agents compare these numbers forever.
    */
-  public long numberOf(long index) {
+  public long toGlobalIndex(long index) {
     return number * ENTRIES + index;
   }
 

@@ -18,7 +18,7 @@ final class AdoptionSteps {
   /** Lets go once, and then forgets the token: a backup that is restored later may carry it too. */
   static NodeControllerResult observe(Goal.Observe goal, StepContext context) {
     AgentMemory memory = context.memory();
-    if (memory.hasLetGo()) {
+    if (memory.hasReleasedServer()) {
       return new Rest(Why.OBSERVING);
     }
     long token = context.facts().token().orElse(0);
@@ -33,7 +33,8 @@ final class AdoptionSteps {
   static NodeControllerResult adopt(Goal.Adopt goal, StepContext context) {
     OptionalLong token = context.facts().token();
     if (context.memory().token() != goal.token()) {
-      return new Remember(context.memory().voidingGrants(goal.highestGrant(), token, goal.token()));
+      return new Remember(
+          context.memory().withVoidedGrants(goal.highestGrant(), token, goal.token()));
     }
     boolean hasItsRole =
         goal.upstream().isEmpty()
@@ -52,8 +53,8 @@ final class AdoptionSteps {
   /**
    * Accepts an order, and decides which data belong to the agent where observing begins or ends.
    */
-  static AgentMemory accepting(AgentMemory memory, Order order, LocalFacts facts) {
-    AgentMemory next = memory.accepting(order);
+  static AgentMemory acceptOrder(AgentMemory memory, Order order, LocalFacts facts) {
+    AgentMemory next = memory.withAcceptedOrder(order);
     if (memory.goal() instanceof Goal.Enrol && order.goal() instanceof Goal.Observe) {
       return next.withOnlyToken(0); // it has never managed these data
     }

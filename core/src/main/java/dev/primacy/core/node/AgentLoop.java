@@ -115,7 +115,7 @@ public final class AgentLoop {
   }
 
   /** Takes one event, and returns the actions to carry out, in this order. */
-  public List<AgentAction> on(AgentEvent event, MonoTime now) {
+  public List<AgentAction> handle(AgentEvent event, MonoTime now) {
     List<AgentAction> actions = new ArrayList<>();
     if (!begun) {
       begun = true;
@@ -123,8 +123,8 @@ public final class AgentLoop {
     }
     switch (event) {
       case AgentEvent.AllNodesFollow(MonoTime asked) -> controller.extendLease(asked, now);
-      case OrderReceived(Order order) -> take(order, now);
-      case ManagerHeard _ -> controller.managerHeard();
+      case OrderReceived(Order order) -> acceptOrder(order, now);
+      case ManagerHeard _ -> controller.onManagerHeard();
       case ServerChanged _ -> observeSoon = true;
       case TimePassed _ -> {}
       case ObservationFinished(LocalFacts facts) -> {
@@ -135,8 +135,8 @@ public final class AgentLoop {
         tooEarly = false;
         controller.askNodesIfDue(facts.server(), now).ifPresent(actions::add);
       }
-      case MemorySaved _ -> saved(now, actions);
-      case EffectFinished(boolean done) -> finished(done, now, actions);
+      case MemorySaved _ -> onSaved(now, actions);
+      case EffectFinished(boolean done) -> onEffectFinished(done, now, actions);
     }
     if (!controller.lease().equals(kept)) {
       kept = controller.lease();
@@ -160,7 +160,7 @@ public final class AgentLoop {
     return retries.hasGivenUp(step);
   }
 
-  private void take(Order order, MonoTime now) {
+  private void acceptOrder(Order order, MonoTime now) {
     controller.offer(order, now);
     observeSoon = true;
     if (!order.stamp().equals(newest)) {
@@ -177,12 +177,13 @@ public final class AgentLoop {
     if (acting.isPresent()) {
       // An effect that takes minutes must not make the node look dead, so the agent keeps
       // reporting.
-      publish(controller.report(facts, observationBegan), actions);
+      publish(controller.buildReport(facts, observationBegan), actions);
       observeAt = now.plus(pace.heartbeat());
       return;
     }
-    step = controller.next(facts, now);
-    AgentReport report = controller.report(retries.withCloneFailure(step, facts), observationBegan);
+    step = controller.decideNextStep(facts, now);
+    AgentReport report =
+        controller.buildReport(retries.addCloneFailure(step, facts), observationBegan);
     boolean unchanged = published.filter(last -> !report.differsFrom(last)).isPresent();
     publish(report, actions);
     if (memory().isPassive() || (step.equals(AS_ORDERED) && !isChangeAwaited(facts.server()))) {
@@ -192,11 +193,12 @@ public final class AgentLoop {
     switch (step) {
       case NodeControllerResult.Remember(AgentMemory memory) ->
           save(new PendingSave(memory, facts), now, actions);
-      case NodeControllerResult.Do(LocalEffect effect) when !retries.holdsBack(effect, now) ->
+      case NodeControllerResult.Do(LocalEffect effect) when !retries.mustWait(effect, now) ->
           perform(new RunningEffect(effect, facts), now, actions);
       case NodeControllerResult.Rest _ when unchanged && isIdleStandby(facts.server(), now) ->
-          rest(pace.heartbeat().plus(pace.heartbeat()), now);
-      case NodeControllerResult.Do _, NodeControllerResult.Rest _ -> rest(pace.heartbeat(), now);
+          scheduleNextObservation(pace.heartbeat().plus(pace.heartbeat()), now);
+      case NodeControllerResult.Do _, NodeControllerResult.Rest _ ->
+          scheduleNextObservation(pace.heartbeat(), now);
     }
   }
 
@@ -241,7 +243,7 @@ public final class AgentLoop {
   }
 
   /**
-   * Saves the memory, and pauses the loop until it is on disk. Otherwise the agent could report a
+   * Saves the memory, and halts the loop until it is on disk. Otherwise the agent could report a
    * promise, crash, and start without it. It could then attach its standby to a primary that the
    * managers count as fenced.
    */
@@ -252,16 +254,16 @@ public final class AgentLoop {
     if (safeguards.isOn(SAVE_BEFORE_ACTING)) {
       saving = Optional.of(next);
     } else {
-      controller.remembered(next.memory());
+      controller.onMemorySaved(next.memory());
       observeSoon = true;
     }
   }
 
-  private void saved(MonoTime now, List<AgentAction> actions) {
+  private void onSaved(MonoTime now, List<AgentAction> actions) {
     if (saving.isPresent()) {
       PendingSave done = saving.get();
       saving = Optional.empty();
-      controller.remembered(done.memory());
+      controller.onMemorySaved(done.memory());
       observeAgain(done.before(), now, actions);
     }
   }
@@ -277,19 +279,19 @@ public final class AgentLoop {
     actions.add(new Perform(next.effect()));
   }
 
-  private void finished(boolean done, MonoTime now, List<AgentAction> actions) {
+  private void onEffectFinished(boolean done, MonoTime now, List<AgentAction> actions) {
     RunningEffect ended = acting.orElseThrow();
     acting = Optional.empty();
     tooEarly = observing;
-    controller.performed(ended.effect(), ended.before());
-    retries.note(ended.effect(), done, now);
+    controller.onEffectPerformed(ended.effect(), ended.before());
+    retries.recordAttempt(ended.effect(), done, now);
     pollFastUnlessRepeated(ended.effect(), now);
     lastEffect = Optional.of(ended.effect());
     if (done && succeeded.filter(ended.effect()::equals).isEmpty()) {
       succeeded = Optional.of(ended.effect());
       observeAgain(ended.before(), now, actions);
     } else {
-      rest(pace.heartbeat(), now);
+      scheduleNextObservation(pace.heartbeat(), now);
     }
   }
 
@@ -321,19 +323,19 @@ public final class AgentLoop {
   }
 
   /**
-   * Sets the time of the next observation. The pause is never longer than {@code longest}, so that
-   * a failing effect does not make the agent look dead.
+   * Sets the time of the next observation. The interval is never longer than {@code longest}, so
+   * that a failing effect does not make the agent look dead.
    */
-  private void rest(Duration longest, MonoTime now) {
+  private void scheduleNextObservation(Duration longest, MonoTime now) {
     succeeded = Optional.empty();
     Duration shorter = isRelaxed ? pace.relaxed() : pace.fast();
     Duration usual = fastUntil.filter(now::isBefore).isPresent() ? shorter : longest;
-    Duration pause =
+    Duration interval =
         retries
-            .untilNext(now)
+            .timeUntilNextAttempt(now)
             .map(retry -> retry.compareTo(longest) < 0 ? retry : longest)
             .orElse(usual);
-    observeAt = now.plus(pause);
+    observeAt = now.plus(interval);
   }
 
   private void observeOrWait(MonoTime now, List<AgentAction> actions) {
@@ -343,7 +345,7 @@ public final class AgentLoop {
     boolean isBlocked =
         observing
             || saving.isPresent()
-            || acting.filter(a -> !LongRunningEffects.is(a.effect())).isPresent();
+            || acting.filter(a -> !LongRunningEffects.includes(a.effect())).isPresent();
     if (isBlocked) {
       return;
     }

@@ -101,7 +101,7 @@ public record AgentMemory(
   }
 
   /** Whether the agent only observes, and has nothing left to undo on its server. */
-  public boolean hasLetGo() {
+  public boolean hasReleasedServer() {
     return goal instanceof Goal.Observe && token == 0;
   }
 
@@ -120,7 +120,7 @@ public record AgentMemory(
         record);
   }
 
-  AgentMemory accepting(Order order) {
+  AgentMemory withAcceptedOrder(Order order) {
     return new AgentMemory(
         enrolled,
         order.stamp(),
@@ -138,7 +138,7 @@ public record AgentMemory(
    * The same memory, but bound to refuse every generation older than {@code generation}. It
    * contains no promised epoch of that generation yet.
    */
-  AgentMemory promisedTo(RecoveryGeneration generation) {
+  AgentMemory withPromiseTo(RecoveryGeneration generation) {
     return new AgentMemory(
         enrolled,
         new OrderStamp(generation, Epoch.NONE, 0, accepted.index()),
@@ -170,7 +170,7 @@ public record AgentMemory(
         order.record());
   }
 
-  AgentMemory attempting(Epoch epoch) {
+  AgentMemory withAttemptedEpoch(Epoch epoch) {
     return new AgentMemory(
         enrolled,
         accepted,
@@ -190,18 +190,18 @@ public record AgentMemory(
    * @param present the token that the data directory has now; empty if there are no data
    */
   AgentMemory withNextToken(OptionalLong present, long next) {
-    return voidingGrants(highestVoidGrant, present, next);
+    return withVoidedGrants(highestVoidGrant, present, next);
   }
 
   /** Like {@link #withNextToken}, and is no longer evidence for grants up to {@code highest}. */
-  AgentMemory voidingGrants(long highest, OptionalLong present, long next) {
+  AgentMemory withVoidedGrants(long highest, OptionalLong present, long next) {
     // If an earlier token was never written, the data still have the one before it.
     long kept = present.isPresent() && owns(present.getAsLong()) ? present.getAsLong() : token;
     return new AgentMemory(
         enrolled, accepted, goal, enrolmentIndex, highest, rebuilt, attempted, next, kept, record);
   }
 
-  AgentMemory rebuiltBy(long order) {
+  AgentMemory withCompletedRebuild(long order) {
     return new AgentMemory(
         enrolled,
         accepted,

@@ -43,7 +43,7 @@ public record AgentReport(
     return server() instanceof ObservedServer.Absent && facts.token().isEmpty();
   }
 
-  public Epoch promised() {
+  public Epoch promisedEpoch() {
     return memory.accepted().epoch();
   }
 
@@ -54,7 +54,7 @@ public record AgentReport(
   public boolean hasPromised(ClusterState state) {
     return memory.accepted().generation().equals(state.generation())
         && !memory.isPassive()
-        && promised().equals(state.epoch());
+        && promisedEpoch().equals(state.epoch());
   }
 
   /** Whether an agent that enrolled later has been registered under this one's name. */
@@ -83,7 +83,7 @@ public record AgentReport(
       return true;
     }
     return memory.enrolled()
-        && !(promised().equals(Epoch.NONE)
+        && !(promisedEpoch().equals(Epoch.NONE)
             && memory.accepted().generation().equals(RecoveryGeneration.FIRST));
   }
 
@@ -97,11 +97,11 @@ public record AgentReport(
       return state.generation().isBefore(memory.accepted().generation());
     }
     return state.generation().isBefore(memory.accepted().generation())
-        || (state.epoch().equals(Epoch.NONE) && !promised().equals(Epoch.NONE))
+        || (state.epoch().equals(Epoch.NONE) && !promisedEpoch().equals(Epoch.NONE))
         // A cluster with the name of a deleted one begins at that cluster's last epoch.
         || (state.primaryEpochs().isEmpty()
             && state.generation().equals(memory.accepted().generation())
-            && state.epoch().isBefore(promised()));
+            && state.epoch().isBefore(promisedEpoch()));
   }
 
   /**
@@ -121,10 +121,10 @@ public record AgentReport(
 
   /** Whether this report differs from {@code earlier} in more than the time. */
   public boolean differsFrom(AgentReport earlier) {
-    return !timelessAt(earlier.asked).equals(earlier.timelessAt(earlier.asked));
+    return !withTimesResetTo(earlier.asked).equals(earlier.withTimesResetTo(earlier.asked));
   }
 
-  private AgentReport timelessAt(MonoTime when) {
-    return new AgentReport(node, settings, incarnation, memory, facts.timeless(), when);
+  private AgentReport withTimesResetTo(MonoTime when) {
+    return new AgentReport(node, settings, incarnation, memory, facts.withoutTimes(), when);
   }
 }

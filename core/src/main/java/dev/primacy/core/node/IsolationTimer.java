@@ -29,13 +29,13 @@ final class IsolationTimer {
   private Optional<Goal.BePrimary> primaryGoal = Optional.empty();
 
   /** Starts the measurement again, because a manager answered. */
-  void end() {
+  void reset() {
     lasting = Duration.ZERO;
   }
 
   /** Takes one observation of the server into account, and returns whether the server must stop. */
-  boolean endsReads(Goal goal, ObservedServer server, MonoTime now) {
-    primaryGoal = primaryGoalUnder(goal);
+  boolean mustStopServer(Goal goal, ObservedServer server, MonoTime now) {
+    primaryGoal = findPrimaryGoal(goal);
     Duration step = observedAt.map(now::since).orElse(Duration.ZERO);
     observedAt = Optional.of(now);
     if (server instanceof Unresponsive) {
@@ -55,7 +55,7 @@ final class IsolationTimer {
             .isPresent();
   }
 
-  private Optional<Goal.BePrimary> primaryGoalUnder(Goal goal) {
+  private Optional<Goal.BePrimary> findPrimaryGoal(Goal goal) {
     return switch (goal) {
       case Goal.BePrimary terms -> Optional.of(terms);
       case Goal.PrepareSwitchover(Goal.BePrimary terms, _) -> Optional.of(terms);
@@ -82,7 +82,7 @@ final class IsolationTimer {
   private static boolean lacksStandbys(DurabilityRule rule, Primary primary) {
     long connected =
         rule.syncStandbys().stream()
-            .filter(a -> primary.walsender(a.applicationName()).isPresent())
+            .filter(a -> primary.findWalsender(a.applicationName()).isPresent())
             .count();
     return connected < rule.required();
   }

@@ -96,11 +96,11 @@ public record LocalFacts(
         Optional.empty());
   }
 
-  public LocalFacts with(ObservedServer found) {
+  public LocalFacts withServer(ObservedServer found) {
     return copyWith(copy -> copy.server = found);
   }
 
-  public LocalFacts with(Shutdown begun) {
+  public LocalFacts withShutdown(Shutdown begun) {
     return copyWith(copy -> copy.shutdown = Optional.of(begun));
   }
 
@@ -108,7 +108,7 @@ public record LocalFacts(
     return copyWith(copy -> copy.storedTimeline = Optional.of(newest));
   }
 
-  public LocalFacts plusFailoverSlots(List<String> more) {
+  public LocalFacts withAddedFailoverSlots(List<String> more) {
     return withFailoverSlots(Stream.concat(failoverSlots.stream(), more.stream()).toList());
   }
 
@@ -169,13 +169,13 @@ public record LocalFacts(
   }
 
   public LocalFacts withPlannedStop() {
-    return with(
+    return withShutdown(
         new Shutdown(
             isStopping(), shutdown.map(Shutdown::seconds).orElse(0), stopHeldUpBy(), true));
   }
 
   public LocalFacts withCrashCause(String cause) {
-    return with(
+    return withShutdown(
         new Shutdown(
             isStopping(),
             shutdown.map(Shutdown::seconds).orElse(0),
@@ -197,7 +197,7 @@ public record LocalFacts(
   }
 
   /** These facts without the values that change only because time passes. */
-  LocalFacts timeless() {
-    return server instanceof ObservedServer.Standby s ? with(s.timeless()) : this;
+  LocalFacts withoutTimes() {
+    return server instanceof ObservedServer.Standby s ? withServer(s.withoutTimes()) : this;
   }
 }

@@ -36,10 +36,10 @@ public interface LocalServer {
    * that was given up never happens later. Any thread may call this. It does nothing where no
    * effect takes long.
    */
-  default void giveUp() {}
+  default void cancelEffect() {}
 
   /**
    * Tells the server the node's goal before each observation. It decides which changes are allowed.
    */
-  default void noteGoal(Goal goal) {}
+  default void setGoal(Goal goal) {}
 }

@@ -28,7 +28,7 @@ public final class LongRunningEffects {
 
   private LongRunningEffects() {}
 
-  public static boolean is(LocalEffect effect) {
+  public static boolean includes(LocalEffect effect) {
     return switch (effect) {
       case CreateDatabaseCluster _, Clone _, Rewind _, Promote _, StartDetached _, TakeOver _ ->
           true;
@@ -45,7 +45,7 @@ public final class LongRunningEffects {
   }
 
   /** Whether the running {@code effect} also helps to reach {@code goal}. */
-  static boolean serves(LocalEffect effect, Goal goal) {
+  static boolean servesGoal(LocalEffect effect, Goal goal) {
     return switch (effect) {
       case Promote promote ->
           (goal instanceof Goal.BePrimary primaryGoal

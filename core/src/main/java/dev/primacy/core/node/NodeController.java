@@ -47,8 +47,9 @@ import java.util.stream.Stream;
  * The agent's decision logic, without any I/O. It derives the next step from the agent's promises,
  * the node's goal and the state of the server.
  *
- * <p>{@link AgentLoop} calls {@link #offer} with each order and {@link #next} with each observation
- * of the server, and has the resulting step carried out. Not thread-safe: one thread owns it.
+ * <p>{@link AgentLoop} calls {@link #offer} with each order and {@link #decideNextStep} with each
+ * observation of the server, and has the resulting step carried out. Not thread-safe: one thread
+ * owns it.
  */
 public final class NodeController {
 
@@ -139,8 +140,8 @@ public final class NodeController {
   /**
    * Notes that a manager answered. It would have told this node if another primary had replaced it.
    */
-  void managerHeard() {
-    isolation.end();
+  void onManagerHeard() {
+    isolation.reset();
   }
 
   /**
@@ -152,7 +153,9 @@ public final class NodeController {
   void begin(MonoTime now) {
     hasTimeToStart =
         lease.filter(held -> !held.isInherited()).isPresent()
-            && primaryGoal().filter(goal -> goal.leased() && goal.watchdog().isEmpty()).isPresent();
+            && primaryGoal()
+                .filter(goal -> goal.needsLease() && goal.watchdog().isEmpty())
+                .isPresent();
     if (hasTimeToStart) {
       inheritLease(now);
     }
@@ -162,8 +165,8 @@ public final class NodeController {
     lease =
         primaryGoal()
             .flatMap(Goal.BePrimary::lease)
-            .flatMap(length -> lease.map(held -> held.atMost(length)))
-            .map(held -> held.extended(agentIncarnation, now).asInherited());
+            .flatMap(length -> lease.map(held -> held.limitTo(length)))
+            .map(held -> held.extend(agentIncarnation, now).asInherited());
   }
 
   /** Returns the question to the other nodes, if no manager has renewed the lease in time. */
@@ -171,12 +174,14 @@ public final class NodeController {
     List<NodeToAsk> all = primaryGoal().map(Goal.BePrimary::nodes).orElse(List.of());
     if (all.isEmpty()
         || !(server instanceof Primary || server instanceof Unresponsive)
-        || lease.filter(held -> held.isOverdue(now) && !held.isOver(now)).isEmpty()
+        || lease.filter(held -> held.isOverdue(now) && !held.isExpired(now)).isEmpty()
         || askNodesAt.filter(now::isBefore).isPresent()) {
       return Optional.empty();
     }
     askNodesAt =
-        lease.map(held -> now.plus(LeaseTerms.renewalOf(LeaseTerms.extensionOf(held.length()))));
+        lease.map(held ->
+            now.plus(
+                LeaseTerms.computeRenewalInterval(LeaseTerms.computeExtension(held.length()))));
     return Optional.of(
         new AgentAction.AskNodes(all.stream().filter(n -> !n.node().equals(node)).toList(), now));
   }
@@ -186,12 +191,12 @@ public final class NodeController {
    * detaches one of them first, and then waits for such an extension.
    */
   void extendLease(MonoTime asked, MonoTime now) {
-    lease = lease.map(held -> held.isOver(now) ? held : held.extended(agentIncarnation, asked));
+    lease = lease.map(held -> held.isExpired(now) ? held : held.extend(agentIncarnation, asked));
   }
 
   /** Takes an order. The next observation of the server decides whether the agent obeys it. */
   public void offer(Order order, MonoTime now) {
-    managerHeard();
+    onManagerHeard();
     if (safeguards.isOff(REFUSE_OLDER_ORDERS) || !order.stamp().isBefore(memory.accepted())) {
       order
           .lease()
@@ -202,7 +207,7 @@ public final class NodeController {
           || !order.stamp().isBefore(offered.get().stamp())) {
         offered = Optional.of(order);
       }
-      proofs.note(order);
+      proofs.record(order);
     }
   }
 
@@ -214,8 +219,8 @@ public final class NodeController {
     boolean tighter =
         lease
             .map(held -> held.isInherited() || held.isLongerThan(granted.length()))
-            .orElseGet(() -> primaryGoal().filter(goal -> !goal.leased()).isPresent());
-    return !granted.isOver(tighter ? now.plus(granted.length().dividedBy(2)) : now);
+            .orElseGet(() -> primaryGoal().filter(goal -> !goal.needsLease()).isPresent());
+    return !granted.isExpired(tighter ? now.plus(granted.length().dividedBy(2)) : now);
   }
 
   private boolean isNewer(Lease granted) {
@@ -223,9 +228,9 @@ public final class NodeController {
         && lease.filter(l -> !l.isInherited() && granted.asked().isBefore(l.asked())).isEmpty();
   }
 
-  /** The report that belongs to the facts that {@link #next} was last given. */
-  public AgentReport report(LocalFacts facts, MonoTime now) {
-    LocalFacts reported = isAwaitingData(now) ? facts.with(DATA_MISSED) : facts;
+  /** The report that belongs to the facts that {@link #decideNextStep} was last given. */
+  public AgentReport buildReport(LocalFacts facts, MonoTime now) {
+    LocalFacts reported = isAwaitingData(now) ? facts.withServer(DATA_MISSED) : facts;
     return new AgentReport(node, settings, incarnation(facts), memory, reported, now);
   }
 
@@ -253,18 +258,18 @@ public final class NodeController {
 
   /**
    * Decides the next step, using the agent's own clock. When the memory of a {@link Remember} is on
-   * disk, call {@link #remembered}.
+   * disk, call {@link #onMemorySaved}.
    */
-  public NodeControllerResult next(LocalFacts facts, MonoTime now) {
+  public NodeControllerResult decideNextStep(LocalFacts facts, MonoTime now) {
     if (!adopted) {
       adopted = true;
       attachedIncarnation = facts.incarnation();
-      if (hasTimeToStart && lease.filter(l -> l.isInherited() && !l.isOver(now)).isPresent()) {
+      if (hasTimeToStart && lease.filter(l -> l.isInherited() && !l.isExpired(now)).isPresent()) {
         inheritLease(now); // it could not ask before this first observation, which is a slow one
       }
     }
     if (memory.isPassive()) {
-      return whilePassive(facts, now);
+      return decideWhilePassive(facts, now);
     }
     dropUnneededLease(facts, now);
     limitLeaseToGoal();
@@ -290,10 +295,10 @@ public final class NodeController {
           ? new Do(new Stop())
           : new Rest(Why.DATA_MISSED);
     }
-    if (isolation.endsReads(memory.goal(), facts.server(), now)) {
+    if (isolation.mustStopServer(memory.goal(), facts.server(), now)) {
       return new Do(new StopCleanly());
     }
-    NodeControllerResult step = towards(memory.goal(), stepContext(facts, now));
+    NodeControllerResult step = stepTowards(memory.goal(), buildStepContext(facts, now));
     markerBegun = markerBegun && !(step instanceof Rest);
     return step;
   }
@@ -302,42 +307,42 @@ public final class NodeController {
    * Enforces nothing. It keeps no lease that would end right after the pause or adoption; see
    * {@link #awaitsLease}.
    */
-  private NodeControllerResult whilePassive(LocalFacts facts, MonoTime now) {
+  private NodeControllerResult decideWhilePassive(LocalFacts facts, MonoTime now) {
     dataMissingSince = Optional.empty();
-    lease = lease.filter(held -> !held.isOver(now.plus(held.length().dividedBy(2))));
+    lease = lease.filter(held -> !held.isExpired(now.plus(held.length().dividedBy(2))));
     if (memory.isObserving() && offered.flatMap(order -> order.goal().asPrimary()).isEmpty()) {
       lease = Optional.empty();
     }
     return acceptOffer(facts)
         .<NodeControllerResult>map(Remember::new)
-        .orElseGet(() -> towards(memory.goal(), stepContext(facts, now)));
+        .orElseGet(() -> stepTowards(memory.goal(), buildStepContext(facts, now)));
   }
 
-  private static NodeControllerResult towards(Goal goal, StepContext now) {
+  private static NodeControllerResult stepTowards(Goal goal, StepContext now) {
     return switch (goal) {
       case Goal.Enrol _, Goal.PromiseOnly _ -> new Rest(Why.AS_ORDERED);
       case Goal.Bootstrap bootstrap -> PrimarySteps.bootstrap(bootstrap, now);
-      case Goal.BePrimary primaryGoal -> PrimarySteps.bePrimary(primaryGoal, now);
-      case Goal.PrepareSwitchover prepare -> PrimarySteps.prepare(prepare, now);
+      case Goal.BePrimary primaryGoal -> PrimarySteps.becomePrimary(primaryGoal, now);
+      case Goal.PrepareSwitchover prepare -> PrimarySteps.prepareSwitchover(prepare, now);
       case Goal.StopPrimary _ -> PrimarySteps.stopPrimary(now);
-      case Goal.BeStandby beStandby -> StandbySteps.beStandby(beStandby, now);
-      case Goal.Detached _ -> StandbySteps.detached(now);
+      case Goal.BeStandby beStandby -> StandbySteps.becomeStandby(beStandby, now);
+      case Goal.Detached _ -> StandbySteps.ensureDetached(now);
       case Goal.CatchUp catchUp -> StandbySteps.catchUp(catchUp, now);
       case Goal.Paused _ -> new Rest(Why.PAUSED);
       case Goal.Observe observe -> AdoptionSteps.observe(observe, now);
       case Goal.Adopt adopt -> AdoptionSteps.adopt(adopt, now);
-      case Goal.Stopped _ -> StandbySteps.stopped(now);
+      case Goal.Stopped _ -> StandbySteps.ensureStopped(now);
       case Goal.Rebuild rebuild -> StandbySteps.rebuild(rebuild, now);
     };
   }
 
-  private StepContext stepContext(LocalFacts facts, MonoTime now) {
+  private StepContext buildStepContext(LocalFacts facts, MonoTime now) {
     return new StepContext(
         node,
         memory,
         facts,
         isProven(facts),
-        lease.filter(l -> !l.isOver(now) && !l.isInherited()).isPresent(),
+        lease.filter(l -> !l.isExpired(now) && !l.isInherited()).isPresent(),
         attachedIncarnation,
         aboutToPromote,
         markerBegun,
@@ -358,7 +363,7 @@ public final class NodeController {
    * rule that requires synchronous standbys.
    */
   private void dropUnneededLease(LocalFacts facts, MonoTime now) {
-    boolean over = lease.filter(l -> l.isOver(now) || l.isInherited()).isPresent();
+    boolean over = lease.filter(l -> l.isExpired(now) || l.isInherited()).isPresent();
     // The timer would otherwise stop the standby that a former primary has become by then.
     boolean replaced =
         primaryGoal().isEmpty() && offered.flatMap(order -> order.goal().asPrimary()).isEmpty();
@@ -385,7 +390,7 @@ public final class NodeController {
           Stream.of(primaryGoal(), offered.flatMap(order -> order.goal().asPrimary()))
               .flatMap(goal -> goal.flatMap(Goal.BePrimary::lease).stream())
               .max(Comparator.naturalOrder())
-              .map(lease.get()::atMost);
+              .map(lease.get()::limitTo);
     }
   }
 
@@ -421,8 +426,8 @@ public final class NodeController {
   private boolean hasOutlivedLease(LocalFacts facts, MonoTime now) {
     boolean over =
         lease
-            .map(l -> l.isOver(now))
-            .orElseGet(() -> primaryGoal().filter(Goal.BePrimary::leased).isPresent());
+            .map(l -> l.isExpired(now))
+            .orElseGet(() -> primaryGoal().filter(Goal.BePrimary::needsLease).isPresent());
     return over
         && safeguards.isOn(STOP_AT_LEASE_EXPIRY)
         && switch (facts.server()) {
@@ -434,7 +439,7 @@ public final class NodeController {
   }
 
   /** Takes over a memory that is on disk now. */
-  public void remembered(AgentMemory durable) {
+  public void onMemorySaved(AgentMemory durable) {
     boolean sameEnrolment = memory.enrolmentIndex() == durable.enrolmentIndex();
     // An earlier process may have carried out an earlier decision. The state file does not show
     // that if the host was restored from an image since.
@@ -447,7 +452,7 @@ public final class NodeController {
   }
 
   /** Notes that an effect was attempted. Whether it succeeded is not certain. */
-  public void performed(LocalEffect effect, LocalFacts before) {
+  public void onEffectPerformed(LocalEffect effect, LocalFacts before) {
     if (effect instanceof Attach) {
       attachedIncarnation = before.incarnation();
     } else if (effect instanceof Promote) {
@@ -463,7 +468,7 @@ public final class NodeController {
   public boolean isPointless(LocalEffect effect) {
     return offered
         .filter(order -> memory.accepted().isBefore(order.stamp()) && !order.isGenerationPromise())
-        .filter(order -> !LongRunningEffects.serves(effect, order.goal()))
+        .filter(order -> !LongRunningEffects.servesGoal(effect, order.goal()))
         .isPresent();
   }
 
@@ -508,7 +513,7 @@ public final class NodeController {
     if (order.isGenerationPromise()) {
       RecoveryGeneration generation = order.stamp().generation();
       return memory.enrolled() && memory.accepted().generation().isBefore(generation)
-          ? Optional.of(memory.promisedTo(generation))
+          ? Optional.of(memory.withPromiseTo(generation))
           : Optional.empty();
     }
     if (order.goal() instanceof Goal.Enrol goal) {
@@ -517,7 +522,7 @@ public final class NodeController {
       boolean alreadyEnrolled =
           memory.enrolled() && memory.enrolmentIndex() >= order.stamp().index();
       return isProven(facts) && !alreadyEnrolled
-          ? Optional.of(enrolled(order, goal, facts))
+          ? Optional.of(buildEnrolledMemory(order, goal, facts))
           : Optional.empty();
     }
     boolean known = order.stamp().equals(memory.accepted()) && order.goal().equals(memory.goal());
@@ -530,10 +535,10 @@ public final class NodeController {
     }
     return awaitsLease(order.goal(), facts.server())
         ? Optional.empty()
-        : Optional.of(AdoptionSteps.accepting(memory, order, facts));
+        : Optional.of(AdoptionSteps.acceptOrder(memory, order, facts));
   }
 
-  private AgentMemory enrolled(Order order, Goal.Enrol goal, LocalFacts facts) {
+  private AgentMemory buildEnrolledMemory(Order order, Goal.Enrol goal, LocalFacts facts) {
     // The agent cannot know whether it was already promoted in the epoch in which it enrols. So it
     // is never promoted in that epoch.
     Epoch attempted =
@@ -557,7 +562,7 @@ public final class NodeController {
       this.agentIncarnation = agentIncarnation;
     }
 
-    void note(Order order) {
+    void record(Order order) {
       order
           .provenFor()
           .filter(incarnation -> incarnation.agent() == agentIncarnation)

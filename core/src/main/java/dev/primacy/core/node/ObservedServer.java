@@ -112,7 +112,7 @@ public sealed interface ObservedServer {
       implements ObservedServer {
 
     /** How many bytes of WAL the server has received and not replayed yet. */
-    public long backlog() {
+    public long unreplayedBytes() {
       return Math.max(0, end.lsn().bytesSince(replayed));
     }
 
@@ -122,7 +122,7 @@ public sealed interface ObservedServer {
     }
 
     /** Whether it streams from another standby, so that the primary does not see it. */
-    public boolean cascades() {
+    public boolean isCascading() {
       return upstream.filter(Upstream::isStandby).isPresent();
     }
 
@@ -132,11 +132,11 @@ public sealed interface ObservedServer {
     }
 
     /** The upstream through which it follows a primary; empty during a catch-up. */
-    public Optional<Upstream> followed() {
+    public Optional<Upstream> followedUpstream() {
       return upstream.filter(source -> !source.isForCatchUp());
     }
 
-    Standby timeless() {
+    Standby withoutTimes() {
       return new Standby(
           end,
           lineage,
@@ -184,7 +184,7 @@ public sealed interface ObservedServer {
       walsenders = List.copyOf(walsenders);
     }
 
-    public Position end() {
+    public Position walEnd() {
       return new Position(lineage.current(), flushed);
     }
 
@@ -192,7 +192,7 @@ public sealed interface ObservedServer {
      * All WAL senders with this application name. There is only one, unless another client uses the
      * name.
      */
-    public Stream<Walsender> walsenders(String applicationName) {
+    public Stream<Walsender> findWalsenders(String applicationName) {
       return walsenders.stream().filter(w -> w.applicationName().equals(applicationName));
     }
 
@@ -200,11 +200,11 @@ public sealed interface ObservedServer {
      * Whether a client that is not a PostgreSQL server acknowledges WAL under this grant's name.
      */
     public boolean hasNonServerClient(SyncStandbyGrant grant) {
-      return walsenders(grant.applicationName()).anyMatch(w -> !w.isServer());
+      return findWalsenders(grant.applicationName()).anyMatch(w -> !w.isServer());
     }
 
-    public Optional<Walsender> walsender(String applicationName) {
-      return walsenders(applicationName).findFirst();
+    public Optional<Walsender> findWalsender(String applicationName) {
+      return findWalsenders(applicationName).findFirst();
     }
 
     public boolean hasLoaded(long rule) {
@@ -272,7 +272,7 @@ public sealed interface ObservedServer {
       return flushed.equals(Lsn.ZERO) || !replayed.equals(Lsn.ZERO);
     }
 
-    public Walsender flushedUpTo(Lsn end) {
+    public Walsender withFlushed(Lsn end) {
       return new Walsender(applicationName, streaming, written, end, replayed);
     }
   }

@@ -51,7 +51,7 @@ final class PrimarySteps {
     };
   }
 
-  static NodeControllerResult bePrimary(Goal.BePrimary goal, StepContext context) {
+  static NodeControllerResult becomePrimary(Goal.BePrimary goal, StepContext context) {
     // An interrupted promotion may have sent WAL of the new timeline to a standby. A second one
     // could write different WAL under the same number and ID (I15), so it needs a new epoch.
     boolean mayPromote =
@@ -60,7 +60,7 @@ final class PrimarySteps {
                 || context.aboutToPromote().equals(goal.epoch())
                 || context.safeguards().isOff(PROMOTE_ONCE_PER_EPOCH));
     return switch (context.server()) {
-      case Primary p when isAsChosen(p, goal) -> serve(goal, p, context);
+      case Primary p when isAsChosen(p, goal) -> loadRuleAndWriteMarker(goal, p, context);
       case Primary _ -> new Do(new Stop());
       case Standby s when mayPromote -> promote(goal, s, context);
       case Standby _
@@ -90,11 +90,11 @@ final class PrimarySteps {
    * epochs, because the marker shows that W standbys of the new rule hold all earlier WAL. A marker
    * that was acknowledged under an older rule does not show that.
    */
-  private static NodeControllerResult serve(
+  private static NodeControllerResult loadRuleAndWriteMarker(
       Goal.BePrimary goal, Primary primary, StepContext context) {
     boolean asLoaded =
         primary.hasLoaded(goal.number())
-            && primary.standbyNames().equals(goal.rule().standbyNames());
+            && primary.standbyNames().equals(goal.rule().formatStandbyNames());
     boolean marked = !primary.marker().isBefore(goal.epoch());
     if (!asLoaded && (context.safeguards().isOn(RULE_BEFORE_MARKER) || marked)) {
       if (lacksLease(goal, context)) {
@@ -111,8 +111,8 @@ final class PrimarySteps {
     return new Rest(marked ? Why.AS_ORDERED : Why.MARKER_UNACKNOWLEDGED);
   }
 
-  static NodeControllerResult prepare(Goal.PrepareSwitchover goal, StepContext context) {
-    NodeControllerResult asPrimary = bePrimary(goal.primaryGoal(), context);
+  static NodeControllerResult prepareSwitchover(Goal.PrepareSwitchover goal, StepContext context) {
+    NodeControllerResult asPrimary = becomePrimary(goal.primaryGoal(), context);
     boolean due =
         context.server() instanceof Primary p
             && p.checkpointed() < goal.checkpoint()
@@ -140,7 +140,7 @@ final class PrimarySteps {
    * may already count this primary as fenced.
    */
   private static boolean lacksLease(Goal.BePrimary goal, StepContext context) {
-    return goal.leased()
+    return goal.needsLease()
         && goal.rule().isAsync()
         && !context.leased()
         && context.safeguards().isOn(ASYNC_RULE_NEEDS_LEASE);
@@ -182,7 +182,7 @@ final class PrimarySteps {
       return new Rest(Why.NO_LEASE); // the new rule applies from its first commit on
     }
     if (!context.memory().attempted().equals(goal.epoch())) {
-      return new Remember(context.memory().attempting(goal.epoch()));
+      return new Remember(context.memory().withAttemptedEpoch(goal.epoch()));
     }
     return new Do(new Promote(goal.timeline(), goal.number(), goal.rule(), goal.skipped()));
   }

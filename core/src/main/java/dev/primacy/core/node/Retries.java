@@ -5,9 +5,9 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Decides when a failed effect may be tried again. The pauses grow with each failure. A clone reads
- * the whole primary, so its pauses are longer. After about an hour the agent gives a clone up,
- * until another rebuild or source is ordered, or the agent is restarted.
+ * Decides when a failed effect may be tried again. The backoffs grow with each failure. A clone
+ * reads the whole primary, so its backoffs are longer. After about an hour the agent gives a clone
+ * up, until another rebuild or source is ordered, or the agent is restarted.
  */
 final class Retries {
 
@@ -29,7 +29,7 @@ final class Retries {
    * Whether {@code effect} must wait, or is not tried any more. A stop never waits, because a
    * failover may depend on it.
    */
-  boolean holdsBack(LocalEffect effect, MonoTime now) {
+  boolean mustWait(LocalEffect effect, MonoTime now) {
     if (effect instanceof LocalEffect.Stop) {
       return false;
     }
@@ -44,7 +44,7 @@ final class Retries {
   }
 
   /** Notes how an attempt ended. */
-  void note(LocalEffect effect, boolean done, MonoTime now) {
+  void recordAttempt(LocalEffect effect, boolean done, MonoTime now) {
     if (done) {
       resetBackoff();
       clone = effect instanceof LocalEffect.Clone ? Optional.empty() : clone;
@@ -53,16 +53,16 @@ final class Retries {
     if (effect instanceof LocalEffect.Clone failed) {
       failedClones = isFailedClone(failed) ? failedClones + 1 : 1;
       clone = Optional.of(failed);
-      Duration pause = pause(FIRST_OF_CLONES, LONGEST_OF_CLONES, failedClones);
-      noCloneBefore = Optional.of(now.plus(pause));
+      Duration backoff = computeBackoff(FIRST_OF_CLONES, LONGEST_OF_CLONES, failedClones);
+      noCloneBefore = Optional.of(now.plus(backoff));
     } else {
       failures++;
-      notBefore = Optional.of(now.plus(pause(FIRST, LONGEST, failures)));
+      notBefore = Optional.of(now.plus(computeBackoff(FIRST, LONGEST, failures)));
     }
   }
 
   /**
-   * Ends the pause after a failure, so that the next attempt starts at once. The pause after a
+   * Ends the backoff after a failure, so that the next attempt starts at once. The backoff after a
    * failed clone stays.
    */
   void resetBackoff() {
@@ -70,13 +70,13 @@ final class Retries {
     notBefore = Optional.empty();
   }
 
-  private static Duration pause(Duration first, Duration longest, int failures) {
+  private static Duration computeBackoff(Duration first, Duration longest, int failures) {
     Duration doubled = first.multipliedBy(1L << Math.min(failures - 1, MAX_DOUBLINGS));
     return doubled.compareTo(longest) < 0 ? doubled : longest;
   }
 
   /** The time until the next attempt; empty while none is waiting. */
-  Optional<Duration> untilNext(MonoTime now) {
+  Optional<Duration> timeUntilNextAttempt(MonoTime now) {
     return notBefore.filter(now::isBefore).map(time -> time.since(now));
   }
 
@@ -88,7 +88,7 @@ final class Retries {
   }
 
   /** Adds to the facts that the agent has given up a clone, which nothing else would show. */
-  LocalFacts withCloneFailure(NodeControllerResult step, LocalFacts facts) {
+  LocalFacts addCloneFailure(NodeControllerResult step, LocalFacts facts) {
     return hasGivenUp(step)
         ? facts.withTrouble(
             ("the agent gave up after %d attempts; remove the cause, then restart the"

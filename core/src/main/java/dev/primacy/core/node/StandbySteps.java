@@ -26,14 +26,14 @@ final class StandbySteps {
 
   private StandbySteps() {}
 
-  static NodeControllerResult beStandby(Goal.BeStandby goal, StepContext context) {
+  static NodeControllerResult becomeStandby(Goal.BeStandby goal, StepContext context) {
     ObservedServer.Upstream wanted = ObservedServer.Upstream.of(goal);
     if (context.server() instanceof Unresponsive server
         && server.following().filter(wanted::equals).isPresent()) {
       return new Rest(Why.NO_ANSWER);
     }
     if (!(context.server() instanceof Standby standby)) {
-      return detached(context);
+      return ensureDetached(context);
     }
     boolean attached = !standby.isDetached();
     if (attached
@@ -70,18 +70,18 @@ final class StandbySteps {
       return new Rest(Why.NO_ANSWER);
     }
     if (goal.source().isEmpty() || !(context.server() instanceof Standby standby)) {
-      return detached(context);
+      return ensureDetached(context);
     }
     Goal.CatchUp.Source source = goal.source().get();
     if (standby.lineage().holds(standby.end(), source.end())) {
-      return detached(context);
+      return ensureDetached(context);
     }
     ObservedServer.Upstream wanted = ObservedServer.Upstream.forCatchUp(source.address());
     if (standby.upstream().equals(Optional.of(wanted))) {
       return new Rest(Why.REPLAYING);
     }
     if (!standby.isDetached() || !standby.settled()) {
-      return detached(context);
+      return ensureDetached(context);
     }
     if (!context.proven()) {
       return new Rest(Why.LEADER_UNPROVEN);
@@ -91,7 +91,7 @@ final class StandbySteps {
         : new Rest(Why.DIVERGED);
   }
 
-  static NodeControllerResult detached(StepContext context) {
+  static NodeControllerResult ensureDetached(StepContext context) {
     return switch (context.server()) {
       case Down(boolean attached, _) when attached -> new Do(new Stop());
       case Down _ -> new Do(new StartDetached());
@@ -106,7 +106,7 @@ final class StandbySteps {
     };
   }
 
-  static NodeControllerResult stopped(StepContext context) {
+  static NodeControllerResult ensureStopped(StepContext context) {
     return switch (context.server()) {
       case Down(boolean attached, _) when !attached -> new Rest(Why.AS_ORDERED);
       case Down _, Primary _, Standby _, Unresponsive _ -> new Do(new Stop());
@@ -122,12 +122,12 @@ final class StandbySteps {
    */
   static NodeControllerResult rebuild(Goal.Rebuild goal, StepContext context) {
     if (context.memory().rebuilt() >= goal.order()) {
-      return detached(context);
+      return ensureDetached(context);
     }
     boolean made =
         context.facts().token().isPresent() && context.facts().token().getAsLong() == goal.order();
     if (made && context.isDown()) {
-      return new Remember(context.memory().rebuiltBy(goal.order()));
+      return new Remember(context.memory().withCompletedRebuild(goal.order()));
     }
     if (context.server() instanceof Unusable) {
       return new Rest(Why.UNUSABLE_DATA); // unknown content: the agent must not replace it
@@ -141,16 +141,18 @@ final class StandbySteps {
               ? goal.highestGrant()
               : context.memory().highestVoidGrant();
       return new Remember(
-          context.memory().voidingGrants(highestVoidGrant, context.facts().token(), goal.order()));
+          context
+              .memory()
+              .withVoidedGrants(highestVoidGrant, context.facts().token(), goal.order()));
     }
-    return replace(goal, context);
+    return rewindOrClone(goal, context);
   }
 
   /**
    * Tries a rewind for as long as it can succeed, and a clone after that. A rewind copies less than
    * a clone, but does not keep the old data. The clone replaces whatever the rewind left.
    */
-  private static NodeControllerResult replace(Goal.Rebuild goal, StepContext context) {
+  private static NodeControllerResult rewindOrClone(Goal.Rebuild goal, StepContext context) {
     boolean detached = context.server() instanceof Standby s && s.isDetached();
     boolean pending = context.facts().rewindPending();
     boolean wanted = !goal.cloneOnly() && (pending || context.rewound() != goal.order());

@@ -30,7 +30,7 @@ public enum WatchdogDuty {
 
   /** Whether the goal alone says to disarm: a pause, a release, or a primary without a lease. */
   public static boolean isRuledOut(AgentMemory memory) {
-    return memory.isPassive() || memory.goal().asPrimary().filter(g -> !g.leased()).isPresent();
+    return memory.isPassive() || memory.goal().asPrimary().filter(g -> !g.needsLease()).isPresent();
   }
 
   /**

@@ -19,7 +19,7 @@ public record CatchUpProgress(
   static final CatchUpProgress NONE =
       new CatchUpProgress(Epoch.NONE, false, Lsn.ZERO, Lsn.ZERO, Duration.ZERO);
 
-  CatchUpProgress after(AgentReport report, Duration sinceLastReport) {
+  CatchUpProgress withReport(AgentReport report, Duration sinceLastReport) {
     boolean isOrdered =
         report.memory().goal() instanceof Goal.CatchUp(var source) && source.isPresent();
     // A node that fails to detach afterwards is stalled too.
@@ -27,11 +27,11 @@ public record CatchUpProgress(
       return fetching ? new CatchUpProgress(epoch, false, end, replayed, stalled) : this;
     }
     if (report.server() instanceof ObservedServer.Standby standby
-        && (!epoch.equals(report.promised())
+        && (!epoch.equals(report.promisedEpoch())
             || standby.end().lsn().isAfter(end)
             || standby.replayed().isAfter(replayed))) {
       return new CatchUpProgress(
-          report.promised(), true, standby.end().lsn(), standby.replayed(), Duration.ZERO);
+          report.promisedEpoch(), true, standby.end().lsn(), standby.replayed(), Duration.ZERO);
     }
     return new CatchUpProgress(
         epoch, true, end, replayed, fetching ? stalled.plus(sinceLastReport) : stalled);

@@ -73,8 +73,11 @@ public final class FailureDetector {
     // A server that stops refuses connections. With a late agent, that would look like a crash.
     Optional<AgentReport> fresh =
         observations
-            .fresh(now, times.suspectAfter())
-            .or(() -> observations.fresh(now, times.stuck()).filter(r -> r.facts().isStopping()));
+            .findFreshReport(now, times.suspectAfter())
+            .or(() ->
+                observations
+                    .findFreshReport(now, times.stuck())
+                    .filter(r -> r.facts().isStopping()));
     if (fresh.isPresent()) {
       return judgeReport(node, grant, appointment, observations, fresh.get(), suspectedSince);
     }
@@ -82,10 +85,14 @@ public final class FailureDetector {
       return VerdictWithEvidence.UNKNOWN;
     }
     List<Observation> own =
-        observations.report().map(_ -> byAgent(node, observations, Seen.AGENT_SILENT)).stream()
+        observations
+            .report()
+            .map(_ -> buildAgentObservation(node, observations, Seen.AGENT_SILENT))
+            .stream()
             .toList();
     return suspectedSince
-        .map(since -> judgeSilence(observations, since, own, observationsByOthers(node, since)))
+        .map(
+            since -> judgeSilence(observations, since, own, collectOthersObservations(node, since)))
         .orElse(new VerdictWithEvidence(Verdict.SUSPECTED, own));
   }
 
@@ -98,7 +105,7 @@ public final class FailureDetector {
       Optional<MonoTime> suspectedSince) {
     if (!report.memory().isEvidenceFor(grant) || observations.isRestored()) {
       return VerdictWithEvidence.of(
-          Verdict.STATE_LOST, byAgent(node, observations, Seen.MEMORY_LOST));
+          Verdict.STATE_LOST, buildAgentObservation(node, observations, Seen.MEMORY_LOST));
     }
     if (appointment.isAwaitedBy(report.server())) {
       return VerdictWithEvidence.of(Verdict.BECOMING_PRIMARY);
@@ -106,42 +113,47 @@ public final class FailureDetector {
     if (appointment == PrimaryAppointment.HELD_UNHEARD && isFailure(report.server())) {
       return suspectedSince
           .map(since ->
-              judgeSilence(observations, since, List.of(), observationsByOthers(node, since)))
+              judgeSilence(observations, since, List.of(), collectOthersObservations(node, since)))
           .orElse(VerdictWithEvidence.of(Verdict.SUSPECTED));
     }
     return switch (report.server()) {
       case ObservedServer.Primary p when isStuck(p) ->
           VerdictWithEvidence.of(
-              Verdict.STORAGE_HUNG, byAgent(node, observations, Seen.COMMIT_STUCK));
+              Verdict.STORAGE_HUNG, buildAgentObservation(node, observations, Seen.COMMIT_STUCK));
       case ObservedServer.Primary _ ->
           VerdictWithEvidence.of(
-              Verdict.HEALTHY, byAgent(node, observations, Seen.RUNNING_REPORTED));
+              Verdict.HEALTHY, buildAgentObservation(node, observations, Seen.RUNNING_REPORTED));
       // A failover would cut off its last checkpoint, its archiver and its logical subscribers.
       case ObservedServer.Unresponsive _ when report.facts().isStopping() ->
           VerdictWithEvidence.of(
-              Verdict.STOPPING, byAgent(node, observations, Seen.UNRESPONSIVE_REPORTED));
+              Verdict.STOPPING,
+              buildAgentObservation(node, observations, Seen.UNRESPONSIVE_REPORTED));
       case ObservedServer.Unresponsive _ -> {
-        List<Observation> own = List.of(byAgent(node, observations, Seen.UNRESPONSIVE_REPORTED));
+        List<Observation> own =
+            List.of(buildAgentObservation(node, observations, Seen.UNRESPONSIVE_REPORTED));
         yield suspectedSince
-            .map(since -> judgeUnresponsive(since, own, observationsByOthers(node, since)))
+            .map(since -> judgeUnresponsive(since, own, collectOthersObservations(node, since)))
             .orElse(new VerdictWithEvidence(Verdict.SUSPECTED, own));
       }
       case ObservedServer.Down down when down.end().isPresent() ->
           VerdictWithEvidence.of(
               Verdict.CRASHED,
-              byAgent(node, observations, Seen.EXIT_REPORTED),
-              byAgent(node, observations, Seen.CLEAN_STOP_REPORTED));
+              buildAgentObservation(node, observations, Seen.EXIT_REPORTED),
+              buildAgentObservation(node, observations, Seen.CLEAN_STOP_REPORTED));
       // The server has stopped being primary, for whatever reason, and always restarts as a
       // standby.
       case ObservedServer.Down _, ObservedServer.Standby _ ->
-          VerdictWithEvidence.of(Verdict.CRASHED, byAgent(node, observations, Seen.EXIT_REPORTED));
+          VerdictWithEvidence.of(
+              Verdict.CRASHED, buildAgentObservation(node, observations, Seen.EXIT_REPORTED));
       // The data directory is missing or unusable, so the server is lost. Its processes may still
       // run for a while, and its agent cannot see them: so the others' observations are added.
       case ObservedServer.Absent _, ObservedServer.Unusable _ -> {
-        List<Observation> own = List.of(byAgent(node, observations, Seen.EXIT_REPORTED));
+        List<Observation> own =
+            List.of(buildAgentObservation(node, observations, Seen.EXIT_REPORTED));
         yield suspectedSince
             .map(since ->
-                VerdictWithEvidence.of(Verdict.CRASHED, own, observationsByOthers(node, since)))
+                VerdictWithEvidence.of(
+                    Verdict.CRASHED, own, collectOthersObservations(node, since)))
             .orElse(new VerdictWithEvidence(Verdict.CRASHED, own));
       }
     };
@@ -164,14 +176,14 @@ public final class FailureDetector {
       List<Observation> own,
       ObservationsByOthers others) {
     Verdict verdict;
-    if (others.anyManagerWasAnswered()) {
+    if (others.wasAnyManagerAnswered()) {
       verdict = Verdict.AGENT_SILENT;
-    } else if (others.anyStandbyHears()) {
+    } else if (others.isHeardByAnyStandby()) {
       verdict = Verdict.CUT_OFF;
-    } else if (others.mostWereRefused()) {
+    } else if (others.wereMostProbesRefused()) {
       verdict = Verdict.CRASHED;
     } else if (isSilentForLong(observations, since) && isGivenUp(others)) {
-      verdict = others.mostFoundItMute() ? Verdict.FROZEN : Verdict.UNREACHABLE;
+      verdict = others.didMostProbesFindItMute() ? Verdict.FROZEN : Verdict.UNREACHABLE;
     } else {
       verdict = Verdict.SUSPECTED;
     }
@@ -182,7 +194,7 @@ public final class FailureDetector {
   private VerdictWithEvidence judgeUnresponsive(
       MonoTime since, List<Observation> own, ObservationsByOthers others) {
     Verdict verdict;
-    if (others.anyManagerWasAnswered() || others.anyStandbyHears()) {
+    if (others.wasAnyManagerAnswered() || others.isHeardByAnyStandby()) {
       verdict = Verdict.OVERLOADED;
     } else if (now.since(since).compareTo(times.silent()) >= 0 && isGivenUp(others)) {
       verdict = Verdict.FROZEN;
@@ -202,15 +214,15 @@ public final class FailureDetector {
   }
 
   private boolean isGivenUp(ObservationsByOthers others) {
-    return others.mostGotNothing() && others.everyStandbyProbeFailed();
+    return others.wereMostProbesUnanswered() && others.haveAllStandbyProbesFailed();
   }
 
-  private ObservationsByOthers observationsByOthers(NodeId suspect, MonoTime since) {
+  private ObservationsByOthers collectOthersObservations(NodeId suspect, MonoTime since) {
     return new ObservationsByOthers(
         observationsByNode, suspect, times, now, since, managers, safeguards);
   }
 
-  private Observation byAgent(NodeId node, NodeObservations observations, Seen seen) {
+  private Observation buildAgentObservation(NodeId node, NodeObservations observations, Seen seen) {
     long ago = observations.report().map(h -> now.millisSince(h.at())).orElse(0L);
     // A clean stop always stands beside an exit, which already says this.
     return observations

@@ -28,11 +28,11 @@ public record NodeHighWaterMark(
   public static final NodeHighWaterMark NOTHING =
       new NodeHighWaterMark(OrderStamp.NONE, 0, 0, 0, Optional.empty());
 
-  boolean isMoreThan(AgentReport report) {
+  boolean isAheadOf(AgentReport report) {
     AgentMemory memory = report.memory();
     // A standby reports less WAL than it has until it has replayed all that is on its disk.
     boolean less =
-        isOf(memory)
+        isOfSameData(memory)
             && !memory.isObserving()
             && switch (report.server()) {
               case ObservedServer.Standby s -> s.settled() && !holdsEnd(s);
@@ -46,7 +46,7 @@ public record NodeHighWaterMark(
     return less || memory.accepted().isBefore(accepted) || isOlder(memory);
   }
 
-  NodeHighWaterMark with(AgentReport report) {
+  NodeHighWaterMark withReport(AgentReport report) {
     AgentMemory memory = report.memory();
     if (!memory.enrolled()) {
       return this;
@@ -56,21 +56,22 @@ public record NodeHighWaterMark(
       return new NodeHighWaterMark(highest, enrolmentIndex, highestVoidGrant, rebuilt, end);
     }
     // Data that are only observed may be exchanged at any time.
-    Optional<Position> known = isOf(memory) && !memory.isObserving() ? end : Optional.empty();
+    Optional<Position> known =
+        isOfSameData(memory) && !memory.isObserving() ? end : Optional.empty();
     // A bootstrap may begin again, and nothing is acknowledged before it has ended.
     boolean further =
         !(memory.goal() instanceof Goal.Bootstrap)
             && !memory.isObserving()
-            && (known.isEmpty() || holds(report.server(), known.get()));
+            && (known.isEmpty() || holdsPosition(report.server(), known.get()));
     return new NodeHighWaterMark(
         highest,
         memory.enrolmentIndex(),
         memory.highestVoidGrant(),
         memory.rebuilt(),
-        further ? end(report.server()).or(() -> known) : known);
+        further ? findWalEnd(report.server()).or(() -> known) : known);
   }
 
-  private boolean isOf(AgentMemory memory) {
+  private boolean isOfSameData(AgentMemory memory) {
     return memory.enrolmentIndex() == enrolmentIndex
         && memory.highestVoidGrant() == highestVoidGrant
         && memory.rebuilt() == rebuilt;
@@ -83,17 +84,17 @@ public record NodeHighWaterMark(
   }
 
   private boolean holdsEnd(ObservedServer server) {
-    return end.isEmpty() || holds(server, end.get());
+    return end.isEmpty() || holdsPosition(server, end.get());
   }
 
   /**
    * Whether the server's WAL contains {@code wanted}. Comparing LSNs is not enough: restored data
    * may have grown again on another history.
    */
-  private static boolean holds(ObservedServer server, Position wanted) {
+  private static boolean holdsPosition(ObservedServer server, Position wanted) {
     return switch (server) {
       case ObservedServer.Standby s -> s.lineage().holds(s.end(), wanted);
-      case ObservedServer.Primary p -> p.lineage().holds(p.end(), wanted);
+      case ObservedServer.Primary p -> p.lineage().holds(p.walEnd(), wanted);
       case ObservedServer.Down _,
           ObservedServer.Absent _,
           ObservedServer.Unusable _,
@@ -102,10 +103,10 @@ public record NodeHighWaterMark(
     };
   }
 
-  private static Optional<Position> end(ObservedServer server) {
+  private static Optional<Position> findWalEnd(ObservedServer server) {
     return switch (server) {
       case ObservedServer.Standby s -> Optional.of(s.end());
-      case ObservedServer.Primary p -> Optional.of(p.end());
+      case ObservedServer.Primary p -> Optional.of(p.walEnd());
       case ObservedServer.Down _,
           ObservedServer.Absent _,
           ObservedServer.Unusable _,

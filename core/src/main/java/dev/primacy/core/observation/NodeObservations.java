@@ -40,10 +40,10 @@ public record NodeObservations(
     SortedMap<ManagerId, ProbeResult> probes,
     SortedMap<NodeId, ProbeResult.Asked> asked) {
 
-  public static final NodeObservations NOTHING = remembering(NodeHighWaterMark.NOTHING);
+  public static final NodeObservations NOTHING = fromHighWaterMark(NodeHighWaterMark.NOTHING);
 
   /** Returns what a manager knows of a node after its restart, before any new observation. */
-  public static NodeObservations remembering(NodeHighWaterMark highWaterMark) {
+  public static NodeObservations fromHighWaterMark(NodeHighWaterMark highWaterMark) {
     return new NodeObservations(
         Optional.empty(),
         false,
@@ -63,8 +63,8 @@ public record NodeObservations(
     asked = Collections.unmodifiableSortedMap(new TreeMap<>(asked));
   }
 
-  public NodeObservations reporting(AgentReport next, MonoTime at) {
-    boolean restored = next.memory().enrolled() && highWaterMark.isMoreThan(next);
+  public NodeObservations withReport(AgentReport next, MonoTime at) {
+    boolean restored = next.memory().enrolled() && highWaterMark.isAheadOf(next);
     // Nothing rests on what an observed node once held.
     OptionalLong earlier =
         next.memory().isObserving() ? OptionalLong.empty() : restoredEnrolmentIndex;
@@ -72,9 +72,9 @@ public record NodeObservations(
         Optional.of(new Heard(next, at)),
         true,
         duplicate,
-        highWaterMark.with(next),
+        highWaterMark.withReport(next),
         restored ? OptionalLong.of(next.memory().enrolmentIndex()) : earlier,
-        unenrolledSince(next, at),
+        computeUnenrolledSince(next, at),
         probes,
         asked);
   }
@@ -84,8 +84,8 @@ public record NodeObservations(
    * of other managers then, and the node would count as restored for ever. Nothing rests on them:
    * an agent that has just enrolled is evidence for no commit.
    */
-  public NodeObservations beforeEnrolment(AgentReport enrolled) {
-    return highWaterMark.isMoreThan(enrolled)
+  public NodeObservations resetForEnrolment(AgentReport enrolled) {
+    return highWaterMark.isAheadOf(enrolled)
         ? new NodeObservations(
             report,
             connected,
@@ -98,7 +98,7 @@ public record NodeObservations(
         : this;
   }
 
-  private Optional<MonoTime> unenrolledSince(AgentReport next, MonoTime at) {
+  private Optional<MonoTime> computeUnenrolledSince(AgentReport next, MonoTime at) {
     if (next.memory().enrolled()) {
       return Optional.empty();
     }
@@ -132,7 +132,7 @@ public record NodeObservations(
         asked);
   }
 
-  public NodeObservations probed(ProbeResult probe) {
+  public NodeObservations withProbe(ProbeResult probe) {
     TreeMap<ManagerId, ProbeResult> next = new TreeMap<>(probes);
     next.put(probe.observer(), probe);
     return new NodeObservations(
@@ -146,7 +146,7 @@ public record NodeObservations(
         asked);
   }
 
-  public NodeObservations askedBy(NodeId standby, ProbeResult.Asked answer) {
+  public NodeObservations withPeerAnswer(NodeId standby, ProbeResult.Asked answer) {
     TreeMap<NodeId, ProbeResult.Asked> next = new TreeMap<>(asked);
     next.put(standby, answer);
     return new NodeObservations(
@@ -164,7 +164,7 @@ public record NodeObservations(
    * The last report, if it is recent, came over the current stream, and only one agent claims to be
    * this node.
    */
-  public Optional<AgentReport> fresh(MonoTime now, Duration silent) {
+  public Optional<AgentReport> findFreshReport(MonoTime now, Duration silent) {
     return report
         .filter(
             h -> connected && !duplicate && h.at().nanos() + silent.toNanos() - now.nanos() >= 0)
@@ -180,7 +180,7 @@ public record NodeObservations(
   }
 
   /** The furthest position ever reported for the data that the node has now. */
-  public Optional<Position> furthest() {
+  public Optional<Position> furthestPosition() {
     return highWaterMark.end();
   }
 
@@ -202,7 +202,7 @@ public record NodeObservations(
    */
   public Optional<MonoTime> heardUpstreamAt() {
     return report.flatMap(h ->
-        h.report().server() instanceof ObservedServer.Standby s && s.receiving() && !s.cascades()
+        h.report().server() instanceof ObservedServer.Standby s && s.receiving() && !s.isCascading()
             ? s.heardMillisAgo().map(ago -> h.at().minusMillis(ago))
             : Optional.empty());
   }

@@ -56,10 +56,11 @@ final class ObservationsByOthers {
     this.times = times;
     this.now = now;
     this.since = since;
-    this.probes = observations().probes().values().stream().filter(p -> isRecent(p.at())).toList();
+    this.probes =
+        suspectObservations().probes().values().stream().filter(p -> isRecent(p.at())).toList();
   }
 
-  boolean anyManagerWasAnswered() {
+  boolean wasAnyManagerAnswered() {
     return safeguards.isOn(ALIVE_IF_ONE_MANAGER_CONNECTS)
         && probes.stream().anyMatch(p -> p.answer().isFromServer());
   }
@@ -68,27 +69,27 @@ final class ObservationsByOthers {
    * Whether a standby has received from the node, or reached it, since the suspicion began. The
    * replication state {@code streaming} proves nothing.
    */
-  boolean anyStandbyHears() {
-    return standbys().anyMatch(s -> hears(s) || reaches(s));
+  boolean isHeardByAnyStandby() {
+    return listStandbys().anyMatch(s -> isHeardBy(s) || isReachedBy(s));
   }
 
   /**
    * Whether a manager or a standby has reached the node. A standby counts only while its own agent
    * is heard.
    */
-  boolean anyReachedIt() {
-    return anyManagerWasAnswered() || anyStandbyHears();
+  boolean wasReachedByAnyone() {
+    return wasAnyManagerAnswered() || isHeardByAnyStandby();
   }
 
-  boolean mostWereRefused() {
+  boolean wereMostProbesRefused() {
     return isMajority(probes.stream().filter(p -> p.answer() == Answer.REFUSED).count());
   }
 
-  boolean mostFoundItMute() {
+  boolean didMostProbesFindItMute() {
     return isMajority(probes.stream().filter(p -> p.answer() == Answer.MUTE).count());
   }
 
-  boolean mostGotNothing() {
+  boolean wereMostProbesUnanswered() {
     return isMajority(probes.stream().filter(p -> !p.answer().isFromServer()).count());
   }
 
@@ -103,40 +104,44 @@ final class ObservationsByOthers {
    * Whether every standby whose agent is heard has failed to reach the node. After the time limit
    * {@code grace}, missing results are no longer awaited.
    */
-  boolean everyStandbyProbeFailed() {
+  boolean haveAllStandbyProbesFailed() {
     return now.since(since).compareTo(times.grace()) >= 0
-        || standbys().allMatch(s -> asked(s).filter(a -> !a.answer().isFromServer()).isPresent());
+        || listStandbys()
+            .allMatch(
+                s -> findRecentProbeBy(s).filter(a -> !a.answer().isFromServer()).isPresent());
   }
 
-  List<Observation> evidence() {
+  List<Observation> collectEvidence() {
     List<Observation> evidence = new ArrayList<>();
-    probes.forEach(p -> evidence.add(observation(p.observer().name(), p.answer().seen(), p.at())));
+    probes.forEach(
+        p -> evidence.add(buildObservation(p.observer().name(), p.answer().toEvidence(), p.at())));
     observationsByNode.forEach((id, observations) -> {
-      if (!id.equals(suspect) && hears(observations)) {
+      if (!id.equals(suspect) && isHeardBy(observations)) {
         MonoTime at = observations.heardUpstreamAt().orElseThrow();
-        evidence.add(observation("standby " + id, Seen.HEARD_BY_STANDBY, at));
+        evidence.add(buildObservation("standby " + id, Seen.HEARD_BY_STANDBY, at));
       }
     });
-    observations()
+    suspectObservations()
         .asked()
         .forEach((standby, asked) -> {
           if (isRecent(asked.at())) {
-            evidence.add(observation("standby " + standby, asked.answer().seen(), asked.at()));
+            evidence.add(
+                buildObservation("standby " + standby, asked.answer().toEvidence(), asked.at()));
           }
         });
     return evidence;
   }
 
-  private NodeObservations observations() {
+  private NodeObservations suspectObservations() {
     return observationsByNode.getOrDefault(suspect, NodeObservations.NOTHING);
   }
 
-  private Stream<NodeObservations> standbys() {
+  private Stream<NodeObservations> listStandbys() {
     return observationsByNode.entrySet().stream()
         .filter(e -> !e.getKey().equals(suspect))
         .map(Map.Entry::getValue)
         .filter(s ->
-            s.fresh(now, times.silent())
+            s.findFreshReport(now, times.silent())
                 .filter(r -> r.server() instanceof ObservedServer.Standby)
                 .isPresent());
   }
@@ -145,20 +150,20 @@ final class ObservationsByOthers {
    * Whether the standby has recently received from the node. This can be wrong for a moment: a
    * standby that was frozen may only now read messages that a dead primary sent earlier.
    */
-  private boolean hears(NodeObservations standby) {
+  private boolean isHeardBy(NodeObservations standby) {
     return safeguards.isOn(ALIVE_IF_STANDBY_RECEIVES)
         && standby.heardUpstreamAt().filter(this::isRecent).isPresent();
   }
 
-  private boolean reaches(NodeObservations standby) {
+  private boolean isReachedBy(NodeObservations standby) {
     return safeguards.isOn(ALIVE_IF_STANDBY_CONNECTS)
-        && asked(standby).filter(a -> a.answer().isFromServer()).isPresent();
+        && findRecentProbeBy(standby).filter(a -> a.answer().isFromServer()).isPresent();
   }
 
-  private Optional<ProbeResult.Asked> asked(NodeObservations standby) {
+  private Optional<ProbeResult.Asked> findRecentProbeBy(NodeObservations standby) {
     return standby
         .report()
-        .flatMap(h -> Optional.ofNullable(observations().asked().get(h.report().node())))
+        .flatMap(h -> Optional.ofNullable(suspectObservations().asked().get(h.report().node())))
         .filter(a -> isRecent(a.at()));
   }
 
@@ -169,7 +174,7 @@ final class ObservationsByOthers {
     return !at.isBefore(since) && now.since(at).compareTo(times.grace()) <= 0;
   }
 
-  private Observation observation(String observer, Seen seen, MonoTime at) {
+  private Observation buildObservation(String observer, Seen seen, MonoTime at) {
     return new Observation(observer, seen, now.millisSince(at));
   }
 }

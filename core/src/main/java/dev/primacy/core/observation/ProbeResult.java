@@ -41,7 +41,7 @@ public record ProbeResult(ManagerId observer, Answer answer, MonoTime at) {
     }
 
     /** This answer as evidence in the log. */
-    public Seen seen() {
+    public Seen toEvidence() {
       return switch (this) {
         case ANSWERED, REJECTED -> Seen.ANSWERED;
         case REFUSED -> Seen.REFUSED;

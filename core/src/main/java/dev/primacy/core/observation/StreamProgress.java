@@ -46,19 +46,19 @@ public record StreamProgress(
         CatchUpProgress.NONE);
   }
 
-  public StreamProgress after(AgentReport report, Lsn primaryAt, Policy policy, MonoTime now) {
+  public StreamProgress withReport(AgentReport report, Lsn primaryAt, Policy policy, MonoTime now) {
     Optional<Upstream> goal =
         report.memory().goal() instanceof Goal.BeStandby standby
             ? Optional.of(Upstream.of(standby))
             : Optional.empty();
     boolean same = goal.equals(ordered);
     Optional<MonoTime> stalled =
-        same ? stalledAfter(report.server(), primaryAt, now) : Optional.empty();
+        same ? computeStalledSince(report.server(), primaryAt, now) : Optional.empty();
     boolean steady =
         report.server() instanceof Standby standby
             && standby.receiving()
             && !standby.lacksWal()
-            && !lasts(stalled, policy.times().grace(), now);
+            && !hasLasted(stalled, policy.times().grace(), now);
     boolean unbroken = same && now.since(reportedAt).compareTo(policy.times().stuck()) < 0;
     return new StreamProgress(
         goal,
@@ -68,11 +68,12 @@ public record StreamProgress(
         report.server() instanceof Standby standby ? standby.end().lsn() : end,
         primaryAt,
         now,
-        fallbacksAfter(goal, policy, now),
-        catchUp.after(report, now.since(reportedAt)));
+        countFallbacks(goal, policy, now),
+        catchUp.withReport(report, now.since(reportedAt)));
   }
 
-  private Optional<MonoTime> stalledAfter(ObservedServer server, Lsn primaryAt, MonoTime now) {
+  private Optional<MonoTime> computeStalledSince(
+      ObservedServer server, Lsn primaryAt, MonoTime now) {
     Optional<MonoTime> stalled = Optional.of(stalledSince.orElse(now));
     if (server instanceof ObservedServer.Unresponsive closed && closed.isClosedStandby()) {
       return stalled;
@@ -87,28 +88,28 @@ public record StreamProgress(
     return stalledSince.filter(_ -> !standby.receiving());
   }
 
-  private int fallbacksAfter(Optional<Upstream> goal, Policy policy, MonoTime now) {
+  private int countFallbacks(Optional<Upstream> goal, Policy policy, MonoTime now) {
     if (ordered.filter(Upstream::isStandby).isEmpty()) {
       return fallbacks;
     }
     if (goal.filter(next -> !next.isStandby()).isPresent()) {
       // Orders that cross reports can alternate for a moment. Those are no failed attempts.
-      boolean wasTried = lasts(Optional.of(orderedSince), policy.times().grace(), reportedAt);
+      boolean wasTried = hasLasted(Optional.of(orderedSince), policy.times().grace(), reportedAt);
       return wasTried || fallbacks == 0 ? fallbacks + 1 : fallbacks;
     }
     return isSteadyFor(policy.budget().calm(), now) ? 0 : fallbacks;
   }
 
   public boolean isSteadyFor(Duration time, MonoTime now) {
-    return lasts(steadySince, time, now);
+    return hasLasted(steadySince, time, now);
   }
 
   /** Whether reports have shown a stall for so long. Silence is no stall. */
   public boolean isStalledFor(Duration time) {
-    return lasts(stalledSince, time, reportedAt);
+    return hasLasted(stalledSince, time, reportedAt);
   }
 
-  private static boolean lasts(Optional<MonoTime> since, Duration time, MonoTime now) {
+  private static boolean hasLasted(Optional<MonoTime> since, Duration time, MonoTime now) {
     return since.filter(at -> now.since(at).compareTo(time) >= 0).isPresent();
   }
 }

@@ -45,7 +45,7 @@ public record VerdictWithEvidence(
   static VerdictWithEvidence of(
       Verdict verdict, List<Observation> own, ObservationsByOthers others) {
     List<Observation> all = new ArrayList<>(own);
-    all.addAll(others.evidence());
-    return new VerdictWithEvidence(verdict, all, others.anyReachedIt());
+    all.addAll(others.collectEvidence());
+    return new VerdictWithEvidence(verdict, all, others.wasReachedByAnyone());
   }
 }

@@ -67,19 +67,19 @@ public record OperationProblem(
     return new OperationProblem(kind, Optional.empty(), 0, List.of());
   }
 
-  public static OperationProblem primaryIs(Verdict verdict) {
+  public static OperationProblem forUnhealthyPrimary(Verdict verdict) {
     return new OperationProblem(Kind.PRIMARY_NOT_HEALTHY, Optional.of(verdict), 0, List.of());
   }
 
-  public static OperationProblem targetIsBehind(long bytes) {
+  public static OperationProblem forLaggingTarget(long bytes) {
     return new OperationProblem(Kind.TARGET_BEHIND, Optional.empty(), bytes, List.of());
   }
 
-  public static OperationProblem promotedByHand(NodeId node) {
+  public static OperationProblem forManualPromotion(NodeId node) {
     return new OperationProblem(Kind.PROMOTED_BY_HAND, Optional.empty(), 0, List.of(node));
   }
 
-  public static OperationProblem managersLost(List<NodeId> gone) {
+  public static OperationProblem forLostManagers(List<NodeId> gone) {
     return new OperationProblem(Kind.MANAGERS_LOST, Optional.empty(), 0, gone);
   }
 

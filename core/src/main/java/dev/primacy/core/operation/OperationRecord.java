@@ -51,7 +51,7 @@ public record OperationRecord(
     losses = List.copyOf(losses);
   }
 
-  public static OperationRecord begun(
+  public static OperationRecord forFailover(
       long id, Epoch epoch, EpochCause cause, Optional<ForcedFailover> forced, long at) {
     return new OperationRecord(
         id,
@@ -68,7 +68,7 @@ public record OperationRecord(
         List.of());
   }
 
-  public static OperationRecord planned(long id, Epoch epoch, Switchover request, long at) {
+  public static OperationRecord forSwitchover(long id, Epoch epoch, Switchover request, long at) {
     EpochCause cause = new EpochCause(request.from(), Verdict.REPLACED_ON_REQUEST, List.of());
     return new OperationRecord(
         id,
@@ -102,13 +102,15 @@ public record OperationRecord(
         losses);
   }
 
-  public OperationRecord chosen(PrimaryChoice chosen, List<Loss> left) {
-    return with(Optional.of(chosen), outcome, 0, phaseTimes, problem).with(left);
+  public OperationRecord withChoice(PrimaryChoice chosen, List<Loss> left) {
+    return with(Optional.of(chosen), outcome, 0, phaseTimes, problem).withLosses(left);
   }
 
-  public OperationRecord measured(NodeId primary, long bytes) {
-    return with(
-        losses.stream().map(l -> l.primary().equals(primary) ? l.measured(bytes) : l).toList());
+  public OperationRecord withMeasuredLoss(NodeId primary, long bytes) {
+    return withLosses(
+        losses.stream()
+            .map(l -> l.primary().equals(primary) ? l.withMeasurement(bytes) : l)
+            .toList());
   }
 
   public OperationRecord withProblem(Optional<OperationProblem> found) {
@@ -119,7 +121,7 @@ public record OperationRecord(
    * A switchover succeeded if its target is confirmed, and was aborted if the old primary is. A
    * restart was aborted if the primary never stopped.
    */
-  public OperationRecord confirmed(long at, List<PhaseTime> all) {
+  public OperationRecord confirm(long at, List<PhaseTime> all) {
     boolean succeeded =
         planned.isEmpty()
             || (planned.get().isRestart()
@@ -128,11 +130,11 @@ public record OperationRecord(
     return with(choice, succeeded ? Outcome.CONFIRMED : Outcome.ABORTED, at, all, problem);
   }
 
-  public OperationRecord aborted(long at, OperationProblem found) {
+  public OperationRecord abort(long at, OperationProblem found) {
     return with(choice, Outcome.ABORTED, at, phaseTimes, Optional.of(found));
   }
 
-  public OperationRecord superseded() {
+  public OperationRecord supersede() {
     return outcome == Outcome.UNDER_WAY
         ? with(choice, Outcome.SUPERSEDED, 0, phaseTimes, problem)
         : this;
@@ -148,7 +150,7 @@ public record OperationRecord(
         id, epoch, cause, planned, begunAtMillis, chosen, now, endedAt, all, found, forced, losses);
   }
 
-  private OperationRecord with(List<Loss> left) {
+  private OperationRecord withLosses(List<Loss> left) {
     return new OperationRecord(
         id,
         epoch,

@@ -147,7 +147,7 @@ public sealed interface Goal {
           List.of());
     }
 
-    public boolean leased() {
+    public boolean needsLease() {
       return lease.isPresent();
     }
   }

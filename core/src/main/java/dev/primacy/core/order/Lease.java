@@ -31,29 +31,29 @@ public record Lease(long agent, MonoTime asked, Duration length) {
 
   /** Whether a leader should have renewed it by now. */
   public boolean isOverdue(MonoTime now) {
-    Duration renewal = LeaseTerms.renewalOf(length);
+    Duration renewal = LeaseTerms.computeRenewalInterval(length);
     return isInherited() || !now.isBefore(asked.plus(renewal).plus(renewal.dividedBy(2)));
   }
 
   /** Returns the lease after all other nodes have answered a question from {@code since}. */
-  public Lease extended(long byAgent, MonoTime since) {
-    MonoTime start = since.plus(LeaseTerms.extensionOf(length).minus(length));
+  public Lease extend(long byAgent, MonoTime since) {
+    MonoTime start = since.plus(LeaseTerms.computeExtension(length).minus(length));
     return new Lease(byAgent, asked.isBefore(start) ? start : asked, length);
   }
 
-  public MonoTime end() {
+  public MonoTime expiry() {
     return asked.plus(length);
   }
 
-  public boolean isOver(MonoTime now) {
-    return !now.isBefore(end());
+  public boolean isExpired(MonoTime now) {
+    return !now.isBefore(expiry());
   }
 
   public boolean isLongerThan(Duration other) {
     return length.compareTo(other) > 0;
   }
 
-  public Lease atMost(Duration longest) {
+  public Lease limitTo(Duration longest) {
     return isLongerThan(longest) ? new Lease(agent, asked, longest) : this;
   }
 }

@@ -35,7 +35,7 @@ public record Order(
    * before. The record that the agent keeps then stays unchanged until managers of that generation
    * give an order.
    */
-  public static Order generationPromise(RecoveryGeneration generation) {
+  public static Order forGenerationPromise(RecoveryGeneration generation) {
     return new Order(
         new OrderStamp(generation, Epoch.NONE, 0, 0), new Goal.PromiseOnly(), Optional.empty());
   }
@@ -44,7 +44,7 @@ public record Order(
     return goal instanceof Goal.PromiseOnly && stamp.epoch().equals(Epoch.NONE);
   }
 
-  public Order with(RecordCopy copy) {
+  public Order withRecordCopy(RecordCopy copy) {
     return new Order(stamp, goal, provenFor, lease, copy);
   }
 }

@@ -21,7 +21,7 @@ import java.util.Comparator;
  * their log begin with new terms. Within an epoch, the term puts a new leader above a former one,
  * and the index orders the decisions of one leader.
  *
- * @param index the log index, numbered by {@link RecoveryGeneration#numberOf}
+ * @param index the log index, numbered by {@link RecoveryGeneration#toGlobalIndex}
  */
 public record OrderStamp(RecoveryGeneration generation, Epoch epoch, long term, long index)
     implements Comparable<OrderStamp> {

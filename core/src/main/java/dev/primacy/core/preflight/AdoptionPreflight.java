@@ -45,7 +45,7 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
     OTHER_OPERATION,
     NO_PRIMARY,
     SEVERAL_PRIMARIES,
-    /** See {@link #syncStandbysWithoutAgent}. */
+    /** See {@link #listSyncStandbysWithoutAgent}. */
     SYNC_STANDBY_WITHOUT_AGENT,
     /** Commits wait for standbys now, but {@code synchronous.other_zone} allows none of them. */
     NO_STANDBY_IN_OTHER_ZONE
@@ -92,11 +92,13 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
   }
 
   /** Returns the nodes that the request concerns, in order of name. */
-  public List<NodeId> nodes() {
+  public List<NodeId> listNodes() {
     Stream<NodeId> joining =
         view.observationsByNode().keySet().stream()
-            .filter(
-                id -> view.observations(id).fresh(view.now(), view.times().silent()).isPresent());
+            .filter(id ->
+                view.observations(id)
+                    .findFreshReport(view.now(), view.times().silent())
+                    .isPresent());
     return Stream.concat(
             Stream.concat(view.state().nodes().ids().stream(), joining)
                 .filter(view.state()::isObserved),
@@ -107,21 +109,21 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
   }
 
   /** Returns the nodes that run as primaries and are not discarded. */
-  public List<NodeId> primaries() {
+  public List<NodeId> listPrimaries() {
     return view.state().isObserved()
-        ? view.nodesRunningAsPrimary().stream().filter(id -> !discarded.contains(id)).toList()
+        ? view.listNodesRunningAsPrimary().stream().filter(id -> !discarded.contains(id)).toList()
         : view.runningPrimary().flatMap(_ -> view.state().primary()).stream().toList();
   }
 
   /** Returns the primary; empty unless there is exactly one. */
-  public Optional<NodeId> primary() {
-    List<NodeId> all = primaries();
+  public Optional<NodeId> findOnlyPrimary() {
+    List<NodeId> all = listPrimaries();
     return all.size() == 1 ? Optional.of(all.getFirst()) : Optional.empty();
   }
 
-  public Optional<Obstacle> obstacle() {
+  public Optional<Obstacle> findObstacle() {
     ClusterState state = view.state();
-    if (!state.isObserved() && nodes().isEmpty()) {
+    if (!state.isObserved() && listNodes().isEmpty()) {
       return Optional.of(Obstacle.NOTHING_TO_ADOPT);
     }
     if (!state.isObserved()
@@ -129,33 +131,36 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
       return Optional.of(Obstacle.OTHER_OPERATION);
     }
     if (systemId().isEmpty()) {
-      return Optional.of(primaries().size() > 1 ? Obstacle.SEVERAL_PRIMARIES : Obstacle.NO_PRIMARY);
+      return Optional.of(
+          listPrimaries().size() > 1 ? Obstacle.SEVERAL_PRIMARIES : Obstacle.NO_PRIMARY);
     }
-    if (!syncStandbysWithoutAgent().isEmpty()) {
+    if (!listSyncStandbysWithoutAgent().isEmpty()) {
       return Optional.of(Obstacle.SYNC_STANDBY_WITHOUT_AGENT);
     }
     return state.isObserved()
             && state.policy().otherZone()
-            && requiredNow() > 0
-            && firstSyncStandbys().isEmpty()
+            && countCurrentlyRequiredStandbys() > 0
+            && chooseFirstSyncStandbys().isEmpty()
         ? Optional.of(Obstacle.NO_STANDBY_IN_OTHER_ZONE)
         : Optional.empty();
   }
 
-  public Finding finding(NodeId id) {
+  public Finding checkNode(NodeId id) {
     if (discarded.contains(id)) {
       if (view.state().nodes().find(id).isEmpty() || !view.state().isObserved(id)) {
         return Finding.NOT_OBSERVED;
       }
-      return view.report(id).isPresent() ? Finding.DISCARDED : Finding.DISCARDED_WHILE_SILENT;
+      return view.findFreshReport(id).isPresent()
+          ? Finding.DISCARDED
+          : Finding.DISCARDED_WHILE_SILENT;
     }
-    return view.report(id)
+    return view.findFreshReport(id)
         .filter(r -> r.memory().isObserving() && view.state().nodes().find(id).isPresent())
-        .map(this::finding)
+        .map(this::checkReport)
         .orElse(Finding.AGENT_SILENT);
   }
 
-  private Finding finding(AgentReport report) {
+  private Finding checkReport(AgentReport report) {
     OptionalLong own = report.facts().systemId();
     if (own.isPresent() && systemId().isPresent() && !own.equals(systemId())) {
       return Finding.OTHER_SYSTEM_ID;
@@ -167,11 +172,13 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
       case ObservedServer.Unresponsive _ -> Finding.SERVER_SILENT;
       case Primary _ -> view.state().isObserved() ? Finding.PRIMARY : Finding.OTHER_PRIMARY;
       case Standby standby ->
-          server().map(primary -> ofStandby(report, standby, primary)).orElse(Finding.STANDBY);
+          findPrimaryServer()
+              .map(primary -> checkStandby(report, standby, primary))
+              .orElse(Finding.STANDBY);
     };
   }
 
-  private Finding ofStandby(AgentReport report, Standby standby, Primary primary) {
+  private Finding checkStandby(AgentReport report, Standby standby, Primary primary) {
     boolean streams = standby.receiving() && !standby.lacksWal();
     // A standby that streams may seem ahead only because its report is newer.
     if (!primary.lineage().contains(standby.end())
@@ -188,89 +195,92 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
       return isTagged(report.node()) ? Finding.STANDBY : Finding.CASCADING;
     }
     boolean isBehind =
-        standby.backlog() > MOST_BACKLOG
+        standby.unreplayedBytes() > MOST_BACKLOG
             || primary.flushed().bytesSince(standby.end().lsn()) > MOST_LAG;
     return isBehind && report.settings().acknowledge() ? Finding.FAR_BEHIND : Finding.STANDBY;
   }
 
   /** Whether the node's tag names another standby. */
   private boolean isTagged(NodeId id) {
-    return primary()
-        .filter(primary -> !new UpstreamTags(view.state().nodes(), primary).choices(id).isEmpty())
+    return findOnlyPrimary()
+        .filter(primary ->
+            !new UpstreamTags(view.state().nodes(), primary).listPossibleUpstreams(id).isEmpty())
         .isPresent();
   }
 
   private boolean followsAnotherStandby(NodeId id) {
     return view.runningStandby(id)
-        .flatMap(standby -> server().filter(primary -> followsAnotherStandby(standby, primary)))
+        .flatMap(standby ->
+            findPrimaryServer().filter(primary -> followsAnotherStandby(standby, primary)))
         .isPresent();
   }
 
   private boolean followsAnotherStandby(Standby standby, Primary primary) {
-    String name = nameOf(standby);
+    String name = applicationNameOf(standby);
     String source = standby.upstream().map(ObservedServer.Upstream::address).orElse("");
-    return (name.isEmpty() ? primary.walsenders().isEmpty() : primary.walsender(name).isEmpty())
-        || nodes().stream()
-            .filter(id -> !primaries().contains(id))
-            .flatMap(id -> view.report(id).stream())
+    return (name.isEmpty() ? primary.walsenders().isEmpty() : primary.findWalsender(name).isEmpty())
+        || listNodes().stream()
+            .filter(id -> !listPrimaries().contains(id))
+            .flatMap(id -> view.findFreshReport(id).stream())
             .anyMatch(other -> other.settings().replicationAddress().equals(source));
   }
 
   /** Empty if the standby leaves its name to PostgreSQL. */
-  private static String nameOf(Standby standby) {
+  private static String applicationNameOf(Standby standby) {
     return standby.upstream().map(ObservedServer.Upstream::applicationName).orElse("");
   }
 
   /** Returns the application names of clients that confirm commits now, and no longer would. */
-  public List<String> syncStandbysWithoutAgent() {
+  public List<String> listSyncStandbysWithoutAgent() {
     if (!view.state().isObserved()) {
       return List.of();
     }
-    ForeignStandbyNames rule = presentRule();
+    ForeignStandbyNames rule = parseCurrentRule();
     // A star also matches backups and logical consumers, which nobody misses beside a standby.
-    boolean anyCounts = rule.lists("*") && with(Finding.STANDBY).isEmpty();
+    boolean anyCounts = rule.contains("*") && listNodesWith(Finding.STANDBY).isEmpty();
     List<String> names =
         new ArrayList<>(
-            server().stream()
+            findPrimaryServer().stream()
                 .flatMap(p -> p.walsenders().stream())
                 .map(ObservedServer.Walsender::applicationName)
-                .filter(name -> anyCounts || rule.lists(name))
+                .filter(name -> anyCounts || rule.contains(name))
                 .toList());
     int unnamed = 0;
-    for (NodeId id : nodes()) {
-      Optional<String> name = view.runningStandby(id).map(AdoptionPreflight::nameOf);
+    for (NodeId id : listNodes()) {
+      Optional<String> name = view.runningStandby(id).map(AdoptionPreflight::applicationNameOf);
       name.ifPresent(names::remove);
       // A silent node may be that client. It has a finding of its own.
-      unnamed += name.map(String::isEmpty).orElse(view.report(id).isEmpty()) ? 1 : 0;
+      unnamed += name.map(String::isEmpty).orElse(view.findFreshReport(id).isEmpty()) ? 1 : 0;
     }
     return names.size() > unnamed ? List.copyOf(names) : List.of();
   }
 
   /** Returns how many standbys a commit waits for before the adoption. */
-  public int requiredNow() {
-    return presentRule().required();
+  public int countCurrentlyRequiredStandbys() {
+    return parseCurrentRule().required();
   }
 
   /**
    * Returns the standbys of the first durability rule. Without any, commits wait for none until one
    * has caught up.
    */
-  public List<NodeId> firstSyncStandbys() {
-    return requiredNow() == 0 || view.state().policy().required() == 0
+  public List<NodeId> chooseFirstSyncStandbys() {
+    return countCurrentlyRequiredStandbys() == 0 || view.state().policy().required() == 0
         ? List.of()
-        : with(Finding.STANDBY).stream()
-            .filter(
-                id -> primary().stream().allMatch(p -> new ZonePromise(view.state()).allows(p, id)))
+        : listNodesWith(Finding.STANDBY).stream()
+            .filter(id ->
+                findOnlyPrimary().stream()
+                    .allMatch(p -> new ZonePromise(view.state()).allows(p, id)))
             .filter(id -> !followsAnotherStandby(id))
             .filter(id ->
-                view.report(id)
+                view.findFreshReport(id)
                     .filter(r -> r.settings().acknowledge() && r.facts().fsync())
                     .isPresent())
             .toList();
   }
 
   public boolean passes() {
-    return obstacle().isEmpty() && nodes().stream().allMatch(id -> finding(id).isSafe());
+    return findObstacle().isEmpty() && listNodes().stream().allMatch(id -> checkNode(id).isSafe());
   }
 
   /** Whether this very adoption has begun already, so that it needs no further command. */
@@ -278,41 +288,41 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
     if (view.state().operation() instanceof Operation.Adopting(var request, _)) {
       return hasPrimaryOf(request)
           && request.discarded().equals(discarded)
-          && request.standbys().equals(with(Finding.STANDBY));
+          && request.standbys().equals(listNodesWith(Finding.STANDBY));
     }
     return discarded.isEmpty()
-        && !nodes().isEmpty()
-        && nodes().stream().allMatch(id -> view.state().adoptionToken(id).isPresent());
+        && !listNodes().isEmpty()
+        && listNodes().stream().allMatch(id -> view.state().adoptionToken(id).isPresent());
   }
 
   /**
    * Returns the command that begins the adoption, or replaces an earlier one; empty if a check
    * fails.
    */
-  public Optional<ReplicatedCommand> command(String requestedBy) {
+  public Optional<ReplicatedCommand> buildCommand(String requestedBy) {
     if (!passes()) {
       return Optional.empty();
     }
     List<NodeId> replaced =
         view.state().isObserved()
             ? discarded
-            : Stream.concat(discarded.stream(), with(Finding.EMPTY).stream()).toList();
+            : Stream.concat(discarded.stream(), listNodesWith(Finding.EMPTY).stream()).toList();
     return Optional.of(
         new ReplicatedCommand.BeginAdoption(
             new Adoption(
-                primary().orElseThrow(),
+                findOnlyPrimary().orElseThrow(),
                 systemId().orElseThrow(),
-                server().orElseThrow().lineage().current(),
-                unusedToken(),
-                with(Finding.STANDBY),
+                findPrimaryServer().orElseThrow().lineage().current(),
+                chooseUnusedToken(),
+                listNodesWith(Finding.STANDBY),
                 replaced,
                 requestedBy)));
   }
 
   /** Restored data may carry a token of any cluster, and must not pass for ready. */
-  private long unusedToken() {
+  private long chooseUnusedToken() {
     return 1
-        + facts()
+        + listFacts()
             .mapToLong(facts -> facts.token().orElse(0))
             .reduce(FIRST_TOKEN + view.state().revision(), Math::max);
   }
@@ -321,7 +331,7 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
   public static boolean isReady(ClusterView view, NodeId id) {
     OptionalLong token = view.state().adoptionToken(id);
     return token.isPresent()
-        && view.report(id)
+        && view.findFreshReport(id)
             .filter(r ->
                 r.memory().goal() instanceof Goal.Adopt
                     && r.memory().token() == token.getAsLong()
@@ -333,42 +343,52 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
    * Returns the second step of an adoption, once all nodes are ready and still are what the
    * operator saw.
    */
-  public static Optional<ReplicatedCommand> completion(ClusterView view, Adoption request) {
+  public static Optional<ReplicatedCommand> buildCompletionCommand(
+      ClusterView view, Adoption request) {
     AdoptionPreflight now = new AdoptionPreflight(view, request.discarded());
     boolean isUnchanged =
-        now.obstacle().isEmpty()
+        now.findObstacle().isEmpty()
             && now.hasPrimaryOf(request)
-            && now.with(Finding.STANDBY).containsAll(request.standbys());
+            && now.listNodesWith(Finding.STANDBY).containsAll(request.standbys());
     if (!isUnchanged
-        || !now.nodes().stream().filter(request::keepsDataOf).allMatch(id -> isReady(view, id))) {
+        || !now.listNodes().stream()
+            .filter(request::keepsDataOf)
+            .allMatch(id -> isReady(view, id))) {
       return Optional.empty();
     }
-    List<NodeId> named = now.firstSyncStandbys().stream().filter(request::keepsDataOf).toList();
-    return now.server()
+    List<NodeId> named =
+        now.chooseFirstSyncStandbys().stream().filter(request::keepsDataOf).toList();
+    return now.findPrimaryServer()
         .map(p ->
             new ReplicatedCommand.Adopted(
-                p.lineage(), p.flushed(), named, now.with(Finding.EMPTY), now.takenTimeline()));
+                p.lineage(),
+                p.flushed(),
+                named,
+                now.listNodesWith(Finding.EMPTY),
+                now.findHighestTimeline()));
   }
 
-  /** Like {@link #completion}, for a node that has joined a managed cluster. */
-  public static Optional<ReplicatedCommand> completionOfNode(ClusterView view) {
+  /** Like {@link #buildCompletionCommand}, for a node that has joined a managed cluster. */
+  public static Optional<ReplicatedCommand> buildNodeCompletionCommand(ClusterView view) {
     return view.state().nodes().ids().stream()
         .filter(id -> isReady(view, id) && view.runningPrimary().isPresent())
-        .filter(id -> new AdoptionPreflight(view, List.of()).finding(id) == Finding.STANDBY)
+        .filter(id -> new AdoptionPreflight(view, List.of()).checkNode(id) == Finding.STANDBY)
         .findFirst()
         .map(ReplicatedCommand.NodeAdopted::new);
   }
 
   /** Whether the primary is still that of the request. If not, only a new request goes on. */
   public boolean hasPrimaryOf(Adoption request) {
-    return primary().equals(Optional.of(request.primary()))
+    return findOnlyPrimary().equals(Optional.of(request.primary()))
         && systemId().equals(OptionalLong.of(request.systemId()))
-        && server().filter(p -> p.lineage().current().equals(request.timeline())).isPresent();
+        && findPrimaryServer()
+            .filter(p -> p.lineage().current().equals(request.timeline()))
+            .isPresent();
   }
 
   /** Discarded nodes count too: the archive may hold their timelines. */
-  private int takenTimeline() {
-    return facts()
+  private int findHighestTimeline() {
+    return listFacts()
         .filter(facts -> facts.systemId().equals(systemId()))
         .mapToInt(facts ->
             Math.max(
@@ -383,28 +403,31 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
         .orElse(0);
   }
 
-  private Stream<LocalFacts> facts() {
-    return nodes().stream()
+  private Stream<LocalFacts> listFacts() {
+    return listNodes().stream()
         .flatMap(id -> view.observations(id).report().stream())
         .map(heard -> heard.report().facts());
   }
 
-  private List<NodeId> with(Finding wanted) {
-    return nodes().stream().filter(id -> finding(id) == wanted).toList();
+  private List<NodeId> listNodesWith(Finding wanted) {
+    return listNodes().stream().filter(id -> checkNode(id) == wanted).toList();
   }
 
-  private ForeignStandbyNames presentRule() {
-    return ForeignStandbyNames.parse(server().map(Primary::standbyNames).orElse(""));
+  private ForeignStandbyNames parseCurrentRule() {
+    return ForeignStandbyNames.parse(findPrimaryServer().map(Primary::standbyNames).orElse(""));
   }
 
   private OptionalLong systemId() {
-    return primary()
-        .flatMap(view::report)
+    return findOnlyPrimary()
+        .flatMap(view::findFreshReport)
         .map(r -> r.facts().systemId())
         .orElse(OptionalLong.empty());
   }
 
-  private Optional<Primary> server() {
-    return primary().flatMap(view::report).map(AgentReport::server).map(Primary.class::cast);
+  private Optional<Primary> findPrimaryServer() {
+    return findOnlyPrimary()
+        .flatMap(view::findFreshReport)
+        .map(AgentReport::server)
+        .map(Primary.class::cast);
   }
 }

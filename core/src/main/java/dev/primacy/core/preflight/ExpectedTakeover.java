@@ -1,7 +1,7 @@
 package dev.primacy.core.preflight;
 
+import dev.primacy.core.candidate.FailoverBackoff;
 import dev.primacy.core.candidate.FailoverCandidate;
-import dev.primacy.core.candidate.FailoverDelay;
 import dev.primacy.core.candidate.PrimaryChoiceResult;
 import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.durability.LeaseTerms;
@@ -30,24 +30,24 @@ public record ExpectedTakeover(
 
   static ExpectedTakeover ofFailover(
       ClusterView view, FailoverCandidate chosen, List<FailoverCandidate> candidates) {
-    List<NodeId> followers = PrimaryChoiceResult.followers(view, chosen, candidates);
+    List<NodeId> followers = PrimaryChoiceResult.chooseFollowers(view, chosen, candidates);
     Stream<NodeId> delayed =
         candidates.stream()
             .map(FailoverCandidate::node)
             .filter(id -> view.isDelayed(id) && view.canAcknowledgeFor(chosen.node(), id));
-    Duration noticed = view.times().silent().plus(FailoverDelay.forSilence(view.state()));
+    Duration noticed = view.times().silent().plus(FailoverBackoff.computeForSilence(view.state()));
     Duration lease =
         view.state()
-            .longestLease(view.state().primaryEpochs().getLast().primary())
+            .findLongestLease(view.state().primaryEpochs().getLast().primary())
             .filter(_ -> view.state().primaryEpochs().getLast().mayBeAsync())
             .map(LeaseTerms::length)
             .orElse(Duration.ZERO);
     return new ExpectedTakeover(
-        Collections.max(List.of(lease, noticed.plus(LeaseTerms.extensionOf(lease)))),
+        Collections.max(List.of(lease, noticed.plus(LeaseTerms.computeExtension(lease)))),
         Collections.max(List.of(lease, view.state().policy().times().silent())),
         chosen.node(),
         Stream.concat(followers.stream(), delayed).toList(),
-        PrimaryChoiceResult.required(view.state(), false, followers.size()));
+        PrimaryChoiceResult.countRequiredStandbys(view.state(), false, followers.size()));
   }
 
   /** After a switchover, the old primary is a standby too. */
@@ -55,7 +55,7 @@ public record ExpectedTakeover(
     List<NodeId> followers =
         view.state().nodes().ids().stream()
             .filter(id -> !id.equals(target) && view.canAcknowledge(id))
-            .filter(id -> !view.isDelayed(id) && !view.state().pauses().names(id))
+            .filter(id -> !view.isDelayed(id) && !view.state().pauses().isNodePaused(id))
             .filter(id ->
                 view.runningStandby(id).isPresent()
                     || view.state().primary().equals(Optional.of(id)))
@@ -65,12 +65,12 @@ public record ExpectedTakeover(
         Duration.ZERO,
         target,
         new ZonePromise(view.state())
-            .firstStandbys(
+            .chooseFirstStandbys(
                 target,
                 followers,
                 id ->
                     view.state().primary().equals(Optional.of(id))
                         || FailoverReadiness.keepsUp(view, id)),
-        PrimaryChoiceResult.required(view.state(), true, followers.size()));
+        PrimaryChoiceResult.countRequiredStandbys(view.state(), true, followers.size()));
   }
 }

@@ -74,7 +74,7 @@ public record FailoverReadiness(
     obstacles = Collections.unmodifiableSortedMap(new TreeMap<>(obstacles));
   }
 
-  public boolean possible() {
+  public boolean isPossible() {
     return blocker.isEmpty();
   }
 
@@ -84,38 +84,41 @@ public record FailoverReadiness(
         view.state().operation() instanceof Operation.Steady
             || view.state().operation() instanceof Operation.PreparingSwitchover;
     return settled
-        ? view.state().primaryEpoch().map(primaryEpoch -> without(view, primaryEpoch, List.of()))
+        ? view.state()
+            .primaryEpoch()
+            .map(primaryEpoch -> assessWithout(view, primaryEpoch, List.of()))
         : Optional.empty();
   }
 
   /** What would happen if these nodes were lost together with the primary. */
-  static FailoverReadiness without(ClusterView view, PrimaryEpoch primaryEpoch, List<NodeId> lost) {
+  static FailoverReadiness assessWithout(
+      ClusterView view, PrimaryEpoch primaryEpoch, List<NodeId> lost) {
     TreeMap<NodeId, Obstacle> obstacles = new TreeMap<>();
     view.state().nodes().ids().stream()
         .filter(node -> !node.equals(primaryEpoch.primary()))
         .forEach(node ->
-            obstacle(view, primaryEpoch, node).ifPresent(found -> obstacles.put(node, found)));
+            findObstacle(view, primaryEpoch, node).ifPresent(found -> obstacles.put(node, found)));
     List<FailoverCandidate> standbys =
-        FailoverCandidate.potential(view).stream()
+        FailoverCandidate.listPotential(view).stream()
             .filter(c -> !c.node().equals(primaryEpoch.primary()) && !lost.contains(c.node()))
-            .filter(c -> isStandby(view.report(c.node())))
+            .filter(c -> isStandby(view.findFreshReport(c.node())))
             .toList();
     if (view.state().isPaused()) {
       return blocked(Blocker.PAUSED, obstacles);
     }
-    Optional<Blocker> whileAsync = asyncBlocker(view, primaryEpoch, standbys);
+    Optional<Blocker> whileAsync = findAsyncBlocker(view, primaryEpoch, standbys);
     if (whileAsync.isPresent()) {
       return blocked(whileAsync.get(), obstacles);
     }
-    return suffice(view, standbys)
-        ? choose(view, levelled(view, standbys), obstacles)
+    return areEnoughStandbys(view, standbys)
+        ? choose(view, equalizeWalEnds(view, standbys), obstacles)
         : blocked(Blocker.NO_CANDIDATE, obstacles);
   }
 
   private static FailoverReadiness choose(
       ClusterView view, List<FailoverCandidate> standbys, SortedMap<NodeId, Obstacle> obstacles) {
     Optional<FailoverCandidate> best =
-        new CandidateRanking(view, standbys, Optional.empty()).best();
+        new CandidateRanking(view, standbys, Optional.empty()).findBest();
     if (best.isEmpty()) {
       return blocked(Blocker.NO_CANDIDATE, obstacles);
     }
@@ -125,7 +128,7 @@ public record FailoverReadiness(
         ? blocked(Blocker.TOO_FEW_TO_ACKNOWLEDGE, obstacles)
         : new FailoverReadiness(
             Optional.empty(),
-            Optional.of(takeover).filter(_ -> view.is(Verdict.HEALTHY)),
+            Optional.of(takeover).filter(_ -> view.hasVerdict(Verdict.HEALTHY)),
             obstacles);
   }
 
@@ -137,14 +140,16 @@ public record FailoverReadiness(
    * Gives all standbys that keep up the same end of WAL. Their agents report at different moments,
    * so under load the newest report would always win.
    */
-  private static List<FailoverCandidate> levelled(
+  private static List<FailoverCandidate> equalizeWalEnds(
       ClusterView view, List<FailoverCandidate> standbys) {
     FailoverCandidate furthest =
         Collections.max(
             standbys,
             Comparator.comparing(FailoverCandidate::common)
                 .thenComparing(c -> keepsUp(view, c.node())));
-    return standbys.stream().map(c -> keepsUp(view, c.node()) ? c.levelWith(furthest) : c).toList();
+    return standbys.stream()
+        .map(c -> keepsUp(view, c.node()) ? c.withWalEndOf(furthest) : c)
+        .toList();
   }
 
   /** Whether the standby streams, and has received about as much WAL as any other. */
@@ -155,23 +160,24 @@ public record FailoverReadiness(
     if (view.isCascading(id)) {
       return view.progress(id).primaryEnd().bytesSince(view.progress(id).end()) <= USUAL_LAG_BYTES;
     }
-    return stream(view, id)
+    return findWalsender(view, id)
         .filter(own ->
             view.state().nodes().ids().stream()
-                .flatMap(other -> stream(view, other).stream())
+                .flatMap(other -> findWalsender(view, other).stream())
                 .allMatch(w -> w.flushed().bytesSince(own.flushed()) <= USUAL_LAG_BYTES))
         .isPresent();
   }
 
-  private static Optional<Walsender> stream(ClusterView view, NodeId id) {
+  private static Optional<Walsender> findWalsender(ClusterView view, NodeId id) {
     return view.state()
         .nodes()
         .grantOf(id)
-        .flatMap(grant -> view.runningPrimary().flatMap(p -> p.walsender(grant.applicationName())))
+        .flatMap(
+            grant -> view.runningPrimary().flatMap(p -> p.findWalsender(grant.applicationName())))
         .filter(Walsender::streaming);
   }
 
-  private static Optional<Blocker> asyncBlocker(
+  private static Optional<Blocker> findAsyncBlocker(
       ClusterView view, PrimaryEpoch primaryEpoch, List<FailoverCandidate> standbys) {
     if (!primaryEpoch.mayBeAsync() || !mayOneBePromoted(view, standbys)) {
       return Optional.empty();
@@ -181,19 +187,19 @@ public record FailoverReadiness(
       return Optional.of(Blocker.NO_FENCE);
     }
     return new CandidateProof(view, standbys)
-            .gaps().stream().anyMatch(gap -> gap.rule().floor().isPresent())
+            .findUnprovenRules().stream().anyMatch(gap -> gap.rule().floor().isPresent())
         ? Optional.of(Blocker.LOSS_ABOVE_LIMIT)
         : Optional.empty();
   }
 
-  private static boolean suffice(ClusterView view, List<FailoverCandidate> standbys) {
+  private static boolean areEnoughStandbys(ClusterView view, List<FailoverCandidate> standbys) {
     CandidateProof proof = new CandidateProof(view, standbys);
     // No number of standbys fences a primary that acknowledges commits alone. What does, a fence
     // command or the end of its lease, comes with its failure.
     boolean fences =
         view.state().primaryEpoch().filter(PrimaryEpoch::mayBeAsync).isPresent()
-            || proof.fences(Optional.empty()).isPresent();
-    return fences && proof.completeness().isPresent() && mayOneBePromoted(view, standbys);
+            || proof.findFences(Optional.empty()).isPresent();
+    return fences && proof.proveCompleteness().isPresent() && mayOneBePromoted(view, standbys);
   }
 
   /** Whether the settings allow that one of the candidates becomes primary. */
@@ -201,11 +207,11 @@ public record FailoverReadiness(
     return candidates.stream().anyMatch(c -> view.state().nodes().mayBePromoted(c.node()));
   }
 
-  private static Optional<Obstacle> obstacle(
+  private static Optional<Obstacle> findObstacle(
       ClusterView view, PrimaryEpoch primaryEpoch, NodeId id) {
     Node node = view.state().nodes().find(id).orElseThrow();
-    Optional<AgentReport> report = view.report(id);
-    if (view.state().pauses().names(id)) {
+    Optional<AgentReport> report = view.findFreshReport(id);
+    if (view.state().pauses().isNodePaused(id)) {
       return Optional.of(Obstacle.PAUSED);
     }
     if (report.isEmpty()) {
@@ -218,16 +224,18 @@ public record FailoverReadiness(
     if (!view.state().nodes().mayBePromoted(id)) {
       return Optional.of(Obstacle.PROMOTION_FORBIDDEN);
     }
-    if (stream(view, id).isEmpty() && !view.isCascading(id) && view.runningPrimary().isPresent()) {
+    if (findWalsender(view, id).isEmpty()
+        && !view.isCascading(id)
+        && view.runningPrimary().isPresent()) {
       return Optional.of(Obstacle.NOT_STREAMING);
     }
-    if (!StandbySettingsCheck.of(view, id).isEmpty()) {
+    if (!StandbySettingsCheck.findTooLowSettings(view, id).isEmpty()) {
       return Optional.of(Obstacle.SETTINGS_TOO_LOW);
     }
     // A standby that only its zone keeps out of the rule can be promoted.
     return primaryEpoch.newestRule().rule().isAsync()
-            || primaryEpoch.newestRule().rule().names(id)
-            || new ZonePromise(view.state()).keepsOut(primaryEpoch.primary(), id)
+            || primaryEpoch.newestRule().rule().includes(id)
+            || new ZonePromise(view.state()).excludesForZone(primaryEpoch.primary(), id)
         ? Optional.empty()
         : Optional.of(
             view.canAcknowledge(id) && !view.state().hasUpstreamTag(id)

@@ -88,31 +88,34 @@ public record ForcedFailoverPreflight(
    */
   public static ForcedFailoverPreflight of(ClusterView view, NodeId to) {
     PrimaryEpoch last = view.state().primaryEpochs().getLast();
-    List<FailoverCandidate> candidates = candidates(view, to);
+    List<FailoverCandidate> candidates = listCandidates(view, to);
     Optional<FailoverCandidate> node =
         candidates.stream().filter(r -> r.node().equals(to)).findFirst();
     CandidateProof proof = new CandidateProof(view, candidates);
-    List<Gap> gaps = proof.gaps().stream().map(ForcedFailoverPreflight::gap).toList();
+    List<Gap> gaps =
+        proof.findUnprovenRules().stream().map(ForcedFailoverPreflight::toGap).toList();
     Optional<FailoverCandidate> caughtUp =
-        node.map(r -> Optional.of(furthest(r, candidates)).filter(r::isPrefixOf).orElse(r));
+        node.map(r -> Optional.of(findFurthest(r, candidates)).filter(r::isPrefixOf).orElse(r));
     Optional<MissingWal> shortfall =
         caughtUp.map(r -> MissingWal.of(view, last, r, Optional.empty()));
     return new ForcedFailoverPreflight(
         last.primary(),
         to,
-        findings(view, to, candidates, node),
-        fencing(view, last.primary(), proof),
+        runChecks(view, to, candidates, node),
+        assessFencing(view, last.primary(), proof),
         gaps,
-        gaps.isEmpty() ? Optional.empty() : caughtUp.flatMap(r -> lacks(view, r, proof)),
+        gaps.isEmpty()
+            ? Optional.empty()
+            : caughtUp.flatMap(r -> computeMissingBytes(view, r, proof)),
         caughtUp.map(FailoverCandidate::end),
         shortfall.flatMap(MissingWal::seen),
         view.observations(last.primary()).report().map(h -> view.now().millisSince(h.at())));
   }
 
   /** Returns the loss that the policy allows, so that the operator need not accept it. */
-  public Optional<Completeness> allowedLoss(ClusterView view) {
-    return new CandidateProof(view, candidates(view, to))
-        .completeness().stream()
+  public Optional<Completeness> findAllowedLoss(ClusterView view) {
+    return new CandidateProof(view, listCandidates(view, to))
+        .proveCompleteness().stream()
             .flatMap(List::stream)
             .filter(Completeness.FloorHeld.class::isInstance)
             .findFirst();
@@ -130,20 +133,20 @@ public record ForcedFailoverPreflight(
    * Returns the candidates to compare. A stopped server counts only if it is the requested node,
    * because it may never start again.
    */
-  private static List<FailoverCandidate> candidates(ClusterView view, NodeId to) {
-    return FailoverCandidate.potential(view).stream()
+  private static List<FailoverCandidate> listCandidates(ClusterView view, NodeId to) {
+    return FailoverCandidate.listPotential(view).stream()
         .filter(r ->
             r.node().equals(to)
-                || view.report(r.node())
+                || view.findFreshReport(r.node())
                     .filter(s -> s.server() instanceof ObservedServer.Standby)
                     .isPresent())
         .toList();
   }
 
-  private static Optional<Long> lacks(
+  private static Optional<Long> computeMissingBytes(
       ClusterView view, FailoverCandidate node, CandidateProof proof) {
     List<Optional<Long>> each =
-        proof.gaps().stream()
+        proof.findUnprovenRules().stream()
             .map(g -> MissingWal.of(view, g.primaryEpoch(), node, Optional.empty()).bytes())
             .toList();
     return each.stream().allMatch(Optional::isPresent)
@@ -151,7 +154,7 @@ public record ForcedFailoverPreflight(
         : Optional.empty();
   }
 
-  private static Gap gap(CandidateProof.Gap gap) {
+  private static Gap toGap(CandidateProof.Gap gap) {
     return new Gap(
         gap.primaryEpoch().epoch().number(),
         gap.rule().number(),
@@ -160,18 +163,18 @@ public record ForcedFailoverPreflight(
         gap.rule().rule().candidatesNeeded());
   }
 
-  private static Fencing fencing(ClusterView view, NodeId primary, CandidateProof proof) {
+  private static Fencing assessFencing(ClusterView view, NodeId primary, CandidateProof proof) {
     // A fence command that has yet to run does not count: the operator has not asked for that.
     boolean fenced =
         proof
-            .fences(Optional.empty())
+            .findFences(Optional.empty())
             .filter(all ->
                 all.stream()
                     .allMatch(f ->
                         !(f instanceof FencingEvidence.HostOff)
                             || view.hostFences().isOff(f.primary())))
             .isPresent();
-    if (fenced || view.report(primary).isPresent()) {
+    if (fenced || view.findFreshReport(primary).isPresent()) {
       return Fencing.PROVABLE;
     }
     return OperatorEvidence.isSeenAlive(view, primary)
@@ -179,7 +182,7 @@ public record ForcedFailoverPreflight(
         : Fencing.NEEDS_STATEMENT;
   }
 
-  private static List<Finding> findings(
+  private static List<Finding> runChecks(
       ClusterView view,
       NodeId to,
       List<FailoverCandidate> candidates,
@@ -190,7 +193,7 @@ public record ForcedFailoverPreflight(
     found.add(new Finding(Check.NODE_KNOWN, known, to + (known ? " is known" : " is unknown")));
     boolean healthy =
         state.primary().isPresent()
-            && view.is(Verdict.HEALTHY)
+            && view.hasVerdict(Verdict.HEALTHY)
             && !UnfollowedPrimary.isSuspected(view);
     found.add(
         new Finding(
@@ -214,11 +217,11 @@ public record ForcedFailoverPreflight(
             Check.NODE_MAY_BE_PRIMARY,
             promotion != PromotionPriority.MUST_NOT,
             SwitchoverPreflight.describePromotion(to, promotion)));
-    node.ifPresent(r -> found.add(holdsMost(r, candidates)));
+    node.ifPresent(r -> found.add(checkHoldsMostWal(r, candidates)));
     return found;
   }
 
-  private static FailoverCandidate furthest(
+  private static FailoverCandidate findFurthest(
       FailoverCandidate node, List<FailoverCandidate> candidates) {
     return candidates.stream()
         .max(Comparator.comparing(FailoverCandidate::common))
@@ -226,8 +229,9 @@ public record ForcedFailoverPreflight(
         .orElse(node);
   }
 
-  private static Finding holdsMost(FailoverCandidate node, List<FailoverCandidate> candidates) {
-    FailoverCandidate most = furthest(node, candidates);
+  private static Finding checkHoldsMostWal(
+      FailoverCandidate node, List<FailoverCandidate> candidates) {
+    FailoverCandidate most = findFurthest(node, candidates);
     boolean itself = most.node().equals(node.node());
     if (!itself && node.isPrefixOf(most)) {
       return new Finding(

@@ -28,7 +28,7 @@ public record ForeignStandbyNames(int required, List<String> names) {
         hasCount ? Integer.parseInt(counted.group(1)) : Math.min(1, names.size()), names);
   }
 
-  public boolean lists(String applicationName) {
+  public boolean contains(String applicationName) {
     return names.contains(applicationName.toLowerCase(Locale.ROOT));
   }
 }

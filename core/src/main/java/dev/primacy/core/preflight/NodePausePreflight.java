@@ -22,21 +22,22 @@ public enum NodePausePreflight {
     PrimaryEpoch last = state.primaryEpochs().getLast();
     DurabilityRule rule = last.newestRule().rule();
     boolean isPrimary = last.primary().equals(node);
-    if (state.nodes().ids().stream().allMatch(n -> n.equals(node) || state.pauses().names(n))) {
+    if (state.nodes().ids().stream()
+        .allMatch(n -> n.equals(node) || state.pauses().isNodePaused(n))) {
       return WRITES_STOP;
     }
     long others =
         rule.syncStandbys().stream()
-            .filter(a -> !a.node().equals(node) && !state.pauses().names(a.node()))
-            .flatMap(
-                a -> view.runningPrimary().flatMap(p -> p.walsender(a.applicationName())).stream())
+            .filter(a -> !a.node().equals(node) && !state.pauses().isNodePaused(a.node()))
+            .flatMap(a ->
+                view.runningPrimary().flatMap(p -> p.findWalsender(a.applicationName())).stream())
             .filter(ObservedServer.Walsender::streaming)
             .count();
     boolean enough =
         isPrimary
             ? rule.isAsync()
                 || (state.policy().otherZone() ? leavesOtherZones(view) : others > rule.required())
-            : !rule.names(node) || others >= rule.required();
+            : !rule.includes(node) || others >= rule.required();
     if (enough) {
       return WRITES_CONTINUE;
     }
@@ -48,13 +49,14 @@ public enum NodePausePreflight {
     ClusterState state = view.state();
     List<NodeId> standbys =
         state.nodes().ids().stream()
-            .filter(id -> !state.pauses().names(id) && view.canAcknowledge(id))
+            .filter(id -> !state.pauses().isNodePaused(id) && view.canAcknowledge(id))
             .filter(id -> FailoverReadiness.keepsUp(view, id))
             .toList();
     ZonePromise zones = new ZonePromise(state);
     return !standbys.isEmpty()
         && standbys.stream()
-            .allMatch(next -> zones.allowed(next, standbys).size() >= state.policy().required());
+            .allMatch(
+                next -> zones.filterAllowed(next, standbys).size() >= state.policy().required());
   }
 
   /**
@@ -62,6 +64,6 @@ public enum NodePausePreflight {
    * the answer.
    */
   public static boolean allowsFallback(ClusterState state) {
-    return state.fallbackAfter().isPresent();
+    return state.asyncFallbackDelay().isPresent();
   }
 }

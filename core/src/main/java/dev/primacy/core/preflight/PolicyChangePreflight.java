@@ -27,7 +27,8 @@ public final class PolicyChangePreflight {
    *
    * @param replayHeld the standbys whose replay is paused or delayed
    */
-  public static Optional<String> obstacle(ClusterView view, Policy next, Set<NodeId> replayHeld) {
+  public static Optional<String> findObstacle(
+      ClusterView view, Policy next, Set<NodeId> replayHeld) {
     Policy now = view.state().policy();
     boolean asksMore =
         next.required() > now.required()
@@ -52,7 +53,7 @@ public final class PolicyChangePreflight {
           "synchronous.other_zone needs the zone of every node. Set agent.tags.zone for %s, then: primacy reload %s"
               .formatted(String.join(", ", unplaced), view.state().id()));
     }
-    List<NodeId> standbys = standbys(view, next);
+    List<NodeId> standbys = listStandbys(view, next);
     if (standbys.size() < next.required()) {
       return Optional.of(
           "%s needs more standbys than the %d that may acknowledge commits, so writes would stop. Add a node %sfirst"
@@ -69,9 +70,9 @@ public final class PolicyChangePreflight {
     }
     List<String> unfit = new ArrayList<>();
     for (NodeId node : standbys) {
-      if (view.state().pauses().names(node)) {
+      if (view.state().pauses().isNodePaused(node)) {
         unfit.add(node + " is paused");
-      } else if (!streams(view, node)) {
+      } else if (!isStreaming(view, node)) {
         unfit.add(node + " does not stream from the primary");
       } else if (next.remoteApply() && (replayHeld.contains(node) || hasBacklog(view, node))) {
         unfit.add("the replay of " + node + " is paused, delayed or far behind");
@@ -85,7 +86,7 @@ public final class PolicyChangePreflight {
   }
 
   /** Returns the consequences of the change that its difference does not show. */
-  public static List<String> notes(ClusterView view, Policy next) {
+  public static List<String> describeConsequences(ClusterView view, Policy next) {
     Policy now = view.state().policy();
     List<String> notes = new ArrayList<>();
     if (next.required() == 0
@@ -137,11 +138,11 @@ public final class PolicyChangePreflight {
   private static boolean needsEveryNode(ClusterView view, Policy policy) {
     return policy.required() > 0
         && view.state().hasHadPrimary()
-        && policy.required() >= standbys(view, policy.withOtherZone(false)).size()
-        && policy.fallbackAfter(view.state().nodes().joinedStandbys()).isEmpty();
+        && policy.required() >= listStandbys(view, policy.withOtherZone(false)).size()
+        && policy.asyncFallbackDelay(view.state().nodes().countJoinedStandbys()).isEmpty();
   }
 
-  private static List<NodeId> standbys(ClusterView view, Policy policy) {
+  private static List<NodeId> listStandbys(ClusterView view, Policy policy) {
     NodeId primary = view.state().primaryEpochs().getLast().primary();
     return view.state().nodes().ids().stream()
         .filter(node -> !node.equals(primary) && view.canAcknowledge(node))
@@ -150,20 +151,20 @@ public final class PolicyChangePreflight {
         .toList();
   }
 
-  private static boolean streams(ClusterView view, NodeId node) {
+  private static boolean isStreaming(ClusterView view, NodeId node) {
     return view.runningStandby(node).isPresent()
         && view.state()
             .nodes()
             .grantOf(node)
-            .flatMap(
-                grant -> view.runningPrimary().flatMap(p -> p.walsender(grant.applicationName())))
+            .flatMap(grant ->
+                view.runningPrimary().flatMap(p -> p.findWalsender(grant.applicationName())))
             .filter(ObservedServer.Walsender::streaming)
             .isPresent();
   }
 
   private static boolean hasBacklog(ClusterView view, NodeId node) {
     return view.runningStandby(node)
-        .filter(s -> s.backlog() > FailoverReadiness.USUAL_LAG_BYTES)
+        .filter(s -> s.unreplayedBytes() > FailoverReadiness.USUAL_LAG_BYTES)
         .isPresent();
   }
 }

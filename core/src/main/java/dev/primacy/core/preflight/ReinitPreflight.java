@@ -21,7 +21,7 @@ public final class ReinitPreflight {
 
   private ReinitPreflight() {}
 
-  public static Optional<Obstacle> of(ClusterView view, NodeId node) {
+  public static Optional<Obstacle> findObstacle(ClusterView view, NodeId node) {
     if (view.state().primary().filter(node::equals).isPresent()) {
       return Optional.of(Obstacle.IS_PRIMARY);
     }
@@ -41,7 +41,7 @@ public final class ReinitPreflight {
     DurabilityRule rule = view.state().primaryEpochs().getLast().newestRule().rule();
     return rule.syncStandbys().stream()
             .filter(a -> !a.node().equals(node))
-            .flatMap(a -> primary.walsender(a.applicationName()).stream())
+            .flatMap(a -> primary.findWalsender(a.applicationName()).stream())
             .filter(ObservedServer.Walsender::streaming)
             .count()
         >= rule.required();

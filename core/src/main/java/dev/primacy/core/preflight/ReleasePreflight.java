@@ -55,7 +55,7 @@ public record ReleasePreflight(ClusterView view) {
     NOT_STREAMING
   }
 
-  public Optional<Obstacle> obstacle() {
+  public Optional<Obstacle> findObstacle() {
     ClusterState state = view.state();
     if (state.isObserved()) {
       return state.operation() instanceof Operation.Adopting
@@ -65,46 +65,46 @@ public record ReleasePreflight(ClusterView view) {
     if (!state.hasHadPrimary()) {
       return Optional.of(Obstacle.NOTHING_TO_RELEASE);
     }
-    if (!rivals().isEmpty()) {
+    if (!listRivalPrimaries().isEmpty()) {
       return Optional.of(Obstacle.SEVERAL_PRIMARIES);
     }
-    if (!(state.operation() instanceof Operation.Steady) || running().size() > 1) {
+    if (!(state.operation() instanceof Operation.Steady) || listRunningPrimaries().size() > 1) {
       return Optional.of(Obstacle.OTHER_OPERATION);
     }
 
-    if (primary().filter(running()::contains).isEmpty()) {
+    if (findPrimary().filter(listRunningPrimaries()::contains).isEmpty()) {
       return Optional.of(Obstacle.NO_PRIMARY);
     }
-    String wanted = state.primaryEpochs().getLast().newestRule().rule().standbyNames();
+    String wanted = state.primaryEpochs().getLast().newestRule().rule().formatStandbyNames();
     return state.isPaused()
             || view.runningPrimary().filter(p -> p.standbyNames().equals(wanted)).isPresent()
         ? Optional.empty()
         : Optional.of(Obstacle.RULE_CHANGING);
   }
 
-  public Optional<Finding> finding(NodeId id) {
+  public Optional<Finding> checkNode(NodeId id) {
     ClusterState state = view.state();
     if (state.isObserved(id)) {
       return Optional.empty();
     }
-    if (view.observations(id).fresh(view.now(), view.times().silent()).isEmpty()) {
+    if (view.observations(id).findFreshReport(view.now(), view.times().silent()).isEmpty()) {
       boolean isReplaced =
           state.isPaused()
               && state.primary().equals(Optional.of(id))
-              && !primary().equals(Optional.of(id));
+              && !findPrimary().equals(Optional.of(id));
       return Optional.of(isReplaced ? Finding.OLD_PRIMARY_SILENT : Finding.AGENT_SILENT);
     }
     if (state.nodes().find(id).flatMap(Node::rebuild).isPresent()) {
       return Optional.of(Finding.REBUILDING);
     }
-    if (view.report(id).filter(ReleasePreflight::knowsItsData).isEmpty()) {
+    if (view.findFreshReport(id).filter(ReleasePreflight::knowsItsData).isEmpty()) {
       return Optional.of(Finding.DATA_UNKNOWN);
     }
-    if (primary().filter(other -> !other.equals(id) && !canFollow(id, other)).isPresent()
-        && !streams(id)) {
+    if (findPrimary().filter(other -> !other.equals(id) && !canFollow(id, other)).isPresent()
+        && !isStreaming(id)) {
       return Optional.of(Finding.CANNOT_FOLLOW);
     }
-    return primary().equals(Optional.of(id)) || streams(id)
+    return findPrimary().equals(Optional.of(id)) || isStreaming(id)
         ? Optional.empty()
         : Optional.of(Finding.NOT_STREAMING);
   }
@@ -116,7 +116,7 @@ public record ReleasePreflight(ClusterView view) {
   }
 
   /** An agent is about to detach a standby that does not stream under its present grant. */
-  private boolean streams(NodeId id) {
+  private boolean isStreaming(NodeId id) {
     ClusterState state = view.state();
     Optional<String> granted = state.nodes().grantOf(id).map(SyncStandbyGrant::applicationName);
     return view.runningStandby(id)
@@ -133,26 +133,29 @@ public record ReleasePreflight(ClusterView view) {
    * Returns the node that may start as a primary afterwards. Where roles may have been changed by
    * hand, it is the one that runs as such.
    */
-  public Optional<NodeId> primary() {
+  public Optional<NodeId> findPrimary() {
     ClusterState state = view.state();
     List<NodeId> byHand =
-        running().stream()
-            .filter(id -> view.report(id).filter(r -> r.memory().isPassive()).isPresent())
+        listRunningPrimaries().stream()
+            .filter(id -> view.findFreshReport(id).filter(r -> r.memory().isPassive()).isPresent())
             .toList();
-    if ((state.isPaused() || state.isObserved()) && running().size() == 1 && byHand.size() == 1) {
+    if ((state.isPaused() || state.isObserved())
+        && listRunningPrimaries().size() == 1
+        && byHand.size() == 1) {
       return Optional.of(byHand.getFirst());
     }
-    if (state.isObserved() && running().isEmpty()) {
+    if (state.isObserved() && listRunningPrimaries().isEmpty()) {
       return state.releasedPrimary(); // perhaps only its agent is silent, so subscribers keep it
     }
-    if (state.isPaused() && running().isEmpty() && mayBeReplacedByHand()) {
+    if (state.isPaused() && listRunningPrimaries().isEmpty() && mayBeReplacedByHand()) {
       return Optional.empty();
     }
     // Data that were never promoted would write on the old primary's timeline.
     return state
         .primary()
-        .filter(
-            id -> !(state.operation() instanceof Operation.Promoting) || running().contains(id));
+        .filter(id ->
+            !(state.operation() instanceof Operation.Promoting)
+                || listRunningPrimaries().contains(id));
   }
 
   /**
@@ -160,36 +163,38 @@ public record ReleasePreflight(ClusterView view) {
    */
   private boolean mayBeReplacedByHand() {
     PrimaryEpoch last = view.state().primaryEpochs().getLast();
-    boolean isStopped = view.report(last.primary()).isPresent();
+    boolean isStopped = view.findFreshReport(last.primary()).isPresent();
     return view.state().nodes().ids().stream()
         .filter(id -> !id.equals(last.primary()) && !view.state().isObserved(id))
         .anyMatch(id ->
-            (isStopped && view.report(id).isEmpty())
-                || timelinesOf(id).anyMatch(last.timeline()::isBelow));
+            (isStopped && view.findFreshReport(id).isEmpty())
+                || listTimelinesOf(id).anyMatch(last.timeline()::isBelow));
   }
 
-  private Stream<Timeline> timelinesOf(NodeId id) {
+  private Stream<Timeline> listTimelinesOf(NodeId id) {
     return Stream.concat(
-        view.report(id).flatMap(r -> r.facts().storedTimeline()).stream(),
-        view.observations(id).furthest().map(Position::timeline).stream());
+        view.findFreshReport(id).flatMap(r -> r.facts().storedTimeline()).stream(),
+        view.observations(id).furthestPosition().map(Position::timeline).stream());
   }
 
   /**
    * Returns the nodes that would go on as primaries beside another one. One that has only missed a
    * failover is stopped instead, and discarded data invite no clients.
    */
-  public List<NodeId> rivals() {
+  public List<NodeId> listRivalPrimaries() {
     List<NodeId> serving =
-        running().stream()
-            .filter(id -> view.report(id).filter(view::hasDiscardedData).isEmpty())
+        listRunningPrimaries().stream()
+            .filter(id -> view.findFreshReport(id).filter(view::hasDiscardedData).isEmpty())
             .toList();
-    if (primary().isEmpty()) {
+    if (findPrimary().isEmpty()) {
       return serving.size() > 1 ? serving : List.of();
     }
     return serving.stream()
-        .filter(id -> !primary().equals(Optional.of(id)))
-        .filter(
-            id -> view.report(id).filter(r -> r.memory().goal().mayLeavePrimaryRunning()).isEmpty())
+        .filter(id -> !findPrimary().equals(Optional.of(id)))
+        .filter(id ->
+            view.findFreshReport(id)
+                .filter(r -> r.memory().goal().mayLeavePrimaryRunning())
+                .isEmpty())
         .toList();
   }
 
@@ -207,17 +212,17 @@ public record ReleasePreflight(ClusterView view) {
                     : Optional.empty())
             .or(() ->
                 view.state()
-                    .confirmed()
+                    .lastConfirmedEpoch()
                     .filter(e -> e.primary().equals(primary))
                     .map(PrimaryEpoch::lineage));
-    return view.report(id)
+    return view.findFreshReport(id)
         .filter(r -> !view.hasVoidData(r))
-        .flatMap(this::walEnd)
+        .flatMap(this::findWalEnd)
         .flatMap(end -> history.filter(h -> h.contains(end)))
         .isPresent();
   }
 
-  private Optional<Position> walEnd(AgentReport report) {
+  private Optional<Position> findWalEnd(AgentReport report) {
     return switch (report.server()) {
       case ObservedServer.Standby s ->
           Optional.of(s.end()).filter(_ -> s.settled() || !s.isDetached());
@@ -226,7 +231,7 @@ public record ReleasePreflight(ClusterView view) {
           down.end()
               .or(() ->
                   view.observations(report.node())
-                      .furthest()
+                      .furthestPosition()
                       .filter(_ -> !report.memory().goal().mayLeavePrimaryRunning()));
       case ObservedServer.Primary _,
           ObservedServer.Unresponsive _,
@@ -236,21 +241,21 @@ public record ReleasePreflight(ClusterView view) {
     };
   }
 
-  private List<NodeId> running() {
-    return view.nodesRunningAsPrimary().stream()
+  private List<NodeId> listRunningPrimaries() {
+    return view.listNodesRunningAsPrimary().stream()
         .filter(id -> view.state().isObserved() || !view.state().isObserved(id))
         .toList();
   }
 
   public boolean passes() {
-    return obstacle().isEmpty()
-        && view.state().nodes().ids().stream().allMatch(id -> finding(id).isEmpty());
+    return findObstacle().isEmpty()
+        && view.state().nodes().ids().stream().allMatch(id -> checkNode(id).isEmpty());
   }
 
   /** Returns the command; empty if a check fails that {@code force} does not override. */
-  public Optional<ReplicatedCommand> command(boolean force) {
-    return passes() || (force && view.state().hasHadPrimary() && rivals().isEmpty())
-        ? Optional.of(new ReplicatedCommand.Release(primary()))
+  public Optional<ReplicatedCommand> buildCommand(boolean force) {
+    return passes() || (force && view.state().hasHadPrimary() && listRivalPrimaries().isEmpty())
+        ? Optional.of(new ReplicatedCommand.Release(findPrimary()))
         : Optional.empty();
   }
 }

@@ -72,7 +72,7 @@ public record ResumePreflight(
    * Returns the nodes whose agents act again after this pause, and any that would be a second
    * primary.
    */
-  public List<NodeId> nodes() {
+  public List<NodeId> listAffectedNodes() {
     return view.state().nodes().ids().stream()
         .filter(id -> !view.state().isObserved(id))
         .filter(id ->
@@ -83,27 +83,29 @@ public record ResumePreflight(
   }
 
   private boolean runsAsPrimary(NodeId id) {
-    return view.report(id).filter(r -> r.server() instanceof ObservedServer.Primary).isPresent();
+    return view.findFreshReport(id)
+        .filter(r -> r.server() instanceof ObservedServer.Primary)
+        .isPresent();
   }
 
   /** Returns the node whose WAL counts. */
   public NodeId primary() {
-    return wantedPrimary.orElse(last().primary());
+    return wantedPrimary.orElse(lastPrimaryEpoch().primary());
   }
 
   /** Returns the command that ends the pause; empty if that is not safe. */
-  public Optional<ReplicatedCommand> command() {
-    if (!nodes().stream().allMatch(this::passes)) {
+  public Optional<ReplicatedCommand> buildCommand() {
+    if (!listAffectedNodes().stream().allMatch(this::passes)) {
       return Optional.empty();
     }
     return Optional.of(
         node.isPresent()
             ? new ReplicatedCommand.ResumeNode(node.get())
-            : new ReplicatedCommand.ResumeCluster(promotedByHand()));
+            : new ReplicatedCommand.ResumeCluster(findManualPromotion()));
   }
 
   public boolean passes(NodeId id) {
-    Finding finding = finding(id);
+    Finding finding = checkNode(id);
     return finding.isSafe()
         || (givenUp.contains(id)
             && wantedPrimary.filter(id::equals).isEmpty()
@@ -111,11 +113,12 @@ public record ResumePreflight(
             && finding != Finding.OLD_PRIMARY_UNCONTROLLED);
   }
 
-  public Finding finding(NodeId id) {
+  public Finding checkNode(NodeId id) {
     if (node.isPresent() && !view.state().isOutOfService(id)) {
       return Finding.STANDBY_RUNS; // its agent has never let go of it
     }
-    Optional<AgentReport> report = view.observations(id).fresh(view.now(), view.times().silent());
+    Optional<AgentReport> report =
+        view.observations(id).findFreshReport(view.now(), view.times().silent());
     if (wantedPrimary.filter(id::equals).isEmpty()
         && report.filter(view::hasDiscardedData).isPresent()) {
       return Finding.TO_BE_REBUILT;
@@ -123,44 +126,47 @@ public record ResumePreflight(
     if (report.filter(view::isForeign).isPresent()) {
       return Finding.FOREIGN_DATA;
     }
-    if (report.isPresent() && view.report(id).isEmpty()) {
+    if (report.isPresent() && view.findFreshReport(id).isEmpty()) {
       return Finding.DATA_REPLACED;
     }
     // An agent observes its server after it has saved an order. So this report is newer than the
     // last change of the record.
     if (report.filter(r -> r.memory().accepted().index() >= view.state().revision()).isPresent()) {
-      return ofData(report.get());
+      return checkData(report.get());
     }
-    boolean isReplaced = id.equals(last().primary()) && !id.equals(primary());
+    boolean isReplaced = id.equals(lastPrimaryEpoch().primary()) && !id.equals(primary());
     return isReplaced && OperatorEvidence.isSeenAlive(view, id)
         ? Finding.OLD_PRIMARY_UNCONTROLLED
         : Finding.AGENT_SILENT;
   }
 
-  private Finding ofData(AgentReport report) {
+  private Finding checkData(AgentReport report) {
     boolean isPrimary = report.node().equals(primary());
     boolean isEmpty =
         report.server() instanceof ObservedServer.Absent && report.facts().token().isEmpty();
     if (!isPrimary && (isEmpty || isBeingRebuilt(report))) {
       // The old primary may have held commits that the wanted one lacks.
-      return report.node().equals(last().primary()) ? Finding.DATA_REPLACED : Finding.TO_BE_REBUILT;
+      return report.node().equals(lastPrimaryEpoch().primary())
+          ? Finding.DATA_REPLACED
+          : Finding.TO_BE_REBUILT;
     }
     if (isEmpty
         || !report.memory().owns(report.facts().token().orElse(0))
         || (isPrimary
-            && promotedByHand().isEmpty()
-            && !report.memory().isEvidenceFor(last().grant()))) {
+            && findManualPromotion().isEmpty()
+            && !report.memory().isEvidenceFor(lastPrimaryEpoch().grant()))) {
       return Finding.DATA_REPLACED;
     }
     return switch (report.server()) {
       case ObservedServer.Unusable _ -> Finding.DATA_REPLACED;
       case ObservedServer.Absent _ -> Finding.OWN_WAL; // started without standby.signal
       case ObservedServer.Unresponsive _ -> Finding.SERVER_SILENT;
-      case ObservedServer.Primary server -> isPrimary ? ofPrimary(server) : Finding.OTHER_PRIMARY;
+      case ObservedServer.Primary server ->
+          isPrimary ? checkPrimary(server) : Finding.OTHER_PRIMARY;
       case ObservedServer.Standby s ->
-          ofWal(report, Optional.of(s.end()), s.settled() || s.receiving() || s.lacksWal());
+          checkWal(report, Optional.of(s.end()), s.settled() || s.receiving() || s.lacksWal());
       case ObservedServer.Down(boolean attached, var end) ->
-          attached ? Finding.SERVER_SILENT : ofWal(report, end, end.isPresent());
+          attached ? Finding.SERVER_SILENT : checkWal(report, end, end.isPresent());
     };
   }
 
@@ -170,24 +176,24 @@ public record ResumePreflight(
         && view.state().nodes().find(report.node()).flatMap(Node::rebuild).isPresent();
   }
 
-  private Finding ofPrimary(ObservedServer.Primary server) {
-    if (promotedByHand().isPresent()) {
+  private Finding checkPrimary(ObservedServer.Primary server) {
+    if (findManualPromotion().isPresent()) {
       return Finding.PRIMARY_ADOPTED;
     }
-    if (!server.lineage().current().equals(last().timeline())) {
+    if (!server.lineage().current().equals(lastPrimaryEpoch().timeline())) {
       return Finding.OTHER_PRIMARY;
     }
-    return server.standbyNames().equals(last().newestRule().rule().standbyNames())
+    return server.standbyNames().equals(lastPrimaryEpoch().newestRule().rule().formatStandbyNames())
         ? Finding.PRIMARY_RUNS
         : Finding.PRIMARY_WITH_OTHER_RULE;
   }
 
-  private Finding ofWal(AgentReport report, Optional<Position> end, boolean isEndKnown) {
+  private Finding checkWal(AgentReport report, Optional<Position> end, boolean isEndKnown) {
     NodeId id = report.node();
     if (wantedPrimary.filter(id::equals).isPresent()) {
       return Finding.NOT_PROMOTED;
     }
-    Optional<Position> seen = view.observations(id).furthest();
+    Optional<Position> seen = view.observations(id).furthestPosition();
     Optional<Position> stored = report.facts().storedTimeline().map(t -> new Position(t, Lsn.ZERO));
     if (!Stream.of(end, seen, stored).flatMap(Optional::stream).allMatch(this::isKept)) {
       return Finding.OWN_WAL;
@@ -197,7 +203,7 @@ public record ResumePreflight(
       boolean isOlder = !runs && end.isPresent() && seen.filter(end.get()::isBefore).isPresent();
       return isOlder ? Finding.DATA_REPLACED : Finding.PRIMARY_STOPPED;
     }
-    if (promotedByHand().isPresent() && !isEndKnown) {
+    if (findManualPromotion().isPresent() && !isEndKnown) {
       return Finding.WAL_END_UNKNOWN;
     }
     return runs ? Finding.STANDBY_RUNS : Finding.STANDBY_STOPPED;
@@ -208,23 +214,26 @@ public record ResumePreflight(
    * failover may have more of an old timeline, which that failover has already left behind.
    */
   private boolean isKept(Position end) {
-    Lineage kept = promotedByHand().map(PromotedByHand::lineage).orElse(last().writtenLineage());
+    Lineage kept =
+        findManualPromotion()
+            .map(PromotedByHand::lineage)
+            .orElse(lastPrimaryEpoch().writtenLineage());
     return kept.contains(node.isPresent() ? new Position(end.timeline(), Lsn.ZERO) : end);
   }
 
-  private Optional<PromotedByHand> promotedByHand() {
+  private Optional<PromotedByHand> findManualPromotion() {
     return wantedPrimary
-        .flatMap(view::report)
+        .flatMap(view::findFreshReport)
         .flatMap(r ->
             r.server() instanceof ObservedServer.Primary p
-                    && !(r.node().equals(last().primary())
-                        && p.lineage().current().equals(last().timeline()))
+                    && !(r.node().equals(lastPrimaryEpoch().primary())
+                        && p.lineage().current().equals(lastPrimaryEpoch().timeline()))
                 ? Optional.of(
                     new PromotedByHand(r.node(), view.nextEpoch(), p.lineage(), p.flushed()))
                 : Optional.empty());
   }
 
-  private PrimaryEpoch last() {
+  private PrimaryEpoch lastPrimaryEpoch() {
     return view.state().primaryEpochs().getLast();
   }
 }

@@ -21,12 +21,12 @@ public final class StandbySettingsCheck {
   public record TooLow(String name, long value, long needed, NodeId primary) {}
 
   /** Returns the settings that are too low on this node. There are none on a primary. */
-  public static List<TooLow> of(ClusterView view, NodeId standby) {
+  public static List<TooLow> findTooLowSettings(ClusterView view, NodeId standby) {
     Optional<NodeId> primary = view.state().primary().filter(id -> !id.equals(standby));
-    SortedMap<String, Long> own = limits(view, standby);
+    SortedMap<String, Long> own = getLimits(view, standby);
     List<TooLow> lower = new ArrayList<>();
     primary.ifPresent(id ->
-        limits(view, id)
+        getLimits(view, id)
             .forEach((name, needed) -> {
               long value = own.getOrDefault(name, needed);
               if (value < needed) {
@@ -36,14 +36,14 @@ public final class StandbySettingsCheck {
     return List.copyOf(lower);
   }
 
-  private static SortedMap<String, Long> limits(ClusterView view, NodeId node) {
+  private static SortedMap<String, Long> getLimits(ClusterView view, NodeId node) {
     return view.observations(node)
         .report()
-        .map(heard -> limits(heard.report()))
+        .map(heard -> getLimits(heard.report()))
         .orElseGet(TreeMap::new);
   }
 
-  private static SortedMap<String, Long> limits(AgentReport report) {
+  private static SortedMap<String, Long> getLimits(AgentReport report) {
     return report.facts().limits();
   }
 }

@@ -45,7 +45,7 @@ public final class SwitchoverPreflight {
     RULE_SETTLED,
     /** Is made only for a request, from the reports of the adapters. */
     POOLERS_CAN_PAUSE,
-    /** Is made only for a request, by {@link SwitchoverPreflight#ofSlots}. */
+    /** Is made only for a request, by {@link SwitchoverPreflight#checkLogicalSlots}. */
     TARGET_HAS_SLOTS
   }
 
@@ -69,11 +69,11 @@ public final class SwitchoverPreflight {
   /**
    * Returns a failed check if the switchover would lose logical slots that are meant to survive.
    */
-  public static Optional<Finding> ofSlots(ClusterView view, NodeId target) {
+  public static Optional<Finding> checkLogicalSlots(ClusterView view, NodeId target) {
     List<String> lost =
         view.state().primary().stream()
-            .flatMap(primary -> failoverSlots(view, primary).stream())
-            .filter(slot -> !failoverSlots(view, target).contains(slot))
+            .flatMap(primary -> listFailoverSlots(view, primary).stream())
+            .filter(slot -> !listFailoverSlots(view, target).contains(slot))
             .toList();
     return lost.isEmpty()
         ? Optional.empty()
@@ -94,7 +94,7 @@ public final class SwitchoverPreflight {
     ClusterState state = view.state();
     return switch (failed) {
       case TARGET_KNOWN, TARGET_MAY_BE_PRIMARY -> true;
-      case NOTHING_ELSE_UNDER_WAY, PRIMARY_HEALTHY -> view.is(Verdict.DUPLICATE);
+      case NOTHING_ELSE_UNDER_WAY, PRIMARY_HEALTHY -> view.hasVerdict(Verdict.DUPLICATE);
       case TARGET_STREAMS ->
           view.observations(target).duplicate()
               || state.isObserved(target)
@@ -109,30 +109,32 @@ public final class SwitchoverPreflight {
     };
   }
 
-  private static List<String> failoverSlots(ClusterView view, NodeId node) {
-    return view.lateReport(node).map(report -> report.facts().failoverSlots()).orElse(List.of());
+  private static List<String> listFailoverSlots(ClusterView view, NodeId node) {
+    return view.findReportEvenIfLate(node)
+        .map(report -> report.facts().failoverSlots())
+        .orElse(List.of());
   }
 
   /**
    * Orders the targets that pass all checks, best first, by the traits that also rank them in a
    * failover.
    */
-  public static Comparator<NodeId> bestTargetFirst(ClusterView view) {
+  public static Comparator<NodeId> buildTargetComparator(ClusterView view) {
     return Comparator.comparing((NodeId id) -> view.isDelayed(id) || view.lacksFsync(id))
-        .thenComparing(id -> ofSlots(view, id).isPresent())
+        .thenComparing(id -> checkLogicalSlots(view, id).isPresent())
         .thenComparing(id -> view.state().nodes().find(id).orElseThrow().settings().promotion())
         .thenComparing(view.state()::hasUpstreamTag);
   }
 
   /** Makes all checks, so that the operator sees all obstacles at once. */
-  public static List<Finding> of(ClusterView view, NodeId target) {
+  public static List<Finding> check(ClusterView view, NodeId target) {
     SwitchoverPreflight plan = new SwitchoverPreflight(view, target);
     plan.checkAll();
     return List.copyOf(plan.findings);
   }
 
   /** Returns the first obstacle, in the form in which the log records it. */
-  public static Optional<OperationProblem> firstProblem(ClusterView view, NodeId target) {
+  public static Optional<OperationProblem> findFirstProblem(ClusterView view, NodeId target) {
     SwitchoverPreflight plan = new SwitchoverPreflight(view, target);
     plan.checkAll();
     return plan.problems.stream().findFirst();
@@ -152,11 +154,11 @@ public final class SwitchoverPreflight {
     Optional<ObservedServer.Primary> primary = view.runningPrimary();
     addFinding(
         Check.PRIMARY_HEALTHY,
-        primary.isPresent() && view.is(Verdict.HEALTHY),
-        view.is(Verdict.DUPLICATE)
+        primary.isPresent() && view.hasVerdict(Verdict.HEALTHY),
+        view.hasVerdict(Verdict.DUPLICATE)
             ? "two agents claim to be the primary; to see their hosts: primacy status"
             : describePrimary(view),
-        OperationProblem.primaryIs(view.judgement().verdict()));
+        OperationProblem.forUnhealthyPrimary(view.judgement().verdict()));
     if (view.state().primary().filter(target::equals).isPresent()) {
       primary.ifPresent(running -> checkRestart(view.state().primaryEpochs().getLast(), running));
       return;
@@ -173,7 +175,7 @@ public final class SwitchoverPreflight {
   }
 
   private void checkTarget(PrimaryEpoch primaryEpoch, ObservedServer.Primary primary) {
-    if (view.state().pauses().names(target)) {
+    if (view.state().pauses().isNodePaused(target)) {
       addFinding(
           Check.TARGET_MAY_BE_PRIMARY,
           false,
@@ -184,7 +186,7 @@ public final class SwitchoverPreflight {
     }
     checkPromotion();
     checkFollowers();
-    if (view.runningStandby(target).filter(ObservedServer.Standby::cascades).isPresent()) {
+    if (view.runningStandby(target).filter(ObservedServer.Standby::isCascading).isPresent()) {
       addFinding(
           Check.TARGET_STREAMS,
           false,
@@ -196,9 +198,9 @@ public final class SwitchoverPreflight {
     }
     Optional<SyncStandbyGrant> grant = view.state().nodes().grantOf(target);
     Optional<ObservedServer.Walsender> walsender =
-        grant.flatMap(a -> primary.walsender(a.applicationName()));
+        grant.flatMap(a -> primary.findWalsender(a.applicationName()));
     boolean heard =
-        view.report(target)
+        view.findFreshReport(target)
             .map(AgentReport::server)
             .filter(s -> s instanceof ObservedServer.Standby)
             .isPresent();
@@ -212,9 +214,10 @@ public final class SwitchoverPreflight {
                 + (streams ? " streams from the primary" : " does not stream from the primary"),
         OperationProblem.of(heard ? Kind.TARGET_NOT_STREAMING : Kind.TARGET_NOT_RUNNING));
     LoggedDurabilityRule rule = primaryEpoch.newestRule();
-    boolean acknowledges = rule.rule().isAsync() || rule.rule().names(target);
+    boolean acknowledges = rule.rule().isAsync() || rule.rule().includes(target);
     // The target gets all WAL before it is promoted, so its zone need not keep it from that.
-    boolean isInOwnZone = new ZonePromise(view.state()).keepsOut(primaryEpoch.primary(), target);
+    boolean isInOwnZone =
+        new ZonePromise(view.state()).excludesForZone(primaryEpoch.primary(), target);
     addFinding(
         Check.TARGET_IS_SYNC_STANDBY,
         acknowledges || isInOwnZone,
@@ -227,14 +230,17 @@ public final class SwitchoverPreflight {
       long behind = primary.flushed().bytesSince(w.replayed());
       addFinding(
           Check.TARGET_CAUGHT_UP,
-          behind <= view.times().caughtUpBytes() && StandbySettingsCheck.of(view, target).isEmpty(),
-          StandbySettingsCheck.of(view, target).isEmpty()
-              ? "%s has %s of WAL to replay".formatted(target, Amounts.bytes(behind))
+          behind <= view.times().caughtUpBytes()
+              && StandbySettingsCheck.findTooLowSettings(view, target).isEmpty(),
+          StandbySettingsCheck.findTooLowSettings(view, target).isEmpty()
+              ? "%s has %s of WAL to replay".formatted(target, Amounts.formatBytes(behind))
               : "%s replays no more WAL, because %s is lower than on the primary"
-                  .formatted(target, StandbySettingsCheck.of(view, target).getFirst().name()),
-          OperationProblem.targetIsBehind(behind));
+                  .formatted(
+                      target,
+                      StandbySettingsCheck.findTooLowSettings(view, target).getFirst().name()),
+          OperationProblem.forLaggingTarget(behind));
     });
-    List<NodeId> cutOff = PeerConnections.of(view).failedTo(target);
+    List<NodeId> cutOff = PeerConnections.of(view).listNodesThatCannotReach(target);
     addFinding(
         Check.TARGET_REACHED,
         cutOff.isEmpty(),
@@ -291,7 +297,7 @@ public final class SwitchoverPreflight {
                 view.runningStandby(standby.node()).isPresent()
                     && view.canAcknowledge(standby.node())
                     && !view.isDelayed(standby.node()))
-            .flatMap(standby -> primary.walsender(standby.applicationName()).stream())
+            .flatMap(standby -> primary.findWalsender(standby.applicationName()).stream())
             .filter(w ->
                 w.streaming()
                     && primary.flushed().bytesSince(w.replayed()) <= view.times().caughtUpBytes())
@@ -328,7 +334,8 @@ public final class SwitchoverPreflight {
   static String describePrimary(ClusterView view) {
     return view.state()
         .primary()
-        .map(node -> VerdictText.of(new EpochCause(node, view.judgement().verdict(), List.of())))
+        .map(node ->
+            VerdictText.describe(new EpochCause(node, view.judgement().verdict(), List.of())))
         .orElse("there is no primary");
   }
 

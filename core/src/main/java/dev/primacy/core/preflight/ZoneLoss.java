@@ -42,7 +42,7 @@ public record ZoneLoss(
    * @param zones that of each manager that takes part now; an empty text if it has none
    */
   public record Managers(int count, List<String> zones) {
-    int leftWithout(String zone) {
+    int countOutside(String zone) {
       return (int) zones.stream().filter(own -> !own.equals(zone)).count();
     }
   }
@@ -57,7 +57,7 @@ public record ZoneLoss(
     if (zones.isEmpty()
         || !(state.operation() instanceof Operation.Steady)
         || state.isPaused()
-        || !view.is(Verdict.HEALTHY)) {
+        || !view.hasVerdict(Verdict.HEALTHY)) {
       return List.of();
     }
     return Stream.concat(zones.stream(), managers.zones().stream())
@@ -73,26 +73,27 @@ public record ZoneLoss(
     PrimaryEpoch epoch = state.primaryEpochs().getLast();
     List<NodeId> lost =
         state.nodes().ids().stream().filter(id -> state.nodes().zoneOf(id).equals(zone)).toList();
-    int left = managers.leftWithout(zone);
+    int left = managers.countOutside(zone);
     boolean majority = 2 * left > managers.count();
     if (!lost.contains(epoch.primary())) {
-      return new ZoneLoss(zone, false, withPrimary(view, lost, majority), false, left);
+      return new ZoneLoss(zone, false, assessLossWithPrimary(view, lost, majority), false, left);
     }
     boolean atRisk =
-        epoch.rulesToProve(state.primaryEpochs()).stream()
-            .anyMatch(r -> lost.stream().filter(r.rule()::names).count() >= r.rule().required());
-    Outcome outcome = majority ? withoutPrimary(view, lost) : Outcome.NO_MAJORITY;
+        epoch.listRulesToProve(state.primaryEpochs()).stream()
+            .anyMatch(r -> lost.stream().filter(r.rule()::includes).count() >= r.rule().required());
+    Outcome outcome = majority ? assessLossOfStandbys(view, lost) : Outcome.NO_MAJORITY;
     return new ZoneLoss(zone, true, outcome, atRisk, left);
   }
 
-  private static Outcome withPrimary(ClusterView view, List<NodeId> lost, boolean majority) {
+  private static Outcome assessLossWithPrimary(
+      ClusterView view, List<NodeId> lost, boolean majority) {
     PrimaryEpoch epoch = view.state().primaryEpochs().getLast();
     DurabilityRule rule = epoch.newestRule().rule();
     long streaming =
         rule.syncStandbys().stream()
             .filter(a -> !lost.contains(a.node()))
-            .flatMap(
-                a -> view.runningPrimary().flatMap(p -> p.walsender(a.applicationName())).stream())
+            .flatMap(a ->
+                view.runningPrimary().flatMap(p -> p.findWalsender(a.applicationName())).stream())
             .filter(ObservedServer.Walsender::streaming)
             .count();
     if (streaming >= rule.required()) {
@@ -103,7 +104,7 @@ public record ZoneLoss(
           ? Outcome.WRITES_CONTINUE
           : Outcome.NO_MAJORITY;
     }
-    if (fitForRule(view, epoch.primary(), lost) >= rule.required()) {
+    if (countFitForRule(view, epoch.primary(), lost) >= rule.required()) {
       return majority ? Outcome.WRITES_CONTINUE : Outcome.NO_MAJORITY;
     }
     if (!NodePausePreflight.allowsFallback(view.state())) {
@@ -119,24 +120,24 @@ public record ZoneLoss(
   }
 
   /** Counts those that the managers could put into a new rule, such as cascading standbys. */
-  private static long fitForRule(ClusterView view, NodeId primary, List<NodeId> lost) {
+  private static long countFitForRule(ClusterView view, NodeId primary, List<NodeId> lost) {
     ClusterState state = view.state();
     return new ZonePromise(state)
-        .allowed(primary, state.nodes().ids()).stream()
-            .filter(id -> !lost.contains(id) && !state.pauses().names(id))
+        .filterAllowed(primary, state.nodes().ids()).stream()
+            .filter(id -> !lost.contains(id) && !state.pauses().isNodePaused(id))
             .filter(id -> view.canAcknowledge(id) && FailoverReadiness.keepsUp(view, id))
             .count();
   }
 
-  private static Outcome withoutPrimary(ClusterView view, List<NodeId> lost) {
+  private static Outcome assessLossOfStandbys(ClusterView view, List<NodeId> lost) {
     PrimaryEpoch epoch = view.state().primaryEpochs().getLast();
     if (epoch.mayBeAsync() && !epoch.isBoundByLease()) {
       return Outcome.NO_CANDIDATE; // its agent is lost too, so nothing confirms that it is down
     }
-    return outcome(view, FailoverReadiness.without(view, epoch, lost));
+    return toOutcome(view, FailoverReadiness.assessWithout(view, epoch, lost));
   }
 
-  private static Outcome outcome(ClusterView view, FailoverReadiness readiness) {
+  private static Outcome toOutcome(ClusterView view, FailoverReadiness readiness) {
     if (readiness.takeover().isPresent()) {
       return readiness.takeover().get().followers().size() < view.state().policy().required()
           ? Outcome.FALLBACK

@@ -91,7 +91,7 @@ public record RecoveryPlan(
     ClusterState record = newest.record();
     SortedMap<NodeId, ClusterRecoverySource> heard = new TreeMap<>();
     sources.stream()
-        .filter(t -> isOf(record, t) && !t.report().isReplaced(record))
+        .filter(t -> belongsToCluster(record, t) && !t.report().isReplaced(record))
         .forEach(t -> heard.put(t.node(), t));
     SortedSet<NodeId> missing = new TreeSet<>(record.nodes().ids());
     missing.removeAll(heard.keySet());
@@ -100,7 +100,7 @@ public record RecoveryPlan(
         newest.orderedAt(),
         List.copyOf(heard.keySet()),
         List.copyOf(missing),
-        doubt(record, heard, missing));
+        findDoubt(record, heard, missing));
   }
 
   /**
@@ -120,7 +120,7 @@ public record RecoveryPlan(
   }
 
   /** Whether the node's data, if it has any, belong to this cluster. */
-  private static boolean isOf(ClusterState record, ClusterRecoverySource source) {
+  private static boolean belongsToCluster(ClusterState record, ClusterRecoverySource source) {
     return record.systemId().isEmpty()
         || record.isObserved(source.node())
         || record.nodes().find(source.node()).filter(Node::isDiscarded).isPresent()
@@ -128,7 +128,7 @@ public record RecoveryPlan(
         || source.report().facts().systemId().equals(record.systemId());
   }
 
-  private static Optional<Doubt> doubt(
+  private static Optional<Doubt> findDoubt(
       ClusterState record,
       SortedMap<NodeId, ClusterRecoverySource> heard,
       SortedSet<NodeId> missing) {
@@ -199,7 +199,7 @@ public record RecoveryPlan(
    * @param gone the nodes that an operator gave up; none are needed if {@code doubt} is empty
    * @param generation the generation that all agents that answered have promised by now
    */
-  public RecoverCluster entry(Collection<NodeId> gone, RecoveryGeneration generation) {
+  public RecoverCluster buildLogEntry(Collection<NodeId> gone, RecoveryGeneration generation) {
     if (!isPossible(gone)) {
       throw new IllegalStateException(missing + " may know more, and " + gone + " are given up");
     }

@@ -13,7 +13,7 @@ public final class Amounts {
   private Amounts() {}
 
   /** Returns the size with at most three digits. As in PostgreSQL, 1 kB is 1024 bytes. */
-  public static String bytes(long bytes) {
+  public static String formatBytes(long bytes) {
     double amount = bytes;
     int unit = 0;
     while (amount >= 1000 && unit < UNITS.length - 1) {
@@ -24,7 +24,7 @@ public final class Amounts {
     return String.format(Locale.ROOT, whole ? "%.0f %s" : "%.1f %s", amount, UNITS[unit]);
   }
 
-  public static String millis(long millis) {
+  public static String formatMillis(long millis) {
     if (millis < SECOND) {
       return millis + " ms";
     }

@@ -70,7 +70,7 @@ public record ClusterView(
     SortedMap<SyncStandbyGrant, Position> acknowledged,
     SortedMap<NodeId, StreamProgress> progressByNode,
     List<PhaseTime> phaseTimes,
-    PoolerPause poolers,
+    PoolerHold poolers,
     Safeguards safeguards) {
 
   public ClusterView {
@@ -94,7 +94,7 @@ public record ClusterView(
    * Returns until when nothing urgent can happen without an input: in a healthy cluster, until the
    * primary's last report is overdue. Otherwise, this is now.
    */
-  public MonoTime calmUntil() {
+  public MonoTime computeIdleDeadline() {
     return state
         .primary()
         .filter(_ -> state.operation() instanceof Operation.Steady)
@@ -117,23 +117,25 @@ public record ClusterView(
    * this cluster's data. The agent must be enrolled and the only one for this node, and its host
    * must not have been restored to an older state.
    */
-  public Optional<AgentReport> report(NodeId node) {
-    return report(node, times.silent());
+  public Optional<AgentReport> findFreshReport(NodeId node) {
+    return findFreshReport(node, times.silent());
   }
 
-  private Optional<AgentReport> report(NodeId node, Duration age) {
+  private Optional<AgentReport> findFreshReport(NodeId node, Duration age) {
     NodeObservations observations = observations(node);
     return observations.isRestored()
         ? Optional.empty()
-        : observations.fresh(now, age).filter(r -> r.memory().enrolled() && !isForeign(r));
+        : observations
+            .findFreshReport(now, age)
+            .filter(r -> r.memory().enrolled() && !isForeign(r));
   }
 
   /**
-   * Like {@link #report}, but the agent may be late, as long as its connection is open. Such a
-   * report is a reason to wait for the node, and never evidence.
+   * Like {@link #findFreshReport}, but the agent may be late, as long as its connection is open.
+   * Such a report is a reason to wait for the node, and never evidence.
    */
-  public Optional<AgentReport> lateReport(NodeId node) {
-    return report(node, times.stuck());
+  public Optional<AgentReport> findReportEvenIfLate(NodeId node) {
+    return findFreshReport(node, times.stuck());
   }
 
   /**
@@ -150,7 +152,7 @@ public record ClusterView(
     return state.nodes().find(node).isPresent()
         && observations
             .unenrolledSince()
-            .filter(since -> now.since(since).compareTo(memoryPatience()) < 0)
+            .filter(since -> now.since(since).compareTo(stateFileTimeout()) < 0)
             .isPresent()
         && observations.report().filter(h -> isRunning(h.report().server())).isEmpty();
   }
@@ -164,7 +166,7 @@ public record ClusterView(
   }
 
   /** How long the managers wait for the state file of a known node's agent; 30 s by default. */
-  public Duration memoryPatience() {
+  public Duration stateFileTimeout() {
     return times.patience();
   }
 
@@ -184,7 +186,7 @@ public record ClusterView(
   /** Whether an agent follows a later record than this one. Then these managers decide nothing. */
   public boolean isSuperseded() {
     return observationsByNode.keySet().stream()
-        .anyMatch(node -> report(node).filter(r -> r.isBeyond(state)).isPresent());
+        .anyMatch(node -> findFreshReport(node).filter(r -> r.isBeyond(state)).isPresent());
   }
 
   /** Whether the node still has the data that an operator gave up at an adoption. */
@@ -194,10 +196,12 @@ public record ClusterView(
   }
 
   /** Returns the nodes whose servers run as primaries, whatever the log says. */
-  public List<NodeId> nodesRunningAsPrimary() {
+  public List<NodeId> listNodesRunningAsPrimary() {
     return state.nodes().ids().stream()
-        .filter(
-            id -> report(id).filter(r -> r.server() instanceof ObservedServer.Primary).isPresent())
+        .filter(id ->
+            findFreshReport(id)
+                .filter(r -> r.server() instanceof ObservedServer.Primary)
+                .isPresent())
         .toList();
   }
 
@@ -223,14 +227,14 @@ public record ClusterView(
     return state.primaryEpoch().flatMap(this::runningPrimaryOf);
   }
 
-  /** Whether the primary's last report shows what it does now ({@link Times#current}). */
+  /** Whether the primary's last report shows what it does now ({@link Times#maxReportAge}). */
   public boolean isPrimaryReportCurrent() {
-    return state.primary().flatMap(node -> report(node, times.current())).isPresent();
+    return state.primary().flatMap(node -> findFreshReport(node, times.maxReportAge())).isPresent();
   }
 
   /** Returns the node's server if it runs as a standby. */
   public Optional<ObservedServer.Standby> runningStandby(NodeId node) {
-    return report(node)
+    return findFreshReport(node)
         .flatMap(r ->
             r.server() instanceof ObservedServer.Standby s ? Optional.of(s) : Optional.empty());
   }
@@ -242,7 +246,7 @@ public record ClusterView(
 
   /** Whether the node runs as a standby with {@code fsync = off}. */
   public boolean lacksFsync(NodeId node) {
-    return report(node)
+    return findFreshReport(node)
         .filter(r -> r.server() instanceof ObservedServer.Standby && !r.facts().fsync())
         .isPresent();
   }
@@ -260,7 +264,7 @@ public record ClusterView(
   }
 
   private boolean isPrimaryWithDelay(NodeId node) {
-    return report(node)
+    return findFreshReport(node)
         .filter(r -> r.server() instanceof ObservedServer.Primary p && p.delayed())
         .isPresent();
   }
@@ -276,13 +280,13 @@ public record ClusterView(
   public boolean isCascading(NodeId node) {
     return progress(node).steadySince().isPresent()
         && runningStandby(node)
-            .filter(ObservedServer.Standby::cascades)
+            .filter(ObservedServer.Standby::isCascading)
             .flatMap(s -> runningPrimary().filter(p -> p.lineage().contains(s.end())))
             .isPresent();
   }
 
   Optional<ObservedServer.Primary> runningPrimaryOf(PrimaryEpoch primaryEpoch) {
-    return report(primaryEpoch.primary())
+    return findFreshReport(primaryEpoch.primary())
         .flatMap(r ->
             r.server() instanceof ObservedServer.Primary p
                     && p.lineage().current().equals(primaryEpoch.timeline())
@@ -301,11 +305,11 @@ public record ClusterView(
     return end != null && !now.isBefore(end);
   }
 
-  public boolean is(Verdict verdict) {
+  public boolean hasVerdict(Verdict verdict) {
     return judgement.verdict() == verdict;
   }
 
-  public boolean operationLasts(Duration limit) {
+  public boolean hasOperationLasted(Duration limit) {
     return now.since(operationSince).compareTo(limit) >= 0;
   }
 

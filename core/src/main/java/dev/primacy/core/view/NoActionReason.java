@@ -23,7 +23,7 @@ public enum NoActionReason {
   NODE_CLAIMED_TWICE,
   NOBODY_COULD_REPLACE_IT,
   PAUSED,
-  /** After many failovers in a row, the next one waits: see {@code FailoverDelay}. */
+  /** After many failovers in a row, the next one waits: see {@code FailoverBackoff}. */
   TOO_MANY_FAILOVERS,
   NO_NODE_TO_BOOTSTRAP,
   BOOTSTRAPPING,
@@ -52,7 +52,7 @@ public enum NoActionReason {
    * Returns the reason why a primary with this verdict is not replaced. Empty if the primary is
    * lost, so that a failover is due.
    */
-  public static Optional<NoActionReason> againstFailover(Verdict verdict) {
+  public static Optional<NoActionReason> forVerdict(Verdict verdict) {
     return switch (verdict) {
       case HEALTHY -> Optional.of(PRIMARY_HEALTHY);
       case AGENT_SILENT -> Optional.of(AGENT_SILENT_DATABASE_ANSWERS);

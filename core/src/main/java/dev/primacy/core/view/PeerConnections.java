@@ -26,37 +26,37 @@ public final class PeerConnections {
 
   /** Whether any node has recently connected to {@code node}. */
   public boolean isReached(NodeId node) {
-    return tried(node).anyMatch(e -> e.getValue().answer().canBeFollowed());
+    return listRecentProbes(node).anyMatch(e -> e.getValue().answer().canBeFollowed());
   }
 
   /** Whether the node has accepted a connection, and only its answer did not come in time. */
   public boolean isSlow(NodeId node) {
-    return tried(node).anyMatch(e -> e.getValue().answer() == ProbeResult.Answer.MUTE);
+    return listRecentProbes(node).anyMatch(e -> e.getValue().answer() == ProbeResult.Answer.MUTE);
   }
 
   /** The nodes that have recently failed to connect to {@code node}. */
-  public List<NodeId> failedTo(NodeId node) {
-    return failures(node).map(Map.Entry::getKey).toList();
+  public List<NodeId> listNodesThatCannotReach(NodeId node) {
+    return listFailedProbes(node).map(Map.Entry::getKey).toList();
   }
 
   /** The same, as evidence for the log. */
-  public List<Observation> evidenceAgainst(NodeId node) {
-    return failures(node)
+  public List<Observation> collectEvidenceAgainst(NodeId node) {
+    return listFailedProbes(node)
         .map(e ->
             new Observation(
                 "agent " + e.getKey(),
-                e.getValue().answer().seen(),
+                e.getValue().answer().toEvidence(),
                 view.now().millisSince(e.getValue().at())))
         .toList();
   }
 
-  private Stream<Map.Entry<NodeId, ProbeResult.Asked>> failures(NodeId node) {
-    return tried(node).filter(e -> !e.getValue().answer().canBeFollowed());
+  private Stream<Map.Entry<NodeId, ProbeResult.Asked>> listFailedProbes(NodeId node) {
+    return listRecentProbes(node).filter(e -> !e.getValue().answer().canBeFollowed());
   }
 
-  private Stream<Map.Entry<NodeId, ProbeResult.Asked>> tried(NodeId node) {
+  private Stream<Map.Entry<NodeId, ProbeResult.Asked>> listRecentProbes(NodeId node) {
     return view.observations(node).asked().entrySet().stream()
-        .filter(e -> isRecent(e.getValue()) && view.report(e.getKey()).isPresent());
+        .filter(e -> isRecent(e.getValue()) && view.findFreshReport(e.getKey()).isPresent());
   }
 
   private boolean isRecent(ProbeResult.Asked asked) {

@@ -56,21 +56,26 @@ public record StalledCommits(
   private static StalledCommits of(
       ClusterView view, ObservedServer.Primary primary, UnacknowledgedWal wal) {
     DurabilityRule rule =
-        UnacknowledgedWal.ruleInEffect(view.state().primaryEpoch().orElseThrow(), primary);
+        UnacknowledgedWal.findRuleInEffect(view.state().primaryEpoch().orElseThrow(), primary);
     List<Missing> missing =
         rule.syncStandbys().stream()
-            .flatMap(a -> missing(a, primary, wal, view.state().policy().remoteApply()).stream())
+            .flatMap(a ->
+                explainMissingStandby(a, primary, wal, view.state().policy().remoteApply())
+                    .stream())
             .toList();
     return new StalledCommits(
-        view.now().since(wal.since()), rule.required(), missing, untilAsyncFallback(view));
+        view.now().since(wal.since()),
+        rule.required(),
+        missing,
+        computeTimeUntilAsyncFallback(view));
   }
 
-  private static Optional<Missing> missing(
+  private static Optional<Missing> explainMissingStandby(
       SyncStandbyGrant a,
       ObservedServer.Primary primary,
       UnacknowledgedWal wal,
       boolean remoteApply) {
-    Optional<Walsender> walsender = primary.walsender(a.applicationName());
+    Optional<Walsender> walsender = primary.findWalsender(a.applicationName());
     if (walsender.isEmpty()) {
       return Optional.of(new Missing(a.node(), Absence.NOT_CONNECTED));
     }
@@ -85,10 +90,11 @@ public record StalledCommits(
         : Optional.empty();
   }
 
-  private static Optional<Duration> untilAsyncFallback(ClusterView view) {
+  private static Optional<Duration> computeTimeUntilAsyncFallback(ClusterView view) {
     ClusterState state = view.state();
     return view.shortSince()
-        .flatMap(since -> state.fallbackAfter().map(limit -> limit.minus(view.now().since(since))))
+        .flatMap(
+            since -> state.asyncFallbackDelay().map(limit -> limit.minus(view.now().since(since))))
         .map(left -> left.isNegative() ? Duration.ZERO : left);
   }
 }

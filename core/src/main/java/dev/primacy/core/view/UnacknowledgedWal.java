@@ -24,13 +24,14 @@ import java.util.Optional;
 public record UnacknowledgedWal(Epoch epoch, Lsn end, MonoTime since) {
 
   /** Returns the position to watch after a primary's report; empty if all WAL is acknowledged. */
-  public static Optional<UnacknowledgedWal> after(
+  public static Optional<UnacknowledgedWal> updateFromReport(
       Optional<UnacknowledgedWal> before,
       PrimaryEpoch primaryEpoch,
       ObservedServer.Primary primary,
       boolean remoteApply,
       MonoTime now) {
-    Lsn acknowledged = acknowledged(ruleInEffect(primaryEpoch, primary), primary, remoteApply);
+    Lsn acknowledged =
+        computeAcknowledgedLsn(findRuleInEffect(primaryEpoch, primary), primary, remoteApply);
     Optional<UnacknowledgedWal> still =
         before.filter(w -> w.epoch.equals(primaryEpoch.epoch()) && acknowledged.isBefore(w.end));
     if (still.isPresent() || !acknowledged.isBefore(primary.flushed())) {
@@ -40,7 +41,8 @@ public record UnacknowledgedWal(Epoch epoch, Lsn end, MonoTime since) {
   }
 
   /** Returns the durability rule that is proven to be loaded, or else the active one. */
-  static DurabilityRule ruleInEffect(PrimaryEpoch primaryEpoch, ObservedServer.Primary primary) {
+  static DurabilityRule findRuleInEffect(
+      PrimaryEpoch primaryEpoch, ObservedServer.Primary primary) {
     return primaryEpoch.rules().stream()
         .filter(r -> primary.hasLoaded(r.number()))
         .findFirst()
@@ -53,13 +55,13 @@ public record UnacknowledgedWal(Epoch epoch, Lsn end, MonoTime since) {
    * Returns the position up to which commits are released. PostgreSQL ignores standbys that are
    * still catching up.
    */
-  private static Lsn acknowledged(
+  private static Lsn computeAcknowledgedLsn(
       DurabilityRule rule, ObservedServer.Primary primary, boolean remoteApply) {
     if (rule.isAsync()) {
       return primary.flushed();
     }
     return rule.syncStandbys().stream()
-        .flatMap(a -> primary.walsender(a.applicationName()).stream())
+        .flatMap(a -> primary.findWalsender(a.applicationName()).stream())
         .filter(Walsender::streaming)
         .map(w -> remoteApply ? w.replayed() : w.flushed())
         .sorted(Comparator.reverseOrder())

@@ -29,7 +29,7 @@ public record Lineage(List<Position> branches, Timeline current) {
   /**
    * Returns the numbers below the current one that no timeline of this history has, highest first.
    */
-  public List<Integer> skippedNumbers() {
+  public List<Integer> listSkippedNumbers() {
     List<Integer> skipped = new ArrayList<>();
     int child = current.number();
     for (Position branch : branches.reversed()) {
@@ -41,7 +41,7 @@ public record Lineage(List<Position> branches, Timeline current) {
   }
 
   /** The history after a promotion to {@code next} at {@code fork}. */
-  public Lineage forkedAt(Lsn fork, Timeline next) {
+  public Lineage forkAt(Lsn fork, Timeline next) {
     List<Position> longer = new ArrayList<>(branches);
     longer.add(new Position(current, fork));
     return new Lineage(longer, next);
@@ -51,7 +51,7 @@ public record Lineage(List<Position> branches, Timeline current) {
    * Adds to {@code lsn} the timeline on which it lies in this history. WAL before a fork belongs to
    * the older timeline.
    */
-  public Position at(Lsn lsn) {
+  public Position toPosition(Lsn lsn) {
     Timeline timeline =
         branches.stream()
             .filter(fork -> !lsn.isAfter(fork.lsn()))
@@ -82,7 +82,7 @@ public record Lineage(List<Position> branches, Timeline current) {
    * The last position that this history and {@code other} have in common. Empty if the two may be
    * the same, or do not even share their beginning.
    */
-  public Optional<Position> divergenceFrom(Lineage other) {
+  public Optional<Position> findDivergenceFrom(Lineage other) {
     Optional<Position> common = Optional.empty();
     for (int i = 0; i < Math.min(branches.size(), other.branches.size()); i++) {
       Position here = branches.get(i);
@@ -95,14 +95,14 @@ public record Lineage(List<Position> branches, Timeline current) {
         return common;
       }
     }
-    return divergenceInRest(other, common);
+    return findDivergenceInRest(other, common);
   }
 
   /**
    * Compares the rest of two histories whose shared branches are equal, and one of which may be
    * longer.
    */
-  private Optional<Position> divergenceInRest(Lineage other, Optional<Position> common) {
+  private Optional<Position> findDivergenceInRest(Lineage other, Optional<Position> common) {
     if (branches.size() == other.branches.size()) {
       return current.equals(other.current) ? Optional.empty() : common;
     }
@@ -115,18 +115,18 @@ public record Lineage(List<Position> branches, Timeline current) {
   /**
    * The position up to which WAL of {@code other} that ends at {@code end} is the same as this one.
    */
-  public Position sharedWith(Lineage other, Position end) {
+  public Position findLastSharedPosition(Lineage other, Position end) {
     if (contains(end)) {
       return end;
     }
-    Position divergence = divergenceFrom(other).orElse(new Position(Timeline.FIRST, Lsn.ZERO));
+    Position divergence = findDivergenceFrom(other).orElse(new Position(Timeline.FIRST, Lsn.ZERO));
     return end.lsn().isBefore(divergence.lsn())
         ? new Position(divergence.timeline(), end.lsn())
         : divergence;
   }
 
   /** Whether WAL of this history that ends at {@code end} has reached {@code timeline}. */
-  public boolean entered(Position end, Timeline timeline) {
+  public boolean hasReachedTimeline(Position end, Timeline timeline) {
     boolean isPartOfThis =
         timeline.equals(current) || branches.stream().anyMatch(b -> b.timeline().equals(timeline));
     return isPartOfThis && !end.timeline().isBelow(timeline);

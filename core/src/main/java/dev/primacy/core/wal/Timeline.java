@@ -27,8 +27,8 @@ public record Timeline(int number, long id) implements Comparable<Timeline> {
 
   /**
    * Whether Primacy has ordered it. Its id is then a log index, which {@code
-   * RecoveryGeneration.numberOf} keeps below this limit for a thousand recoveries. The id of any
-   * other timeline is a hash of 63 bits, and only one in 8,192 is that small.
+   * RecoveryGeneration.toGlobalIndex} keeps below this limit for a thousand recoveries. The id of
+   * any other timeline is a hash of 63 bits, and only one in 8,192 is that small.
    */
   public boolean isOrdered() {
     return id > 0 && id < 1L << 50;

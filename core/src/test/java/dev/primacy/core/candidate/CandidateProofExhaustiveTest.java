@@ -38,7 +38,7 @@ final class CandidateProofExhaustiveTest {
       for (int candidates = 0; candidates < SETS; candidates++) {
         boolean fenced =
             new CandidateProof(view, candidates(candidates, 0))
-                .fences(Optional.empty())
+                .findFences(Optional.empty())
                 .isPresent();
         assertThat(fenced)
             .as("%s with candidates %s", rules, set(candidates))
@@ -53,7 +53,9 @@ final class CandidateProofExhaustiveTest {
       for (int candidates = 0; candidates < SETS; candidates++) {
         for (int forgot = candidates; ; forgot = (forgot - 1) & candidates) {
           boolean complete =
-              new CandidateProof(view, candidates(candidates, forgot)).completeness().isPresent();
+              new CandidateProof(view, candidates(candidates, forgot))
+                  .proveCompleteness()
+                  .isPresent();
           assertThat(complete)
               .as("%s with candidates %s, without memory %s", rules, set(candidates), set(forgot))
               .isEqualTo(isEachAcknowledgedCommitHeld(rules, candidates & ~forgot));
@@ -100,8 +102,8 @@ final class CandidateProofExhaustiveTest {
    */
   private static IntStream acknowledgingSets(List<DurabilityRule> rules) {
     return IntStream.range(0, SETS)
-        .filter(
-            set -> set(set).stream().allMatch(node -> rules.stream().anyMatch(r -> r.names(node))))
+        .filter(set ->
+            set(set).stream().allMatch(node -> rules.stream().anyMatch(r -> r.includes(node))))
         .filter(set ->
             rules.stream()
                 .filter(r -> r.isAsync() || !r.syncStandbys().isEmpty())
@@ -138,7 +140,7 @@ final class CandidateProofExhaustiveTest {
       List<SyncStandbyGrant> named =
           set(set).stream().map(node -> cluster.grant(node.name())).toList();
       for (int required = 1; required <= 3; required++) {
-        rules.add(DurabilityRule.any(required, named));
+        rules.add(DurabilityRule.anyOf(required, named));
       }
     }
     return rules;

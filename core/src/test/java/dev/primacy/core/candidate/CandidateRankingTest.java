@@ -40,7 +40,7 @@ final class CandidateRankingTest {
   void ranksByHowWellANodeWouldServe(String why, String candidates, String expected) {
     ClusterBuilder cluster = aCluster().withPrimary("a");
     Texts.words(candidates).forEach(text -> add(cluster, List.of(text.split(":"))));
-    List<FailoverCandidate> all = FailoverCandidate.potential(cluster.view());
+    List<FailoverCandidate> all = FailoverCandidate.listPotential(cluster.view());
 
     assertThat(rank(cluster, all)).as(why).isEqualTo(expected);
     assertThat(rank(cluster, all.reversed())).as("in any order").isEqualTo(expected);
@@ -49,7 +49,7 @@ final class CandidateRankingTest {
   private static String rank(ClusterBuilder cluster, List<FailoverCandidate> candidates) {
     CandidateRanking ranking = new CandidateRanking(cluster.view(), candidates, Optional.empty());
     return ranking
-        .best()
+        .findBest()
         .map(best ->
             ranking.explain(best).stream()
                 .map(r -> r.node() + " " + r.standing())

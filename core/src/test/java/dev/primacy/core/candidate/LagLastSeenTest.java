@@ -44,7 +44,7 @@ final class LagLastSeenTest {
     assertThat(loss().orElseThrow().distanceBytes()).as("of the best candidate").isEqualTo(10);
     assertThat(loss().orElseThrow().unseenBytes()).hasValue(5_000_000);
     ClusterView view = cluster.view();
-    assertThat(ForcedFailoverPreflight.of(view, Texts.node("c")).allowedLoss(view))
+    assertThat(ForcedFailoverPreflight.of(view, Texts.node("c")).findAllowedLoss(view))
         .isEqualTo(loss());
   }
 
@@ -126,7 +126,7 @@ final class LagLastSeenTest {
   }
 
   private Goal goalOfOldPrimary() {
-    return NodeGoals.of(cluster.view(), Texts.node("a")).orElseThrow();
+    return NodeGoals.computeGoal(cluster.view(), Texts.node("a")).orElseThrow();
   }
 
   private ClusterBuilder loseHost(String primary) {

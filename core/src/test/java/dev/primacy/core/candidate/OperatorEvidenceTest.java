@@ -8,8 +8,8 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.decision.Decision;
-import dev.primacy.core.decision.NodeAdmission;
 import dev.primacy.core.decision.NodeGoals;
+import dev.primacy.core.decision.NodeProvisioning;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.evidence.EpochCause;
 import dev.primacy.core.evidence.Verdict;
@@ -190,7 +190,7 @@ final class OperatorEvidenceTest {
   @Test
   void theOldPrimaryIsStoppedAndNotReinstated() {
     ClusterBuilder cluster = forced(left(), "b", false, Optional.empty()).silent("a", 0);
-    assertThat(NodeGoals.of(cluster.view(), Texts.node("a"))).contains(new Goal.Stopped());
+    assertThat(NodeGoals.computeGoal(cluster.view(), Texts.node("a"))).contains(new Goal.Stopped());
   }
 
   @Test
@@ -229,12 +229,12 @@ final class OperatorEvidenceTest {
         .silent("a", 0)
         .candidate("a", "1:107");
     long operation = cluster.state().history().getLast().id();
-    Decision decision = NodeAdmission.decide(cluster.view());
+    Decision decision = NodeProvisioning.decide(cluster.view());
     assertThat(decision)
         .isEqualTo(
             new Decision.Commit(new ReplicatedCommand.MeasureLoss(operation, Texts.node("a"), 17)));
     cluster.apply(((Decision.Commit) decision).command());
     assertThat(cluster.state().history().getLast().losses().getFirst().bytes()).contains(17L);
-    assertThat(NodeAdmission.decide(cluster.view())).isNotEqualTo(decision);
+    assertThat(NodeProvisioning.decide(cluster.view())).isNotEqualTo(decision);
   }
 }

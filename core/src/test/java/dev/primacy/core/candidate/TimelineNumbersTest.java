@@ -60,7 +60,7 @@ final class TimelineNumbersTest {
             new ReplicatedCommand.OrderRebuild(
                 Texts.node("d"),
                 RebuildReason.DIVERGED,
-                TimelineNumbers.unlogged(cluster.view(), Texts.node("d"))))
+                TimelineNumbers.findHighestUnlogged(cluster.view(), Texts.node("d"))))
         .sees("d", aStandby().at("1:100").build());
     assertThat(next()).isEqualTo(3);
   }
@@ -81,7 +81,8 @@ final class TimelineNumbersTest {
         .begin()
         .choosePromotion("a", "1:100", "b", 1);
     assertThat(
-            TimelineNumbers.skippedBy(cluster.state(), cluster.state().primaryEpochs().getLast()))
+            TimelineNumbers.listSkippedBy(
+                cluster.state(), cluster.state().primaryEpochs().getLast()))
         .extracting(skipped -> skipped.timeline().number())
         .containsExactly(2, 3);
   }
@@ -91,6 +92,6 @@ final class TimelineNumbersTest {
   }
 
   private int next() {
-    return TimelineNumbers.next(cluster.view());
+    return TimelineNumbers.chooseNext(cluster.view());
   }
 }

@@ -114,7 +114,7 @@ final class UnfollowedPrimaryTest {
                 new BeginEpoch(
                     new Epoch(3),
                     new EpochCause(Texts.node("b"), Verdict.NOT_FOLLOWED, List.of())));
-    assertThat(NodeGoals.of(cluster.view(), Texts.node("b"))).contains(new Goal.Stopped());
+    assertThat(NodeGoals.computeGoal(cluster.view(), Texts.node("b"))).contains(new Goal.Stopped());
     cluster
         .candidate("a", "1:100")
         .candidate("c", "1:100")

@@ -39,7 +39,7 @@ final class ClusterStateExhaustiveTest {
   }
 
   private static ClusterState nothing() {
-    return ClusterState.created(new ClusterId("orders"), Policy.QUORUM, 1);
+    return ClusterState.create(new ClusterId("orders"), Policy.QUORUM, 1);
   }
 
   private static void near() {

@@ -34,7 +34,7 @@ final class ClusterStateTest {
     assertThat(primaryEpoch.newestRule().rule()).isEqualTo(DurabilityRule.NONE_REQUIRED);
     assertThat(primaryEpoch.newestRule().floor())
         .hasValue(new LoggedDurabilityRule.Floor.FirstWal(Timeline.FIRST));
-    assertThat(state.confirmed()).hasValue(primaryEpoch);
+    assertThat(state.lastConfirmedEpoch()).hasValue(primaryEpoch);
   }
 
   @Test
@@ -43,7 +43,7 @@ final class ClusterStateTest {
     assertThat(state.nodes().grantOf(Texts.node("b"))).isEmpty();
     assertThat(state.nodes().find(Texts.node("b")).orElseThrow().registrationIndex())
         .isEqualTo(state.revision());
-    assertThat(state.primaryEpochs().getLast().newestRule().rule().names(Texts.node("b")))
+    assertThat(state.primaryEpochs().getLast().newestRule().rule().includes(Texts.node("b")))
         .as("what it acknowledged is still asked of it, or of the others")
         .isTrue();
   }
@@ -83,7 +83,7 @@ final class ClusterStateTest {
     PrimaryEpoch primaryEpoch = state.primaryEpoch().orElseThrow();
     assertThat(primaryEpoch.grant()).isEqualTo(4);
     assertThat(primaryEpoch.newestRule().rule())
-        .isEqualTo(DurabilityRule.any(1, List.of(new SyncStandbyGrant(Texts.node("c"), 5))));
+        .isEqualTo(DurabilityRule.anyOf(1, List.of(new SyncStandbyGrant(Texts.node("c"), 5))));
     assertThat(primaryEpoch.newestRule().stage()).isEqualTo(LoggedDurabilityRule.Stage.ACTIVE);
     assertThat(primaryEpoch.timeline()).isEqualTo(Texts.timeline(2));
     assertThat(state.operation()).isInstanceOf(Promoting.class);
@@ -94,10 +94,11 @@ final class ClusterStateTest {
   void olderPrimaryEpochsAreKeptUntilConfirm() {
     ClusterBuilder cluster = chosen(1, "c");
     assertThat(cluster.state().primaryEpochs()).hasSize(2);
-    assertThat(cluster.state().confirmed().map(PrimaryEpoch::epoch)).hasValue(new Epoch(1));
+    assertThat(cluster.state().lastConfirmedEpoch().map(PrimaryEpoch::epoch))
+        .hasValue(new Epoch(1));
     ClusterState confirmed = cluster.confirm("1:98 2").state();
     assertThat(confirmed.primaryEpochs()).hasSize(1);
-    assertThat(confirmed.confirmed().map(PrimaryEpoch::epoch)).hasValue(new Epoch(2));
+    assertThat(confirmed.lastConfirmedEpoch().map(PrimaryEpoch::epoch)).hasValue(new Epoch(2));
     assertThat(confirmed.primaryEpochs().getLast().lineage()).isEqualTo(Texts.lineage("1:98 2"));
     assertThat(confirmed.operation()).isEqualTo(new Steady());
   }
@@ -166,7 +167,7 @@ final class ClusterStateTest {
     ClusterId orders = new ClusterId("orders");
     ClusterId other = new ClusterId("other");
     ReplicatedCommand register =
-        new ReplicatedCommand.Register(Texts.node("a"), NodeSettings.at("a:1"));
+        new ReplicatedCommand.Register(Texts.node("a"), NodeSettings.forAddress("a:1"));
     AllClusters states = AllClusters.NONE;
     var created = states.apply(entry(new Entry.Change.CreateCluster(orders, Policy.QUORUM)), 1);
     assertThat(created.outcome()).isEqualTo(AllClusters.Outcome.DONE);

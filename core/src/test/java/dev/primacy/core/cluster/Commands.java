@@ -40,10 +40,11 @@ final class Commands {
   static List<ReplicatedCommand> of(ClusterState state) {
     List<ReplicatedCommand> commands = new ArrayList<>();
     for (NodeId node : List.of(A, B)) {
-      commands.add(new ReplicatedCommand.Register(node, NodeSettings.at(node + ":1")));
+      commands.add(new ReplicatedCommand.Register(node, NodeSettings.forAddress(node + ":1")));
     }
     for (NodeId node : List.of(A, B, UNKNOWN_NODE)) {
-      commands.add(new ReplicatedCommand.UpdateSettings(node, NodeSettings.at(node + ":2")));
+      commands.add(
+          new ReplicatedCommand.UpdateSettings(node, NodeSettings.forAddress(node + ":2")));
       commands.add(new ReplicatedCommand.Bootstrap(node));
       commands.add(new ReplicatedCommand.GrantSyncStandby(node));
       commands.add(new ReplicatedCommand.OrderRebuild(node, RebuildReason.DIVERGED));
@@ -160,14 +161,14 @@ final class Commands {
     commands.add(
         new ReplicatedCommand.ChangeRule(
             DurabilityRule.NONE_REQUIRED, Optional.of(Duration.ofSeconds(5))));
-    commands.add(new ReplicatedCommand.ChangeRule(DurabilityRule.any(1, List.of())));
+    commands.add(new ReplicatedCommand.ChangeRule(DurabilityRule.anyOf(1, List.of())));
     List<SyncStandbyGrant> current =
         state.nodes().byId().values().stream().flatMap(n -> n.grant().stream()).toList();
     current.forEach(
-        a -> commands.add(new ReplicatedCommand.ChangeRule(DurabilityRule.any(1, List.of(a)))));
-    commands.add(new ReplicatedCommand.ChangeRule(DurabilityRule.any(2, current)));
+        a -> commands.add(new ReplicatedCommand.ChangeRule(DurabilityRule.anyOf(1, List.of(a)))));
+    commands.add(new ReplicatedCommand.ChangeRule(DurabilityRule.anyOf(2, current)));
     SyncStandbyGrant never = new SyncStandbyGrant(B, 99);
-    commands.add(new ReplicatedCommand.ChangeRule(DurabilityRule.any(1, List.of(never))));
+    commands.add(new ReplicatedCommand.ChangeRule(DurabilityRule.anyOf(1, List.of(never))));
     commands.add(new ReplicatedCommand.ActivateRule(999, Optional.empty()));
     for (PrimaryEpoch primaryEpoch : state.primaryEpochs()) {
       for (LoggedDurabilityRule rule : primaryEpoch.rules()) {
@@ -181,7 +182,8 @@ final class Commands {
 
   private static void adoption(List<ReplicatedCommand> commands) {
     commands.add(new ReplicatedCommand.Release(Optional.of(A)));
-    commands.add(new ReplicatedCommand.Register(LATE_NODE, NodeSettings.at("c:1"), false, true, 1));
+    commands.add(
+        new ReplicatedCommand.Register(LATE_NODE, NodeSettings.forAddress("c:1"), false, true, 1));
     commands.add(new ReplicatedCommand.NodeAdopted(LATE_NODE));
     for (NodeId other : List.of(A, B, LATE_NODE)) {
       commands.add(

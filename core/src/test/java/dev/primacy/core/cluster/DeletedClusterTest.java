@@ -48,7 +48,7 @@ final class DeletedClusterTest {
         new Change.InCluster(
             id,
             state().revision(),
-            new ReplicatedCommand.Register(node, NodeSettings.at("a:5432"), false)));
+            new ReplicatedCommand.Register(node, NodeSettings.forAddress("a:5432"), false)));
     apply(new Change.InCluster(id, state().revision(), new ReplicatedCommand.Bootstrap(node)));
 
     assertThat(state().epoch()).isEqualTo(last.epoch().next());
@@ -70,9 +70,9 @@ final class DeletedClusterTest {
     apply(new Change.CreateCluster(id, Policy.QUORUM));
     var cluster = aCluster().withPrimary("a").withStandby("b");
     NodeId node = new NodeId("b");
-    assertThat(cluster.view().report(node).orElseThrow().isBeyond(state())).isFalse();
+    assertThat(cluster.view().findFreshReport(node).orElseThrow().isBeyond(state())).isFalse();
     cluster.memory("b", memory -> memory.accepted(5, 1, 100));
-    assertThat(cluster.view().report(node).orElseThrow().isBeyond(state())).isTrue();
+    assertThat(cluster.view().findFreshReport(node).orElseThrow().isBeyond(state())).isTrue();
   }
 
   private boolean wasDeleted(ClusterState state) {

@@ -74,12 +74,13 @@ final class OperationDiagramTest {
 
   /** A new cluster with the two nodes that {@link Commands} names. */
   private static ClusterState created() {
-    ClusterState state = ClusterState.created(new ClusterId("orders"), Policy.QUORUM, 1);
+    ClusterState state = ClusterState.create(new ClusterId("orders"), Policy.QUORUM, 1);
     for (String node : List.of("a", "b")) {
       state =
           apply(
               state,
-              new ReplicatedCommand.Register(new NodeId(node), NodeSettings.at(node + ":1")));
+              new ReplicatedCommand.Register(
+                  new NodeId(node), NodeSettings.forAddress(node + ":1")));
     }
     return state;
   }

@@ -25,7 +25,7 @@ final class PolicyTest {
 
     assertThat(policy.times().stuck()).isGreaterThan(delay);
     assertThat(policy.isolationLimitInForce().orElseThrow()).isGreaterThan(delay);
-    assertThat(policy.fallbackAfter(1)).hasValue(delay);
-    assertThat(lease.length().minus(lease.renewal())).isGreaterThan(delay);
+    assertThat(policy.asyncFallbackDelay(1)).hasValue(delay);
+    assertThat(lease.length().minus(lease.renewalInterval())).isGreaterThan(delay);
   }
 }

@@ -158,8 +158,9 @@ enum RecordPromise {
       // acknowledged. So only the last primary epoch's rules matter.
       return step.before().primary().isPresent()
           && !step.before().primary().equals(Optional.of(node))
-          && (rules.stream().noneMatch(rule -> rule.rule().names(node) && enrolled <= rule.number())
-              || (newest.syncStandbys().size() < newest.required() && !newest.names(node)));
+          && (rules.stream()
+                  .noneMatch(rule -> rule.rule().includes(node) && enrolled <= rule.number())
+              || (newest.syncStandbys().size() < newest.required() && !newest.includes(node)));
     }
   },
   RULES_IN_QUESTION_GO_ONLY_BEHIND_A_LATER_ACTIVE_ONE_OR_A_CONFIRMED_PRIMARY {
@@ -259,7 +260,7 @@ enum RecordPromise {
     }
 
     private Epoch confirmed(ClusterState state) {
-      return state.confirmed().map(PrimaryEpoch::epoch).orElse(Epoch.NONE);
+      return state.lastConfirmedEpoch().map(PrimaryEpoch::epoch).orElse(Epoch.NONE);
     }
   };
 

@@ -291,7 +291,7 @@ final class ControllerTest {
         .as("c was not heard for 1.2 s")
         .containsExactly(new Ask(Texts.node("b"), Texts.node("a")));
     on(new ControllerInput.Asked(Texts.node("a"), Texts.node("b"), ProbeResult.Answer.ANSWERED));
-    assertThat(controller.view(now).judgement().verdict()).isEqualTo(Verdict.CUT_OFF);
+    assertThat(controller.buildView(now).judgement().verdict()).isEqualTo(Verdict.CUT_OFF);
   }
 
   @Test
@@ -311,10 +311,10 @@ final class ControllerTest {
   void whatWasMissingInOneOperationIsNotMissingInTheNext() {
     cluster.primary(p -> p.noWalsender("c_3"));
     reportAll();
-    assertThat(controller.view(now).missingSince()).containsKey(cluster.grant("c"));
+    assertThat(controller.buildView(now).missingSince()).containsKey(cluster.grant("c"));
     cluster.begin();
     on(new ControllerInput.Committed(cluster.state()));
-    assertThat(controller.view(now).missingSince()).isEmpty();
+    assertThat(controller.buildView(now).missingSince()).isEmpty();
   }
 
   @Test
@@ -323,17 +323,17 @@ final class ControllerTest {
     reportAll();
     cluster.primary(p -> p.walsender("c_3", 100));
     reportAll();
-    assertThat(controller.view(now).missingSince()).isEmpty();
+    assertThat(controller.buildView(now).missingSince()).isEmpty();
   }
 
   @Test
   void aRuleRunsShortWhenFewerStreamThanItRequires() {
     cluster.primary(p -> p.noWalsender("c_3"));
     reportAll();
-    assertThat(controller.view(now).shortSince()).isEmpty();
+    assertThat(controller.buildView(now).shortSince()).isEmpty();
     cluster.primary(p -> p.noWalsender("b_2"));
     reportAll();
-    assertThat(controller.view(now).shortSince()).hasValue(now);
+    assertThat(controller.buildView(now).shortSince()).hasValue(now);
   }
 
   @Test
@@ -344,7 +344,7 @@ final class ControllerTest {
     now = new MonoTime(now.nanos() + 30_000_000);
     cluster.begin();
     on(new ControllerInput.Committed(cluster.state()));
-    assertThat(controller.view(now).phaseTimes())
+    assertThat(controller.buildView(now).phaseTimes())
         .extracting(m -> m.phase() + " " + m.millis())
         .containsExactly("SUSPECTED 0", "BEGUN 30");
   }
@@ -397,7 +397,7 @@ final class ControllerTest {
   }
 
   private List<ControllerOutput> on(ControllerInput input) {
-    return controller.on(input, now);
+    return controller.handle(input, now);
   }
 
   private static <T extends ControllerOutput> List<T> of(
@@ -417,13 +417,14 @@ final class ControllerTest {
 
     @Test
     void twoOfThreeAreAMajorityButNotTwoOfFive() {
-      controller.on(new ControllerInput.Reported(cluster.observationsByNode().report("a")), START);
-      controller.on(new ControllerInput.Tick(), LATER);
+      controller.handle(
+          new ControllerInput.Reported(cluster.observationsByNode().report("a")), START);
+      controller.handle(new ControllerInput.Tick(), LATER);
       refused("m1");
       refused("m2");
       assertThat(verdict()).isNotEqualTo(Verdict.SUSPECTED);
 
-      controller.on(new ControllerInput.ManagersCounted(5), LATER);
+      controller.handle(new ControllerInput.ManagersCounted(5), LATER);
       assertThat(verdict()).isEqualTo(Verdict.SUSPECTED);
 
       refused("m4");
@@ -433,11 +434,11 @@ final class ControllerTest {
     private void refused(String manager) {
       ProbeResult probe =
           new ProbeResult(new ManagerId(manager), ProbeResult.Answer.REFUSED, LATER);
-      controller.on(new ControllerInput.Probed(Texts.node("a"), probe), LATER);
+      controller.handle(new ControllerInput.Probed(Texts.node("a"), probe), LATER);
     }
 
     private Verdict verdict() {
-      return controller.view(LATER).judgement().verdict();
+      return controller.buildView(LATER).judgement().verdict();
     }
   }
 
@@ -486,12 +487,12 @@ final class ControllerTest {
 
     private void report() {
       var _ =
-          controller.on(
+          controller.handle(
               new ControllerInput.Reported(cluster.observationsByNode().report("b")), NOW);
     }
 
     private boolean isRestored() {
-      return controller.view(NOW).observations(new NodeId("b")).isRestored();
+      return controller.buildView(NOW).observations(new NodeId("b")).isRestored();
     }
   }
 
@@ -522,15 +523,15 @@ final class ControllerTest {
       report("a", 0);
       MonoTime last = now;
 
-      while (controller.view(now).judgement().verdict() != Verdict.FROZEN
+      while (controller.buildView(now).judgement().verdict() != Verdict.FROZEN
           && now.millisSince(last) < 60_000) {
         now = now.plus(Duration.ofMillis(100));
         NodeId primary = new NodeId("a");
-        controller.on(
+        controller.handle(
             new ControllerInput.Probed(
                 primary, new ProbeResult(new ManagerId("m1"), ProbeResult.Answer.MUTE, now)),
             now);
-        controller.on(
+        controller.handle(
             new ControllerInput.Asked(primary, new NodeId("b"), ProbeResult.Answer.MUTE), now);
       }
 
@@ -545,12 +546,13 @@ final class ControllerTest {
         report("a", 500);
       }
 
-      assertThat(controller.view(now).times().silent()).hasSeconds(3);
+      assertThat(controller.buildView(now).times().silent()).hasSeconds(3);
     }
 
     private void report(String node, int afterMillis) {
       now = now.plus(Duration.ofMillis(afterMillis));
-      controller.on(new ControllerInput.Reported(cluster.observationsByNode().report(node)), now);
+      controller.handle(
+          new ControllerInput.Reported(cluster.observationsByNode().report(node)), now);
     }
   }
 }

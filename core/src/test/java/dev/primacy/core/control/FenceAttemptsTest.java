@@ -83,10 +83,10 @@ final class FenceAttemptsTest {
   @Test
   void theEstimateForAHealthyPrimaryIncludesTheTimeToNoticeItsFailure() {
     silentPrimary(POLICY);
-    long atFailure = controller.view(now).hostFences().unseenBytes().orElseThrow();
+    long atFailure = controller.buildView(now).hostFences().unseenBytes().orElseThrow();
     cluster.primary(p -> p.at("1:3100"));
     report("a");
-    assertThat(controller.view(now).hostFences().unseenBytes().orElseThrow())
+    assertThat(controller.buildView(now).hostFences().unseenBytes().orElseThrow())
         .isGreaterThanOrEqualTo(atFailure);
   }
 
@@ -94,7 +94,7 @@ final class FenceAttemptsTest {
   void aForcedFailoverDoesNotCountOnIt() {
     silentPrimary(POLICY);
     report("b");
-    assertThat(ForcedFailoverPreflight.of(controller.view(now), new NodeId("b")).fencing())
+    assertThat(ForcedFailoverPreflight.of(controller.buildView(now), new NodeId("b")).fencing())
         .isEqualTo(ForcedFailoverPreflight.Fencing.NEEDS_STATEMENT);
   }
 
@@ -108,7 +108,7 @@ final class FenceAttemptsTest {
 
   @Test
   void doesNotWaitForALeaseThatLacksItsWatchdog() {
-    silentPrimary(POLICY.withLease(LeaseTerms.DEFAULT.needingWatchdog(true)));
+    silentPrimary(POLICY.withLease(LeaseTerms.DEFAULT.withWatchdogRequired(true)));
     begin();
     assertThat(requests()).hasSize(1);
   }
@@ -243,7 +243,7 @@ final class FenceAttemptsTest {
   }
 
   private void on(ControllerInput input) {
-    List<ControllerOutput> next = controller.on(input, now);
+    List<ControllerOutput> next = controller.handle(input, now);
     outputs.addAll(next);
     for (ControllerOutput output : next) {
       if (output instanceof ControllerOutput.Prove(long ticket)) {

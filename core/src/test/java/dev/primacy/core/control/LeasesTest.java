@@ -105,7 +105,7 @@ final class LeasesTest {
   void theProofOfAFailedControllerGrantsNoLeaseOfItsSuccessor() {
     on(new ControllerInput.LeadershipGained(7));
     List<ControllerOutput> before = report(1000);
-    controller = controller.successor(cluster.state(), new TreeMap<>(), now);
+    controller = controller.createSuccessor(cluster.state(), new TreeMap<>(), now);
     List<ControllerOutput> after = report(2000);
 
     assertThat(leases(proven(before))).isEmpty();
@@ -117,18 +117,18 @@ final class LeasesTest {
     on(new ControllerInput.LeadershipGained(7));
     now = now.plus(Duration.ofMinutes(1));
     assertThat(leases(proven(report(1000)))).hasSize(1);
-    var ends = controller.view(now).leaseEnds();
+    var ends = controller.buildView(now).leaseEnds();
 
-    controller = controller.successor(cluster.state(), new TreeMap<>(), now);
+    controller = controller.createSuccessor(cluster.state(), new TreeMap<>(), now);
 
-    assertThat(controller.view(now).leaseEnds()).containsKey(A).isEqualTo(ends);
+    assertThat(controller.buildView(now).leaseEnds()).containsKey(A).isEqualTo(ends);
   }
 
   @Test
   void aSuccessorStillKnowsHowMuchThePrimaryHadWritten() {
     var _ = report(1000);
-    controller = controller.successor(cluster.state(), new TreeMap<>(), now);
-    assertThat(controller.view(now).lastSampled()).isPresent();
+    controller = controller.createSuccessor(cluster.state(), new TreeMap<>(), now);
+    assertThat(controller.buildView(now).lastSampled()).isPresent();
   }
 
   @Test
@@ -153,9 +153,10 @@ final class LeasesTest {
         .allSatisfy(s -> {
           assertThat(s.order().lease()).isEmpty();
           assertThat(s.order().goal())
-              .isInstanceOfSatisfying(Goal.BePrimary.class, g -> assertThat(g.leased()).isFalse());
+              .isInstanceOfSatisfying(
+                  Goal.BePrimary.class, g -> assertThat(g.needsLease()).isFalse());
         });
-    assertThat(controller.view(now).leaseEnds()).isEmpty();
+    assertThat(controller.buildView(now).leaseEnds()).isEmpty();
   }
 
   @Test
@@ -211,7 +212,7 @@ final class LeasesTest {
     now = now.plus(Duration.ofSeconds(1));
     cluster.primary(p -> p.at("1:1100"));
     proven(report(Duration.ofSeconds(1).toNanos()));
-    assertThat(controller.view(now).unseenBytes())
+    assertThat(controller.buildView(now).unseenBytes())
         .as("1000 bytes a second, until its standbys have detached and its last extension is over")
         .hasValue(8700);
   }
@@ -222,10 +223,10 @@ final class LeasesTest {
     report(0);
     now = now.plus(Duration.ofMillis(199));
     report(1);
-    assertThat(controller.view(now).unseenBytes()).isEmpty();
+    assertThat(controller.buildView(now).unseenBytes()).isEmpty();
     now = now.plus(Duration.ofMillis(1));
     report(2);
-    assertThat(controller.view(now).unseenBytes()).isPresent();
+    assertThat(controller.buildView(now).unseenBytes()).isPresent();
   }
 
   @Test
@@ -247,8 +248,8 @@ final class LeasesTest {
     now = now.plus(Duration.ofSeconds(1));
     report(Duration.ofSeconds(1).toNanos());
 
-    assertThat(controller.view(now).unseenBytes()).hasValue(0);
-    assertThat(controller.view(now.plus(Duration.ofSeconds(2))).unseenBytes()).isEmpty();
+    assertThat(controller.buildView(now).unseenBytes()).hasValue(0);
+    assertThat(controller.buildView(now.plus(Duration.ofSeconds(2))).unseenBytes()).isEmpty();
   }
 
   @Test
@@ -270,7 +271,7 @@ final class LeasesTest {
   }
 
   private Optional<MonoTime> ends() {
-    return Optional.ofNullable(controller.view(now).leaseEnds().get(A));
+    return Optional.ofNullable(controller.buildView(now).leaseEnds().get(A));
   }
 
   private List<ControllerOutput> report(long asked) {
@@ -297,7 +298,7 @@ final class LeasesTest {
   }
 
   private List<ControllerOutput> on(ControllerInput input) {
-    return controller.on(input, now);
+    return controller.handle(input, now);
   }
 
   private static List<Prove> proofs(List<ControllerOutput> outputs) {

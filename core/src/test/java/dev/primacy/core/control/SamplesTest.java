@@ -29,15 +29,15 @@ final class SamplesTest {
   @Test
   void theLastSampleOutlivesThePrimaryButNotItsReplacement() {
     reportAll();
-    assertThat(controller.view(now).lastSampled()).hasValue(Texts.at("1:100"));
+    assertThat(controller.buildView(now).lastSampled()).hasValue(Texts.at("1:100"));
     cluster.begin();
     on(new ControllerInput.Committed(cluster.state()));
-    assertThat(controller.view(now).lastSampled()).hasValue(Texts.at("1:100"));
+    assertThat(controller.buildView(now).lastSampled()).hasValue(Texts.at("1:100"));
     cluster.choosePromotion("b", "1:100", "c", 1);
     on(new ControllerInput.Committed(cluster.state()));
     cluster.confirm("1:100 2");
     on(new ControllerInput.Committed(cluster.state()));
-    assertThat(controller.view(now).lastSampled()).isEmpty();
+    assertThat(controller.buildView(now).lastSampled()).isEmpty();
   }
 
   @Test
@@ -47,7 +47,7 @@ final class SamplesTest {
     on(new ControllerInput.Committed(cluster.state()));
     cluster.sees("a", aPrimary().at("1:140").build());
     reportAll();
-    assertThat(controller.view(now).lastSampled()).hasValue(Texts.at("1:140"));
+    assertThat(controller.buildView(now).lastSampled()).hasValue(Texts.at("1:140"));
   }
 
   @Test
@@ -56,10 +56,10 @@ final class SamplesTest {
     now = new MonoTime(now.nanos() + 1_200_000_000L);
     crash();
     reportAll();
-    assertThat(controller.view(now).lastSampled()).hasValue(Texts.at("1:100"));
+    assertThat(controller.buildView(now).lastSampled()).hasValue(Texts.at("1:100"));
     now = new MonoTime(now.nanos() + 60_000_000_000L);
     reportAll();
-    assertThat(controller.view(now).lastSampled()).hasValue(Texts.at("1:100"));
+    assertThat(controller.buildView(now).lastSampled()).hasValue(Texts.at("1:100"));
   }
 
   /**
@@ -70,10 +70,10 @@ final class SamplesTest {
   void aPrimaryThatNobodyHearsMayGoOnWriting() {
     reportAll();
     now = new MonoTime(now.nanos() + 1_200_000_000L);
-    assertThat(controller.view(now).unseenBytes()).hasValue(0);
+    assertThat(controller.buildView(now).unseenBytes()).hasValue(0);
     now = new MonoTime(now.nanos() + 1_000_000L);
-    assertThat(controller.view(now).lastSampled()).hasValue(Texts.at("1:100"));
-    assertThat(controller.view(now).unseenBytes()).isEmpty();
+    assertThat(controller.buildView(now).lastSampled()).hasValue(Texts.at("1:100"));
+    assertThat(controller.buildView(now).unseenBytes()).isEmpty();
   }
 
   @Test
@@ -82,11 +82,13 @@ final class SamplesTest {
     now = new MonoTime(now.nanos() + 1_201_000_000L);
     crash();
     reportAll();
-    assertThat(controller.view(now).unseenBytes()).isEmpty();
-    assertThat(controller.view(now).lastSampled()).as("but not less").hasValue(Texts.at("1:100"));
+    assertThat(controller.buildView(now).unseenBytes()).isEmpty();
+    assertThat(controller.buildView(now).lastSampled())
+        .as("but not less")
+        .hasValue(Texts.at("1:100"));
 
-    var view = controller.view(now);
-    FailoverCandidate standby = FailoverCandidate.potential(view).getLast();
+    var view = controller.buildView(now);
+    FailoverCandidate standby = FailoverCandidate.listPotential(view).getLast();
     assertThat(
             MissingWal.of(view, view.state().primaryEpochs().getLast(), standby, Optional.empty())
                 .bytes())
@@ -102,7 +104,7 @@ final class SamplesTest {
     reportAll(); // all reports of this test were made at the same time
     crash();
     reportAll();
-    assertThat(controller.view(now).unseenBytes()).isEmpty();
+    assertThat(controller.buildView(now).unseenBytes()).isEmpty();
   }
 
   /** The agent was stuck, and repeated an old report each time it connected to this new manager. */
@@ -110,11 +112,11 @@ final class SamplesTest {
   void theFirstReportOfAnAgentMayBeOfAnyAge() {
     report("a");
     report("a");
-    assertThat(controller.view(now).unseenBytes()).isEmpty();
+    assertThat(controller.buildView(now).unseenBytes()).isEmpty();
 
     crash();
     report("a");
-    assertThat(controller.view(now).unseenBytes()).isEmpty();
+    assertThat(controller.buildView(now).unseenBytes()).isEmpty();
   }
 
   /** The repeated report would show a primary that writes nothing until its lease ends. */
@@ -125,11 +127,13 @@ final class SamplesTest {
     AgentReport report = cluster.observationsByNode().report("a");
     MonoTime later = new MonoTime(now.nanos() + 500_000_000L);
 
-    var first = PrimaryWalSample.after(Optional.empty(), primaryEpoch, report, times, now);
-    var repeated = PrimaryWalSample.after(first, primaryEpoch, report, times, later).orElseThrow();
+    var first =
+        PrimaryWalSample.updateFromReport(Optional.empty(), primaryEpoch, report, times, now);
+    var repeated =
+        PrimaryWalSample.updateFromReport(first, primaryEpoch, report, times, later).orElseThrow();
 
     assertThat(
-            repeated.unseenBytes(
+            repeated.estimateUnseenBytes(
                 new TreeMap<>(Map.of(primaryEpoch.primary(), later)), times, later))
         .isEmpty();
   }
@@ -139,7 +143,7 @@ final class SamplesTest {
     reportMadeEarlier(250_000_000L);
     report("a");
 
-    assertThat(controller.view(now).unseenBytes()).isEmpty();
+    assertThat(controller.buildView(now).unseenBytes()).isEmpty();
   }
 
   @Test
@@ -148,8 +152,8 @@ final class SamplesTest {
     now = new MonoTime(now.nanos() + 60_000_000_000L);
     cluster.sees("a", new ObservedServer.Down(false, Optional.of(Texts.at("1:900"))));
     reportAll();
-    assertThat(controller.view(now).lastSampled()).hasValue(Texts.at("1:900"));
-    assertThat(controller.view(now).unseenBytes()).hasValue(0);
+    assertThat(controller.buildView(now).lastSampled()).hasValue(Texts.at("1:900"));
+    assertThat(controller.buildView(now).unseenBytes()).hasValue(0);
   }
 
   /** It was restored from an older copy, whose server had been stopped cleanly. */
@@ -158,14 +162,14 @@ final class SamplesTest {
     reportAll();
     cluster.sees("a", new ObservedServer.Down(false, Optional.of(Texts.at("1:60"))));
     reportAll();
-    assertThat(controller.view(now).lastSampled()).hasValue(Texts.at("1:100"));
+    assertThat(controller.buildView(now).lastSampled()).hasValue(Texts.at("1:100"));
   }
 
   @Test
   void aSampleOfAnotherTimelineIsNone() {
     cluster.sees("a", aPrimary().at("3:900").lineage("1:100 3").build());
     reportAll();
-    assertThat(controller.view(now).lastSampled()).isEmpty();
+    assertThat(controller.buildView(now).lastSampled()).isEmpty();
   }
 
   @Test
@@ -175,7 +179,7 @@ final class SamplesTest {
       cluster.sees("a", aPrimary().at("1:" + step * 100).build());
       reportMadeEarlier((5 - step) * 500_000_000L);
     }
-    assertThat(controller.view(now).inFlightBytes()).isEqualTo(300);
+    assertThat(controller.buildView(now).inFlightBytes()).isEqualTo(300);
   }
 
   @Test
@@ -193,7 +197,7 @@ final class SamplesTest {
         new ControllerInput.Reported(
             new AgentReport(
                 r.node(), r.settings(), new Incarnation(agent, 1), r.memory(), r.facts(), now)));
-    return controller.view(now).inFlightBytes();
+    return controller.buildView(now).inFlightBytes();
   }
 
   private void crash() {
@@ -220,6 +224,6 @@ final class SamplesTest {
   }
 
   private void on(ControllerInput input) {
-    controller.on(input, now);
+    controller.handle(input, now);
   }
 }

@@ -40,7 +40,7 @@ class TopologyBuilderTest {
 
   @Test
   void namesAConfirmedPrimaryAsCertain() {
-    ClusterTopology topology = TopologyBuilder.of(steady().view());
+    ClusterTopology topology = TopologyBuilder.build(steady().view());
     assertThat(topology.phase()).isEqualTo(Phase.STEADY);
     assertThat(topology.epoch()).isEqualTo(new Epoch(1));
     assertThat(topology.begun()).isEqualTo(new Epoch(1));
@@ -51,7 +51,8 @@ class TopologyBuilderTest {
   @Test
   void theRevisionIsTheRecords() {
     ClusterBuilder cluster = steady();
-    assertThat(TopologyBuilder.of(cluster.view()).revision()).isEqualTo(cluster.state().revision());
+    assertThat(TopologyBuilder.build(cluster.view()).revision())
+        .isEqualTo(cluster.state().revision());
   }
 
   static Stream<Arguments> withoutAPrimary() {
@@ -67,7 +68,7 @@ class TopologyBuilderTest {
   @ParameterizedTest(name = "{0}")
   @MethodSource
   void withoutAPrimary(Phase phase, ClusterBuilder cluster) {
-    ClusterTopology topology = TopologyBuilder.of(cluster.view());
+    ClusterTopology topology = TopologyBuilder.build(cluster.view());
     assertThat(topology.phase()).isEqualTo(phase);
     assertThat(topology.epoch()).isEqualTo(Epoch.NONE);
     assertThat(topology.primary()).isEmpty();
@@ -87,7 +88,7 @@ class TopologyBuilderTest {
   @ParameterizedTest(name = "{0} of epoch {2}")
   @MethodSource
   void nobodyIsNamedBeforeConfirm(Phase phase, ClusterBuilder cluster, long begun) {
-    ClusterTopology topology = TopologyBuilder.of(cluster.view());
+    ClusterTopology topology = TopologyBuilder.build(cluster.view());
     assertThat(topology.phase()).isEqualTo(phase);
     assertThat(topology.epoch()).isEqualTo(new Epoch(1));
     assertThat(topology.begun()).isEqualTo(new Epoch(begun));
@@ -97,7 +98,7 @@ class TopologyBuilderTest {
 
   @Test
   void namesTheNewPrimaryFromConfirmOn() {
-    ClusterTopology topology = TopologyBuilder.of(promoting().confirm("1:100 2").view());
+    ClusterTopology topology = TopologyBuilder.build(promoting().confirm("1:100 2").view());
     assertThat(topology.phase()).isEqualTo(Phase.STEADY);
     assertThat(topology.epoch()).isEqualTo(new Epoch(2));
     assertThat(topology.primary())
@@ -147,7 +148,7 @@ class TopologyBuilderTest {
   @ParameterizedTest(name = "{0}")
   @MethodSource
   void reads(String what, List<String> expected, ClusterBuilder cluster) {
-    assertThat(readable(TopologyBuilder.of(cluster.view()))).as(what).isEqualTo(expected);
+    assertThat(readable(TopologyBuilder.build(cluster.view()))).as(what).isEqualTo(expected);
   }
 
   /** Such a standby may show rows that later turn out never to have been committed. */
@@ -163,7 +164,7 @@ class TopologyBuilderTest {
                     .lineage("1:100 2")
                     .streamingFrom(address("n2"), "n3_9")
                     .build());
-    assertThat(readable(TopologyBuilder.of(cluster.view()))).isEmpty();
+    assertThat(readable(TopologyBuilder.build(cluster.view()))).isEmpty();
   }
 
   @Test
@@ -180,7 +181,7 @@ class TopologyBuilderTest {
   }
 
   private static OptionalLong lag(ClusterBuilder cluster, String node) {
-    return TopologyBuilder.of(cluster.view()).nodes().stream()
+    return TopologyBuilder.build(cluster.view()).nodes().stream()
         .filter(n -> n.node().name().equals(node))
         .findFirst()
         .orElseThrow()

@@ -93,8 +93,8 @@ class TopologySubscriberTest {
   void aChangeOfTheLagDiffersFromOtherChanges() {
     ClusterTopology before = reading(topology(A, 1, 5), true, 10);
     ClusterTopology moreLag = reading(topology(A, 1, 5), true, 99);
-    assertThat(before.equalsButForLag(moreLag)).isTrue();
-    assertThat(before.equalsButForLag(reading(topology(A, 1, 5), false, 10))).isFalse();
+    assertThat(before.equalsIgnoringLag(moreLag)).isTrue();
+    assertThat(before.equalsIgnoringLag(reading(topology(A, 1, 5), false, 10))).isFalse();
     send(before);
     publish(moreLag);
     assertThat(take()).containsExactly(moreLag);
@@ -187,7 +187,7 @@ class TopologySubscriberTest {
   }
 
   private List<ClusterTopology> take() {
-    TopologySubscriber.UpdatePart part = feed.next(published);
+    TopologySubscriber.UpdatePart part = feed.takeNextUpdatePart(published);
     feed = part.after();
     return part.topologies();
   }

@@ -37,7 +37,7 @@ final class AdoptionDecisionsTest {
       ClusterBuilder.aCluster().withPrimary("a").withStandby("b").withStandby("c");
 
   private void release() {
-    cluster.apply(releasing().command(true).orElseThrow());
+    cluster.apply(releasing().buildCommand(true).orElseThrow());
     obey("a b c");
   }
 
@@ -50,11 +50,11 @@ final class AdoptionDecisionsTest {
   }
 
   private void begin(String discarded) {
-    cluster.apply(adopting(discarded).command("an operator").orElseThrow());
+    cluster.apply(adopting(discarded).buildCommand("an operator").orElseThrow());
   }
 
   private Goal goal(String name) {
-    return NodeGoals.of(cluster.view(), node(name)).orElseThrow();
+    return NodeGoals.computeGoal(cluster.view(), node(name)).orElseThrow();
   }
 
   private void obey(String names) {
@@ -82,8 +82,8 @@ final class AdoptionDecisionsTest {
 
   private void assertRefused(ObservedServer server, Finding finding) {
     cluster.sees("b", server);
-    assertThat(adopting("").finding(node("b"))).isEqualTo(finding);
-    assertThat(adopting("").command("an operator")).isEmpty();
+    assertThat(adopting("").checkNode(node("b"))).isEqualTo(finding);
+    assertThat(adopting("").buildCommand("an operator")).isEmpty();
   }
 
   @Test
@@ -100,7 +100,7 @@ final class AdoptionDecisionsTest {
     cluster.facts("b", f -> f.systemId(5));
     assertRefused(streaming().build(), Finding.OTHER_SYSTEM_ID);
     cluster.silent("b", 5000);
-    assertThat(adopting("").finding(node("b"))).isEqualTo(Finding.AGENT_SILENT);
+    assertThat(adopting("").checkNode(node("b"))).isEqualTo(Finding.AGENT_SILENT);
     assertThat(adopting("b").passes()).isTrue();
     assertThat(adopting("b x").passes()).isFalse();
   }
@@ -108,9 +108,9 @@ final class AdoptionDecisionsTest {
   @Test
   void itNeedsExactlyOnePrimary() {
     release();
-    assertThat(adopting("a").obstacle()).contains(Obstacle.NO_PRIMARY);
+    assertThat(adopting("a").findObstacle()).contains(Obstacle.NO_PRIMARY);
     cluster.sees("b", aPrimary().build());
-    assertThat(adopting("").obstacle()).contains(Obstacle.SEVERAL_PRIMARIES);
+    assertThat(adopting("").findObstacle()).contains(Obstacle.SEVERAL_PRIMARIES);
   }
 
   @ParameterizedTest
@@ -126,8 +126,8 @@ final class AdoptionDecisionsTest {
   void findsSynchronousStandbysWithoutAnAgent(String names, int required, String strangers) {
     release();
     cluster.primary(p -> p.standbyNames(names).nonServerClient("barman", 100));
-    assertThat(adopting("").requiredNow()).isEqualTo(required);
-    assertThat(adopting("").syncStandbysWithoutAgent()).isEqualTo(Texts.words(strangers));
+    assertThat(adopting("").countCurrentlyRequiredStandbys()).isEqualTo(required);
+    assertThat(adopting("").listSyncStandbysWithoutAgent()).isEqualTo(Texts.words(strangers));
     assertThat(adopting("").passes()).isEqualTo(strangers.isEmpty());
   }
 
@@ -135,29 +135,31 @@ final class AdoptionDecisionsTest {
   void thePromiseOfAnotherZoneHoldsFromTheFirstRuleOn() {
     cluster.inZones("x x y").policy(cluster.state().policy().withOtherZone(true));
     release();
-    assertThat(adopting("").firstSyncStandbys()).isEqualTo(nodes("c"));
+    assertThat(adopting("").chooseFirstSyncStandbys()).isEqualTo(nodes("c"));
 
     cluster.inZones("x x x");
-    assertThat(adopting("").obstacle())
+    assertThat(adopting("").findObstacle())
         .contains(AdoptionPreflight.Obstacle.NO_STANDBY_IN_OTHER_ZONE);
   }
 
   @Test
   void aSynchronousClusterStaysSoAndSubscribersKeepTheirPrimary() {
-    var published = TopologyBuilder.of(cluster.view()).primary();
+    var published = TopologyBuilder.build(cluster.view()).primary();
     release();
-    assertThat(TopologyBuilder.of(cluster.view()).primary()).isEqualTo(published);
+    assertThat(TopologyBuilder.build(cluster.view()).primary()).isEqualTo(published);
     begin("");
-    assertThat(TopologyBuilder.of(cluster.view()).primary()).isEqualTo(published);
-    assertThat(NodeGoals.of(cluster.view(), node("b"))).as("before the primary is ready").isEmpty();
+    assertThat(TopologyBuilder.build(cluster.view()).primary()).isEqualTo(published);
+    assertThat(NodeGoals.computeGoal(cluster.view(), node("b")))
+        .as("before the primary is ready")
+        .isEmpty();
     obey("a b");
     assertWaits();
     assertThat(adopting("").isUnderWay()).isTrue();
     obey("c");
     commit();
-    DurabilityRule rule = DurabilityRule.any(1, List.of(cluster.grant("b"), cluster.grant("c")));
+    DurabilityRule rule = DurabilityRule.anyOf(1, List.of(cluster.grant("b"), cluster.grant("c")));
     assertThat(goal("a").asPrimary().orElseThrow().rule()).isEqualTo(rule);
-    assertThat(TopologyBuilder.of(cluster.view()).primary()).isEqualTo(published);
+    assertThat(TopologyBuilder.build(cluster.view()).primary()).isEqualTo(published);
     assertThat(cluster.state().provenRule()).isEmpty();
     assertThat(cluster.activate().state().provenRule()).contains(rule);
   }
@@ -176,18 +178,18 @@ final class AdoptionDecisionsTest {
     assertWaits();
     cluster.sees("b", aPrimary().build());
     assertWaits();
-    assertThat(releasing().command(false))
+    assertThat(releasing().buildCommand(false))
         .contains(new ReplicatedCommand.Release(Optional.empty()));
   }
 
   @Test
   void subscribersKeepTheirPrimaryIfAnAdoptionEndsWithoutItsAgent() {
-    var published = TopologyBuilder.of(cluster.view()).primary();
+    var published = TopologyBuilder.build(cluster.view()).primary();
     release();
     begin("");
     cluster.silent("a", 5000);
-    cluster.apply(releasing().command(false).orElseThrow());
-    assertThat(TopologyBuilder.of(cluster.view()).primary()).isEqualTo(published);
+    cluster.apply(releasing().buildCommand(false).orElseThrow());
+    assertThat(TopologyBuilder.build(cluster.view()).primary()).isEqualTo(published);
   }
 
   @Test
@@ -197,7 +199,7 @@ final class AdoptionDecisionsTest {
         .sees("b", new ObservedServer.Absent())
         .facts("c", f -> f.token(99));
     assertThat(nodes("a b c"))
-        .map(releasing()::finding)
+        .map(releasing()::checkNode)
         .containsOnly(Optional.of(ReleasePreflight.Finding.DATA_UNKNOWN));
   }
 
@@ -205,7 +207,7 @@ final class AdoptionDecisionsTest {
   void aRestoredTokenDoesNotPassForReady() {
     release();
     long token =
-        ((ReplicatedCommand.BeginAdoption) adopting("").command("an operator").orElseThrow())
+        ((ReplicatedCommand.BeginAdoption) adopting("").buildCommand("an operator").orElseThrow())
             .request()
             .token();
     cluster.facts("a", f -> f.token(token));
@@ -230,14 +232,14 @@ final class AdoptionDecisionsTest {
         .matches(goal -> goal instanceof Goal.Rebuild rebuild && rebuild.cloneOnly());
     cluster.recovered("b");
     assertThat(goal("b")).isEqualTo(new Goal.Stopped());
-    cluster.apply(releasing().command(true).orElseThrow());
+    cluster.apply(releasing().buildCommand(true).orElseThrow());
     assertThat(goal("b")).isEqualTo(new Goal.Observe(false, false));
   }
 
   @Test
   void aRemovedNodeThatHasMissedAnAdoptionIsOnlyObserved() {
     cluster
-        .apply(releasing().command(false).orElseThrow())
+        .apply(releasing().buildCommand(false).orElseThrow())
         .silent("c", 5000)
         .primary(p -> p.noWalsender("c_3"))
         .apply(new ReplicatedCommand.RemoveNode(node("c")));
@@ -246,7 +248,7 @@ final class AdoptionDecisionsTest {
     obey("a b");
     commit();
     cluster.silent("c", 0);
-    cluster.apply(NodeAdmission.register(cluster.view()).orElseThrow());
+    cluster.apply(NodeProvisioning.register(cluster.view()).orElseThrow());
     assertThat(goal("c")).isEqualTo(new Goal.Observe(false, false));
   }
 
@@ -261,7 +263,7 @@ final class AdoptionDecisionsTest {
     joinWithData(aStandby().at("2:900").build());
     assertThat(goal("d")).isEqualTo(new Goal.Observe(false, false));
     assertThat(DecisionMaker.decide(cluster.view())).isInstanceOf(Decision.Hold.class);
-    assertThat(FailoverCandidate.potential(cluster.view()))
+    assertThat(FailoverCandidate.listPotential(cluster.view()))
         .noneMatch(c -> c.node().equals(node("d")));
     assertThat(adopting("").passes()).isFalse();
     cluster.apply(new ReplicatedCommand.OrderRebuild(node("d"), RebuildReason.REQUESTED));
@@ -284,10 +286,10 @@ final class AdoptionDecisionsTest {
     cluster
         .silent("b", 5000)
         .apply(new ReplicatedCommand.OrderRebuild(node("c"), RebuildReason.REQUESTED));
-    assertThat(releasing().finding(node("b"))).contains(ReleasePreflight.Finding.AGENT_SILENT);
-    assertThat(releasing().finding(node("c"))).contains(ReleasePreflight.Finding.REBUILDING);
-    assertThat(releasing().command(false)).isEmpty();
-    cluster.paused().apply(releasing().command(true).orElseThrow());
+    assertThat(releasing().checkNode(node("b"))).contains(ReleasePreflight.Finding.AGENT_SILENT);
+    assertThat(releasing().checkNode(node("c"))).contains(ReleasePreflight.Finding.REBUILDING);
+    assertThat(releasing().buildCommand(false)).isEmpty();
+    cluster.paused().apply(releasing().buildCommand(true).orElseThrow());
     assertThat(goal("a")).isEqualTo(new Goal.Observe(true, true));
   }
 
@@ -295,12 +297,12 @@ final class AdoptionDecisionsTest {
   void aPrimaryThatHasMissedAFailoverIsStoppedAndReleasedAsAStandby() {
     obey("a");
     cluster.begin().choosePromotion("b", "1:100", "c", 1);
-    assertThat(releasing().primary()).as("it is not promoted yet").isEmpty();
+    assertThat(releasing().findPrimary()).as("it is not promoted yet").isEmpty();
     cluster.sees("b", aPrimary().at("2:200").lineage("1:100 2").build());
     release();
     assertThat(goal("a")).isEqualTo(new Goal.Stopped());
     assertThat(goal("b")).isEqualTo(new Goal.Observe(true, true));
-    assertThat(TopologyBuilder.of(cluster.view()).primary().orElseThrow().certain()).isFalse();
+    assertThat(TopologyBuilder.build(cluster.view()).primary().orElseThrow().certain()).isFalse();
     cluster.sees("a", DOWN);
     assertThat(goal("a")).as("its WAL may have diverged").isEqualTo(besideB(Optional.empty()));
   }
@@ -331,27 +333,27 @@ final class AdoptionDecisionsTest {
   void aStandbyThatIsAheadOfTheReleasedPrimaryFollowsNobody() {
     promoteBInAPause();
     cluster.silent("a", 5000).sees("c", aStandby().at("1:150").build());
-    assertThat(releasing().finding(node("a")))
+    assertThat(releasing().checkNode(node("a")))
         .contains(ReleasePreflight.Finding.OLD_PRIMARY_SILENT);
-    assertThat(releasing().finding(node("c"))).contains(ReleasePreflight.Finding.CANNOT_FOLLOW);
-    cluster.apply(releasing().command(true).orElseThrow());
+    assertThat(releasing().checkNode(node("c"))).contains(ReleasePreflight.Finding.CANNOT_FOLLOW);
+    cluster.apply(releasing().buildCommand(true).orElseThrow());
     assertThat(goal("c")).isEqualTo(besideB(Optional.empty()));
   }
 
   @Test
   void notEvenForceReleasesTwoPrimaries() {
     promoteBInAPause();
-    assertThat(releasing().command(true)).isEmpty();
+    assertThat(releasing().buildCommand(true)).isEmpty();
   }
 
   @Test
   void aStoppedPrimaryStaysOneOnlyIfNoOtherCanHaveBeenPromoted() {
     cluster.paused().sees("a", DOWN);
-    assertThat(releasing().primary()).contains(node("a"));
+    assertThat(releasing().findPrimary()).contains(node("a"));
     cluster.silent("b", 5000);
-    assertThat(releasing().primary()).isEmpty();
+    assertThat(releasing().findPrimary()).isEmpty();
     cluster.silent("b", 0).sees("b", aStandby().at("2:200").lineage("1:100 2").build());
-    assertThat(releasing().primary()).isEmpty();
+    assertThat(releasing().findPrimary()).isEmpty();
   }
 
   @Test
@@ -359,7 +361,7 @@ final class AdoptionDecisionsTest {
     release();
     ClusterRecoverySource standby =
         new ClusterRecoverySource(
-            cluster.facts("b", f -> f.systemId(8)).view().report(node("b")).orElseThrow(),
+            cluster.facts("b", f -> f.systemId(8)).view().findFreshReport(node("b")).orElseThrow(),
             cluster.state(),
             0);
     RecoveryPlan plan = RecoveryPlan.of(List.of(standby)).orElseThrow();

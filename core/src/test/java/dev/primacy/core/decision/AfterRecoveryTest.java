@@ -83,7 +83,8 @@ final class AfterRecoveryTest {
   }
 
   private static ReplicatedCommand.Register registers(ClusterBuilder cluster) {
-    return (ReplicatedCommand.Register) ((Commit) NodeAdmission.decide(cluster.view())).command();
+    return (ReplicatedCommand.Register)
+        ((Commit) NodeProvisioning.decide(cluster.view())).command();
   }
 
   /** Node a was given up and has come back with more WAL than the others. */
@@ -96,7 +97,7 @@ final class AfterRecoveryTest {
   }
 
   private static Goal goal(ClusterBuilder cluster, String name) {
-    return NodeGoals.of(cluster.view(), Texts.node(name)).orElseThrow();
+    return NodeGoals.computeGoal(cluster.view(), Texts.node(name)).orElseThrow();
   }
 
   private static ClusterBuilder trio() {

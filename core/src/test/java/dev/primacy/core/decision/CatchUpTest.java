@@ -189,18 +189,18 @@ final class CatchUpTest {
             .at(position)
             .streamingFrom(ObservedServer.Upstream.forCatchUp(ClusterBuilder.address("c")))
             .build());
-    AgentReport report = cluster.view().report(B).orElseThrow();
+    AgentReport report = cluster.view().findFreshReport(B).orElseThrow();
     MonoTime first = ViewBuilder.NOW.minusMillis(millis);
     cluster.given(v ->
         v.progress(
             "b",
             StreamProgress.unknown(first)
-                .after(report, Lsn.ZERO, Policy.QUORUM, first)
-                .after(report, Lsn.ZERO, Policy.QUORUM, ViewBuilder.NOW)));
+                .withReport(report, Lsn.ZERO, Policy.QUORUM, first)
+                .withReport(report, Lsn.ZERO, Policy.QUORUM, ViewBuilder.NOW)));
   }
 
   private Goal goalOfB() {
-    return NodeGoals.of(cluster.view(), B).orElseThrow();
+    return NodeGoals.computeGoal(cluster.view(), B).orElseThrow();
   }
 
   private String decision() {

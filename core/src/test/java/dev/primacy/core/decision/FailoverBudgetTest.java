@@ -7,7 +7,7 @@ import static dev.primacy.core.given.Texts.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
-import dev.primacy.core.candidate.FailoverDelay;
+import dev.primacy.core.candidate.FailoverBackoff;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.Policy.Budget;
@@ -90,7 +90,7 @@ final class FailoverBudgetTest {
         .choosePromotion("b", "1:100", "c", 1)
         .sees("b", new ObservedServer.Down(false));
     cluster.apply(((Commit) Failover.decide(cluster.view())).command());
-    return FailoverDelay.restarting(
+    return FailoverBackoff.findRestartingPrimary(
         cluster.view(), (Operation.ChoosingPrimary) cluster.state().operation());
   }
 
@@ -166,7 +166,8 @@ final class FailoverBudgetTest {
 
   private static Optional<Goal> goalOfTheCrashed(Budget budget) {
     ClusterBuilder cluster = withCandidates(lostAgain(budget), "a", "2:120");
-    return NodeGoals.of(cluster.sees("b", new ObservedServer.Down(false)).view(), node("b"));
+    return NodeGoals.computeGoal(
+        cluster.sees("b", new ObservedServer.Down(false)).view(), node("b"));
   }
 
   @Test

@@ -52,43 +52,45 @@ final class LeaderPlacementTest {
             ? List.of()
             : Stream.of(primaries.split(" ", -1)).map(host -> quiet(host).view()).toList();
 
-    assertThat(m1Leads(managers, LONG, "m2", "m3").move(clusters, ViewBuilder.NOW))
+    assertThat(m1Leads(managers, LONG, "m2", "m3").findBetterLeader(clusters, ViewBuilder.NOW))
         .isEqualTo(expected.equals("nobody") ? Optional.empty() : manager(expected));
   }
 
   @Test
   void onlyToAManagerThatCanTakeOver() {
-    assertThat(m1Leads("m1@a m2@b m3@c", LONG, "m3").move(steady(), ViewBuilder.NOW))
+    assertThat(m1Leads("m1@a m2@b m3@c", LONG, "m3").findBetterLeader(steady(), ViewBuilder.NOW))
         .isEqualTo(manager("m3"));
-    assertThat(m1Leads("m1@a m2@b m3@c", LONG).move(steady(), ViewBuilder.NOW)).isEmpty();
+    assertThat(m1Leads("m1@a m2@b m3@c", LONG).findBetterLeader(steady(), ViewBuilder.NOW))
+        .isEmpty();
   }
 
   @Test
   void notSoonAfterTheLastMove() {
     LeaderPlacement young = m1Leads("m1@a m2@b m3@c", LONG - 1, "m2", "m3");
 
-    assertThat(young.move(steady(), ViewBuilder.NOW)).isEmpty();
+    assertThat(young.findBetterLeader(steady(), ViewBuilder.NOW)).isEmpty();
   }
 
   @Test
   void notSoonAfterAnOperation() {
     ClusterView view = quiet("a").given(v -> v.operationMillis(LONG - 1)).view();
 
-    assertThat(settled().move(List.of(view), ViewBuilder.NOW)).isEmpty();
+    assertThat(settled().findBetterLeader(List.of(view), ViewBuilder.NOW)).isEmpty();
   }
 
   @Test
   void notWhileThePrimaryIsInDoubt() {
     ClusterView view = quiet("a").given(v -> v.judged(Verdict.SUSPECTED)).view();
 
-    assertThat(settled().move(List.of(view), ViewBuilder.NOW)).isEmpty();
+    assertThat(settled().findBetterLeader(List.of(view), ViewBuilder.NOW)).isEmpty();
   }
 
   @Test
   void neverDuringAnOperationOfAnyCluster() {
     ClusterView failingOver = quiet("b").begin().view();
 
-    assertThat(settled().move(List.of(quiet("a").view(), failingOver), ViewBuilder.NOW)).isEmpty();
+    assertThat(settled().findBetterLeader(List.of(quiet("a").view(), failingOver), ViewBuilder.NOW))
+        .isEmpty();
   }
 
   @Test
@@ -102,14 +104,15 @@ final class LeaderPlacementTest {
             .view();
 
     assertThat(preparing.state().operation()).isInstanceOf(Operation.PreparingSwitchover.class);
-    assertThat(settled().move(List.of(quiet("a").view(), preparing), ViewBuilder.NOW)).isEmpty();
+    assertThat(settled().findBetterLeader(List.of(quiet("a").view(), preparing), ViewBuilder.NOW))
+        .isEmpty();
   }
 
   @Test
   void aClusterWithoutAPrimaryDoesNotHold() {
     ClusterView created = aCluster().view();
 
-    assertThat(settled().move(List.of(quiet("a").view(), created), ViewBuilder.NOW))
+    assertThat(settled().findBetterLeader(List.of(quiet("a").view(), created), ViewBuilder.NOW))
         .isEqualTo(manager("m2"));
   }
 
@@ -120,7 +123,7 @@ final class LeaderPlacementTest {
   private static ClusterBuilder quiet(String host) {
     return aCluster()
         .withPrimary("n1")
-        .settings("n1", _ -> NodeSettings.at(host + ":5432"))
+        .settings("n1", _ -> NodeSettings.forAddress(host + ":5432"))
         .given(v -> v.operationMillis(LONG));
   }
 

@@ -283,12 +283,12 @@ final class NodeGoalsTest {
   }
 
   private static boolean reach(ClusterBuilder cluster, String end) {
-    return NodeGoals.followLimit(cluster.state()).orElseThrow().includes(Texts.at(end));
+    return NodeGoals.computeFollowLimit(cluster.state()).orElseThrow().includes(Texts.at(end));
   }
 
   @Test
   void aPromotionGoalNamesItsStartPosition() {
-    assertThat(NodeGoals.of(chosen().view(), Texts.node("b")))
+    assertThat(NodeGoals.computeGoal(chosen().view(), Texts.node("b")))
         .hasValueSatisfying(goal -> {
           Goal.BePrimary lead = (Goal.BePrimary) goal;
           assertThat(lead.from()).isEqualTo(Texts.at("1:100"));
@@ -316,7 +316,7 @@ final class NodeGoalsTest {
     return String.join(
         " ",
         view.observationsByNode().keySet().stream()
-            .map(id -> id + ":" + NodeGoals.of(view, id).map(g -> say(g)).orElse("-"))
+            .map(id -> id + ":" + NodeGoals.computeGoal(view, id).map(g -> say(g)).orElse("-"))
             .toList());
   }
 

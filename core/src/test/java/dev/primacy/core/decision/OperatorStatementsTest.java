@@ -38,7 +38,7 @@ final class OperatorStatementsTest {
       boolean suffice) {
     assertThat(
             new OperatorStatement(primaryIsDown, Optional.ofNullable(accepted))
-                .suffice(isFenceable, losesNothing, Optional.ofNullable(lacks)))
+                .isSufficient(isFenceable, losesNothing, Optional.ofNullable(lacks)))
         .as(situation)
         .isEqualTo(suffice);
   }

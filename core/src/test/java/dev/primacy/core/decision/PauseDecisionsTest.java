@@ -93,7 +93,7 @@ final class PauseDecisionsTest {
         .begin()
         .silent("a", 60_000)
         .given(v -> v.leaseEndsIn("a", -1));
-    assertThat(new CandidateProof(cluster.view(), List.of()).fences(Optional.empty()).isEmpty())
+    assertThat(new CandidateProof(cluster.view(), List.of()).findFences(Optional.empty()).isEmpty())
         .isEqualTo(wasPaused);
   }
 
@@ -101,20 +101,20 @@ final class PauseDecisionsTest {
   @ValueSource(booleans = {false, true})
   void aPrimaryThatMissedItsFailoverIsStoppedBeforeItsPause(boolean wholeCluster) {
     ClusterBuilder cluster = three();
-    Goal before = NodeGoals.of(cluster.view(), node("a")).orElseThrow();
+    Goal before = NodeGoals.computeGoal(cluster.view(), node("a")).orElseThrow();
     cluster.begin().choosePromotion("b", "1:100", "c", 1).confirm("1:100 2");
     (wholeCluster ? cluster.paused() : cluster.paused("a")).memory("a", m -> m.goal(before));
-    assertThat(NodeGoals.of(cluster.view(), node("a"))).contains(new Goal.Stopped());
+    assertThat(NodeGoals.computeGoal(cluster.view(), node("a"))).contains(new Goal.Stopped());
 
     cluster.memory("a", m -> m.goal(new Goal.Stopped()));
-    assertThat(NodeGoals.of(cluster.view(), node("a"))).contains(new Goal.Stopped());
+    assertThat(NodeGoals.computeGoal(cluster.view(), node("a"))).contains(new Goal.Stopped());
 
-    Goal pause = NodeGoals.of(cluster.sees("a", DOWN).view(), node("a")).orElseThrow();
+    Goal pause = NodeGoals.computeGoal(cluster.sees("a", DOWN).view(), node("a")).orElseThrow();
     assertThat(pause).isInstanceOf(Goal.Paused.class);
 
     // From now on, a primary there is the operator's work.
     cluster.memory("a", m -> m.goal(pause)).sees("a", PrimaryBuilder.aPrimary().build());
-    assertThat(NodeGoals.of(cluster.view(), node("a"))).contains(pause);
+    assertThat(NodeGoals.computeGoal(cluster.view(), node("a"))).contains(pause);
   }
 
   @Test
@@ -129,13 +129,14 @@ final class PauseDecisionsTest {
   @Test
   void aPausedNodeWorksUntilNoRuleNamesIt() {
     ClusterBuilder cluster = step(three().paused("c"));
-    assertThat(NodeGoals.of(cluster.view(), node("c"))).containsInstanceOf(Goal.BeStandby.class);
-    assertThat(TopologyBuilder.of(cluster.view()).nodes())
+    assertThat(NodeGoals.computeGoal(cluster.view(), node("c")))
+        .containsInstanceOf(Goal.BeStandby.class);
+    assertThat(TopologyBuilder.build(cluster.view()).nodes())
         .extracting(ClusterTopology.Member::readable)
         .containsExactly(true, true, false);
 
     step(cluster.loaded(100));
-    assertThat(NodeGoals.of(cluster.view(), node("c")))
+    assertThat(NodeGoals.computeGoal(cluster.view(), node("c")))
         .contains(new Goal.Paused(Goal.Paused.Serving.NOTHING));
     assertThat(decide(cluster.sees("c", new ObservedServer.Absent())))
         .isInstanceOf(Decision.Hold.class);

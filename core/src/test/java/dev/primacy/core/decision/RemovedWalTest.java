@@ -36,7 +36,7 @@ final class RemovedWalTest {
   @ParameterizedTest(name = "{0}")
   @MethodSource
   void clonesWhatCannotFollowAnyMore(String why, ClusterBuilder cluster, Decision expected) {
-    assertThat(NodeAdmission.decide(cluster.view())).as(why).isEqualTo(expected);
+    assertThat(NodeProvisioning.decide(cluster.view())).as(why).isEqualTo(expected);
   }
 
   static Stream<Arguments> clonesWhatCannotFollowAnyMore() {
@@ -99,7 +99,7 @@ final class RemovedWalTest {
             .missing("c", 60_000);
     assertThat(rule(cluster.given(v -> v.shortFor(9_999)))).hasToString("1 of (c_3)");
     assertThat(rule(cluster.given(v -> v.shortFor(10_000)))).hasToString("1 of ()");
-    assertThat(NodeAdmission.decide(cluster.pendingRule(1, "").view()))
+    assertThat(NodeProvisioning.decide(cluster.pendingRule(1, "").view()))
         .isEqualTo(
             new Decision.Commit(new OrderRebuild(Texts.node("b"), RebuildReason.WAL_REMOVED)));
   }
@@ -146,7 +146,7 @@ final class RemovedWalTest {
     cluster.apply(
         new ChangeConfiguration(cluster.state().policy(), postgres.with(postgres.backup(), delta)));
     var view = cluster.apply(new OrderRebuild(Texts.node(node), RebuildReason.WAL_REMOVED)).view();
-    return ((Goal.Rebuild) NodeGoals.of(view, Texts.node(node)).orElseThrow()).options();
+    return ((Goal.Rebuild) NodeGoals.computeGoal(view, Texts.node(node)).orElseThrow()).options();
   }
 
   private static DurabilityRule rule(ClusterBuilder cluster) {

@@ -50,7 +50,7 @@ final class ReplacedHostTest {
     replace("a");
     NodeController agent = afterOrder(old, old);
     assertThat(agent.memory().goal()).isEqualTo(new Goal.Stopped());
-    assertThat(agent.next(old.facts(), NOW))
+    assertThat(agent.decideNextStep(old.facts(), NOW))
         .isEqualTo(new NodeControllerResult.Do(new LocalEffect.Stop()));
     assertThat(agent.memory().hasMissed(cluster.state().epoch())).isTrue();
     assertThat(report("a").memory().hasMissed(cluster.state().epoch())).isFalse();
@@ -83,24 +83,24 @@ final class ReplacedHostTest {
   @Test
   void anIndexFromOtherManagersKeepsNoLaterAgentOut() {
     cluster.memory("b", m -> m.enrolmentIndex(5000));
-    cluster.apply(NodeAdmission.register(cluster.view()).orElseThrow());
+    cluster.apply(NodeProvisioning.register(cluster.view()).orElseThrow());
     replace("b");
     assertThat(report("b").isReplaced(cluster.state())).isFalse();
   }
 
   private void replace(String name) {
     cluster.promised(name).memory(name, m -> m.enrolmentIndex(cluster.state().revision()));
-    cluster.apply(NodeAdmission.register(cluster.view()).orElseThrow());
+    cluster.apply(NodeProvisioning.register(cluster.view()).orElseThrow());
   }
 
   private NodeController afterOrder(AgentReport receiver, AgentReport answered) {
     NodeController agent =
         new NodeController(
             receiver.node(), receiver.settings(), receiver.memory(), Optional.empty(), 1);
-    agent.offer(AgentAcceptance.orderForReplaced(cluster.state(), answered), NOW);
-    if (agent.next(receiver.facts(), NOW)
+    agent.offer(AgentAcceptance.buildOrderForReplacedAgent(cluster.state(), answered), NOW);
+    if (agent.decideNextStep(receiver.facts(), NOW)
         instanceof NodeControllerResult.Remember(AgentMemory next)) {
-      agent.remembered(next);
+      agent.onMemorySaved(next);
     }
     return agent;
   }

@@ -39,10 +39,10 @@ final class UnequalNodesTest {
     ClusterBuilder cluster = withReportingNode().begin().choosePromotion("b", "1:90", "", 1);
     cluster.promised("b").primary(p -> p.lineage("1:90 2").at("2:200"));
     cluster.silent("a", 60_000).candidate("c", "1:100").given(v -> v.operationMillis(9000));
-    assertThat(NodeAdmission.decide(cluster.view())).isInstanceOf(Decision.Hold.class);
+    assertThat(NodeProvisioning.decide(cluster.view())).isInstanceOf(Decision.Hold.class);
 
     cluster.silent("a", 0).candidate("a", "1:100");
-    assertThat(NodeAdmission.decide(cluster.view()))
+    assertThat(NodeProvisioning.decide(cluster.view()))
         .isEqualTo(
             new Decision.Commit(
                 new ReplicatedCommand.OrderRebuild(Texts.node("a"), RebuildReason.DIVERGED, 0)));
@@ -80,7 +80,7 @@ final class UnequalNodesTest {
     assertThat(DurabilityRuleUpdater.decide(cluster.view()))
         .isEqualTo(
             new Decision.Commit(
-                new ReplicatedCommand.ChangeRule(DurabilityRule.any(1, List.of()))));
+                new ReplicatedCommand.ChangeRule(DurabilityRule.anyOf(1, List.of()))));
   }
 
   @Test
@@ -131,10 +131,10 @@ final class UnequalNodesTest {
   @Test
   void aSwitchoverIsRefusedIfCommitsWouldWaitForTheOldPrimarysApplyDelay() {
     ClusterBuilder cluster = pair().primary(p -> p.delayed());
-    assertThat(SwitchoverPreflight.firstProblem(cluster.view(), Texts.node("b"))).isEmpty();
+    assertThat(SwitchoverPreflight.findFirstProblem(cluster.view(), Texts.node("b"))).isEmpty();
 
     cluster.policy(Policies.remoteApply(1));
-    assertThat(SwitchoverPreflight.firstProblem(cluster.view(), Texts.node("b"))).isPresent();
+    assertThat(SwitchoverPreflight.findFirstProblem(cluster.view(), Texts.node("b"))).isPresent();
   }
 
   @Test
@@ -150,9 +150,10 @@ final class UnequalNodesTest {
 
   @Test
   void aSwitchoverIsRefusedIfNoNodeCouldAcknowledgeAfterwards() {
-    assertThat(SwitchoverPreflight.firstProblem(pair().view(), Texts.node("b"))).isEmpty();
+    assertThat(SwitchoverPreflight.findFirstProblem(pair().view(), Texts.node("b"))).isEmpty();
     assertThat(
-            SwitchoverPreflight.firstProblem(pair().neverAcknowledges("a").view(), Texts.node("b")))
+            SwitchoverPreflight.findFirstProblem(
+                pair().neverAcknowledges("a").view(), Texts.node("b")))
         .isPresent();
   }
 
@@ -209,7 +210,9 @@ final class UnequalNodesTest {
   }
 
   private static boolean suspendsDelayOfC(ClusterBuilder cluster) {
-    return NodeGoals.of(cluster.view(), Texts.node("c")).orElseThrow().suspendsApplyDelay();
+    return NodeGoals.computeGoal(cluster.view(), Texts.node("c"))
+        .orElseThrow()
+        .suspendsApplyDelay();
   }
 
   @Test
@@ -221,7 +224,7 @@ final class UnequalNodesTest {
             .withStandby("c")
             .silent("c", 2000);
 
-    assertThat(SwitchoverPreflight.of(cluster.view(), Texts.node("b")))
+    assertThat(SwitchoverPreflight.check(cluster.view(), Texts.node("b")))
         .filteredOn(f -> !f.passed())
         .isNotEmpty()
         .noneMatch(
@@ -239,7 +242,7 @@ final class UnequalNodesTest {
 
     assertThat(
             Texts.nodes("b c d").stream()
-                .sorted(SwitchoverPreflight.bestTargetFirst(cluster.view())))
+                .sorted(SwitchoverPreflight.buildTargetComparator(cluster.view())))
         .containsExactlyElementsOf(Texts.nodes("d c b"));
   }
 

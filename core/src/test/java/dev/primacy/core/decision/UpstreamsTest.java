@@ -59,7 +59,7 @@ final class UpstreamsTest {
   void leavesEveryRuleBeforeItLeavesThePrimary() {
     tag("d", "b");
     assertThat(source("d")).isEqualTo("a");
-    DurabilityRule withoutD = DurabilityRule.any(1, List.of(cluster.grant("b")));
+    DurabilityRule withoutD = DurabilityRule.anyOf(1, List.of(cluster.grant("b")));
     assertThat(DurabilityRuleUpdater.decide(cluster.view()))
         .isEqualTo(new Decision.Commit(new ChangeRule(withoutD)));
 
@@ -86,7 +86,7 @@ final class UpstreamsTest {
     assertThat(DurabilityRuleUpdater.decide(cluster.view()))
         .isEqualTo(
             new Decision.Commit(
-                new ChangeRule(DurabilityRule.any(1, List.of(cluster.grant("c"))))));
+                new ChangeRule(DurabilityRule.anyOf(1, List.of(cluster.grant("c"))))));
   }
 
   @Test
@@ -143,7 +143,7 @@ final class UpstreamsTest {
     assertThat(source("c")).isEqualTo("a");
 
     cluster.given(v -> v.operationMillis(100));
-    assertThat(NodeGoals.of(cluster.view(), node("c"))).contains(new Goal.Detached());
+    assertThat(NodeGoals.computeGoal(cluster.view(), node("c"))).contains(new Goal.Detached());
     streams("b", "a", 0);
     assertThat(source("c")).isEqualTo("b");
   }
@@ -209,7 +209,7 @@ final class UpstreamsTest {
   void followsThePrimaryIfItsTagIsWrong(String ofC, String ofB, UpstreamTags.Mistake mistake) {
     tag("c", ofC);
     tag("b", ofB);
-    assertThat(cluster.state().upstreamTags().mistake(node("c"))).contains(mistake);
+    assertThat(cluster.state().upstreamTags().findMistake(node("c"))).contains(mistake);
     assertThat(source("c")).isEqualTo("a");
   }
 
@@ -237,7 +237,7 @@ final class UpstreamsTest {
             cluster.view(), (Operation.ChoosingPrimary) cluster.state().operation());
     FailoverCandidate best =
         candidates.stream().filter(c -> c.node().equals(node(chosen))).findAny().orElseThrow();
-    assertThat(PrimaryChoiceResult.followers(cluster.view(), best, candidates))
+    assertThat(PrimaryChoiceResult.chooseFollowers(cluster.view(), best, candidates))
         .isEqualTo(Texts.nodes(followers));
   }
 
@@ -251,7 +251,8 @@ final class UpstreamsTest {
     List<FailoverCandidate> candidates =
         FailoverCandidate.of(
             cluster.view(), (Operation.ChoosingPrimary) cluster.state().operation());
-    assertThat(PrimaryChoiceResult.followers(cluster.view(), candidates.getLast(), candidates))
+    assertThat(
+            PrimaryChoiceResult.chooseFollowers(cluster.view(), candidates.getLast(), candidates))
         .isEqualTo(Texts.nodes("b c"));
   }
 
@@ -279,7 +280,7 @@ final class UpstreamsTest {
   @Test
   void isClonedFromItsUpstream() {
     cluster.apply(new ReplicatedCommand.OrderRebuild(node("c"), RebuildReason.NO_DATA));
-    assertThat(NodeGoals.of(cluster.view(), node("c")).orElseThrow())
+    assertThat(NodeGoals.computeGoal(cluster.view(), node("c")).orElseThrow())
         .isInstanceOfSatisfying(
             Goal.Rebuild.class,
             goal -> assertThat(goal.options().standbys()).containsExactly(address("b")));
@@ -300,7 +301,7 @@ final class UpstreamsTest {
         new Goal.BeStandby(
             address(source),
             cluster.grant(name),
-            NodeGoals.followLimit(cluster.state()).orElseThrow(),
+            NodeGoals.computeFollowLimit(cluster.state()).orElseThrow(),
             Optional.of(address("a")).filter(_ -> !source.equals("a")),
             false);
     cluster
@@ -316,7 +317,7 @@ final class UpstreamsTest {
     StreamProgress seen = progress.getOrDefault(name, StreamProgress.unknown(ViewBuilder.NOW));
     for (long ago = millis; ago > -1000; ago -= 1000) {
       seen =
-          seen.after(
+          seen.withReport(
               cluster.observationsByNode().report(name),
               new Lsn(primaryEnd),
               cluster.state().policy(),
@@ -328,7 +329,7 @@ final class UpstreamsTest {
   }
 
   private Goal.BeStandby goal(String name) {
-    return (Goal.BeStandby) NodeGoals.of(cluster.view(), node(name)).orElseThrow();
+    return (Goal.BeStandby) NodeGoals.computeGoal(cluster.view(), node(name)).orElseThrow();
   }
 
   private String source(String name) {

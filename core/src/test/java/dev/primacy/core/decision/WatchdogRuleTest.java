@@ -36,7 +36,7 @@ final class WatchdogRuleTest {
   private static final Optional<Duration> ARMED = Optional.of(Duration.ofSeconds(7));
 
   private final ClusterBuilder cluster =
-      aCluster(Policy.ASYNC.withLease(LeaseTerms.DEFAULT.needingWatchdog(true)))
+      aCluster(Policy.ASYNC.withLease(LeaseTerms.DEFAULT.withWatchdogRequired(true)))
           .withPrimary("a")
           .withStandby("b");
 
@@ -54,7 +54,7 @@ final class WatchdogRuleTest {
   }
 
   private Goal goal() {
-    return NodeGoals.of(cluster.view(), A).orElseThrow();
+    return NodeGoals.computeGoal(cluster.view(), A).orElseThrow();
   }
 
   private PrimaryChoiceResult afterTheLease() {
@@ -72,7 +72,7 @@ final class WatchdogRuleTest {
   void aBackedLeaseIsAFenceAfterTwoTimeoutsMore() {
     reports(ARMED);
     activate();
-    assertThat(cluster.state().longestLease(A).map(LeaseTerms::withMargin))
+    assertThat(cluster.state().findLongestLease(A).map(LeaseTerms::lengthWithMargin))
         .contains(Duration.ofMillis(19_500));
     assertThat(afterTheLease().choice().orElseThrow().fences())
         .containsExactly(new FencingEvidence.LeaseExpired(new Epoch(1), A, List.of(), true));
@@ -134,8 +134,8 @@ final class WatchdogRuleTest {
     NodeId added = new NodeId("c");
     cluster.withNode("c", new ObservedServer.Absent());
     reports(ARMED);
-    assertThat(cluster.state().isAskedBy(A, added)).isFalse();
+    assertThat(cluster.state().isInFollowerCheckOf(A, added)).isFalse();
     activate();
-    assertThat(cluster.state().isAskedBy(A, added)).isTrue();
+    assertThat(cluster.state().isInFollowerCheckOf(A, added)).isTrue();
   }
 }

@@ -130,12 +130,12 @@ final class ZonePromiseTest {
     ClusterEvents events =
         new ClusterEvents(NoActionReason::name, log::add, ViewBuilder.NOW.minusMillis(60_000));
     ClusterBuilder cluster = cluster("x x y", FALLBACK);
-    events.see(cluster.view(), Optional.empty());
+    events.logChanges(cluster.view(), Optional.empty());
 
-    events.see(settled(lose(cluster, "c", 30_000)).view(), Optional.empty());
+    events.logChanges(settled(lose(cluster, "c", 30_000)).view(), Optional.empty());
     assertThat(log.toString()).contains("other_zone is not in force").doesNotContain("is in force");
 
-    events.see(settled(streams(cluster, "c")).view(), Optional.empty());
+    events.logChanges(settled(streams(cluster, "c")).view(), Optional.empty());
     assertThat(log.toString()).contains("other_zone is in force");
   }
 
@@ -181,7 +181,8 @@ final class ZonePromiseTest {
         .sees("a", aStandby().at("1:100").build())
         .given(v -> v.operationMillis(2000));
 
-    assertThat(NodeAdmission.decide(cluster.view()) instanceof Decision.Commit).isEqualTo(rebuilt);
+    assertThat(NodeProvisioning.decide(cluster.view()) instanceof Decision.Commit)
+        .isEqualTo(rebuilt);
   }
 
   @ParameterizedTest
@@ -258,11 +259,11 @@ final class ZonePromiseTest {
 
   @Test
   void givingItUpMustBeConfirmed() {
-    assertThat(new ConfigurationDiff(configuration(ON), configuration("")).warnings(3))
+    assertThat(new ConfigurationDiff(configuration(ON), configuration("")).listWarnings(3))
         .singleElement()
         .asString()
         .contains("no longer wait for another zone");
-    assertThat(new ConfigurationDiff(configuration(ON), configuration(FALLBACK)).warnings(1))
+    assertThat(new ConfigurationDiff(configuration(ON), configuration(FALLBACK)).listWarnings(1))
         .singleElement()
         .asString()
         .contains("stop waiting");
@@ -271,9 +272,11 @@ final class ZonePromiseTest {
 
   @Test
   void aSwitchoverNeedsOtherZonesForItsTargetButNoPlaceInTheRule() {
-    assertThat(SwitchoverPreflight.firstProblem(cluster("x x y", ON).view(), node("b"))).isEmpty();
-    assertThat(SwitchoverPreflight.firstProblem(cluster("x y", ON).view(), node("b"))).isEmpty();
-    assertThat(SwitchoverPreflight.of(cluster("x y y", ON + " standbys=2").view(), node("b")))
+    assertThat(SwitchoverPreflight.findFirstProblem(cluster("x x y", ON).view(), node("b")))
+        .isEmpty();
+    assertThat(SwitchoverPreflight.findFirstProblem(cluster("x y", ON).view(), node("b")))
+        .isEmpty();
+    assertThat(SwitchoverPreflight.check(cluster("x y y", ON + " standbys=2").view(), node("b")))
         .filteredOn(finding -> !finding.passed())
         .singleElement()
         .asString()
@@ -309,7 +312,8 @@ final class ZonePromiseTest {
   }
 
   private static String obstacle(ClusterBuilder cluster, String keys) {
-    return PolicyChangePreflight.obstacle(cluster.view(), configuration(keys).policy(), Set.of())
+    return PolicyChangePreflight.findObstacle(
+            cluster.view(), configuration(keys).policy(), Set.of())
         .orElse("");
   }
 

@@ -74,7 +74,7 @@ final class ConfigurationEditTest {
   @Test
   void theHistoryShowsNoCommand() {
     var after = after(DEFAULT, "clone.command=secret %d; backup.restore_command=secret %f %p");
-    assertThat(new ConfigurationDiff(DEFAULT, after).summary())
+    assertThat(new ConfigurationDiff(DEFAULT, after).summarize())
         .contains("clone.command")
         .doesNotContain("secret");
   }
@@ -105,7 +105,7 @@ final class ConfigurationEditTest {
     var async = after(after(DEFAULT, "failover.fence=watchdog"), "synchronous.standbys=0");
     assertThat(async.policy().lease().filter(LeaseTerms::needsWatchdog)).isPresent();
     assertThat(after(async, "failover.fence=command").policy().lease()).isEmpty();
-    assertThat(new ConfigurationDiff(async, after(async, "failover.fence=lease")).warnings(2))
+    assertThat(new ConfigurationDiff(async, after(async, "failover.fence=lease")).listWarnings(2))
         .hasSize(1);
   }
 
@@ -132,7 +132,7 @@ final class ConfigurationEditTest {
         valid(
             new ConfigurationEdit(List.of(), List.of("failover", "parameters.A"), false)
                 .applyTo(before, true));
-    assertThat(new ConfigurationDiff(before, after).lines())
+    assertThat(new ConfigurationDiff(before, after).formatLines())
         .containsExactly("- failover.delay: 5s", "+ failover.delay: 1200ms", "- parameters.a: 1");
   }
 
@@ -140,7 +140,8 @@ final class ConfigurationEditTest {
   void aWholeDocumentResetsWhatItOmitsExceptHowTheDatabaseWasMade() {
     var before = after(DEFAULT, "parameters.a=1; initdb.locale=C");
     var after = valid(new ConfigurationEdit(List.of(), List.of(), true).applyTo(before, true));
-    assertThat(new ConfigurationDiff(before, after).lines()).containsExactly("- parameters.a: 1");
+    assertThat(new ConfigurationDiff(before, after).formatLines())
+        .containsExactly("- parameters.a: 1");
   }
 
   @ParameterizedTest
@@ -154,11 +155,11 @@ final class ConfigurationEditTest {
       })
   void onlyTheWayToLessDurabilityHasAWarning(String weaker) {
     var after = after(DEFAULT, weaker);
-    assertThat(new ConfigurationDiff(DEFAULT, after).warnings(2))
+    assertThat(new ConfigurationDiff(DEFAULT, after).listWarnings(2))
         .singleElement()
         .asString()
         .contains("weakens durability");
-    assertThat(new ConfigurationDiff(after, DEFAULT).warnings(2)).isEmpty();
+    assertThat(new ConfigurationDiff(after, DEFAULT).listWarnings(2)).isEmpty();
   }
 
   @Test
@@ -166,12 +167,12 @@ final class ConfigurationEditTest {
     var before = after(DEFAULT, "hba=local a a peer; hba=local b b peer");
     assertThat(
             new ConfigurationDiff(before, after(before, "hba=local b b peer; hba=local a a peer"))
-                .lines())
+                .formatLines())
         .isNotEmpty();
     var shorter = new ConfigurationDiff(before, after(before, "hba=local b b peer"));
-    assertThat(shorter.lines()).containsExactly("- hba: local a a peer");
-    assertThat(shorter.warnings(2)).hasSize(1);
-    assertThat(new ConfigurationDiff(DEFAULT, before).warnings(2))
+    assertThat(shorter.formatLines()).containsExactly("- hba: local a a peer");
+    assertThat(shorter.listWarnings(2)).hasSize(1);
+    assertThat(new ConfigurationDiff(DEFAULT, before).listWarnings(2))
         .as("the default rule ends")
         .hasSize(1);
   }
@@ -185,7 +186,7 @@ final class ConfigurationEditTest {
       })
   void theSummaryHidesWhatMayBeAPassword(String secret) {
     var after = after(DEFAULT, "parameters.work_mem=64MB; " + secret);
-    assertThat(new ConfigurationDiff(DEFAULT, after).summary())
+    assertThat(new ConfigurationDiff(DEFAULT, after).summarize())
         .contains("64MB", "(hidden)")
         .doesNotContain("hunter2");
   }
@@ -200,7 +201,9 @@ final class ConfigurationEditTest {
                 .results()
                 .map(row -> row.group(1) + "=" + Objects.toString(row.group(2), "")))
         .containsExactlyInAnyOrderElementsOf(
-            ConfigurationKeys.names().stream().map(key -> key + "=" + defaults.text(key)).toList());
+            ConfigurationKeys.names().stream()
+                .map(key -> key + "=" + defaults.getText(key))
+                .toList());
   }
 
   private static ConfigurationEdit edit(String assignments) {

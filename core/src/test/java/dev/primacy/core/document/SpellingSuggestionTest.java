@@ -12,7 +12,8 @@ final class SpellingSuggestionTest {
   @CsvSource({"hots, host", "prot, port", "data_dri, data_dir", "colour,", "x,"})
   void findsOnlyWhatIsNear(String written, String meant) {
     assertThat(
-            SpellingSuggestion.closest(written, List.of("data_dir", "host", "port")).orElse(null))
+            SpellingSuggestion.findClosest(written, List.of("data_dir", "host", "port"))
+                .orElse(null))
         .isEqualTo(meant);
   }
 }

@@ -19,26 +19,28 @@ final class DurabilityRuleTest {
 
   @Test
   void asksPostgresByAdmissionInOneOrder() {
-    assertThat(DurabilityRule.any(1, List.of(C, B)).standbyNames())
+    assertThat(DurabilityRule.anyOf(1, List.of(C, B)).formatStandbyNames())
         .isEqualTo("ANY 1 (\"b_2\", \"c_3\")");
-    assertThat(DurabilityRule.any(1, List.of(C, B)))
-        .isEqualTo(DurabilityRule.any(1, List.of(B, C)));
+    assertThat(DurabilityRule.anyOf(1, List.of(C, B)))
+        .isEqualTo(DurabilityRule.anyOf(1, List.of(B, C)));
   }
 
   @Test
   void nobodyToAskIsNotTheSameAsAskingNobody() {
-    assertThat(DurabilityRule.any(1, List.of()).standbyNames()).isEqualTo(DurabilityRule.SENTINEL);
-    assertThat(DurabilityRule.any(1, List.of()).isAsync()).isFalse();
-    assertThat(DurabilityRule.NONE_REQUIRED.standbyNames()).isEmpty();
+    assertThat(DurabilityRule.anyOf(1, List.of()).formatStandbyNames())
+        .isEqualTo(DurabilityRule.SENTINEL);
+    assertThat(DurabilityRule.anyOf(1, List.of()).isAsync()).isFalse();
+    assertThat(DurabilityRule.NONE_REQUIRED.formatStandbyNames()).isEmpty();
     assertThat(DurabilityRule.NONE_REQUIRED.isAsync()).isTrue();
   }
 
   @Test
   void aNodeCountsOnce() {
     SyncStandbyGrant again = new SyncStandbyGrant(B.node(), 9);
-    assertThatIllegalArgumentException().isThrownBy(() -> DurabilityRule.any(1, List.of(B, again)));
-    assertThatIllegalArgumentException().isThrownBy(() -> DurabilityRule.any(-1, List.of(B)));
-    assertThatIllegalArgumentException().isThrownBy(() -> DurabilityRule.any(0, List.of(B)));
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> DurabilityRule.anyOf(1, List.of(B, again)));
+    assertThatIllegalArgumentException().isThrownBy(() -> DurabilityRule.anyOf(-1, List.of(B)));
+    assertThatIllegalArgumentException().isThrownBy(() -> DurabilityRule.anyOf(0, List.of(B)));
     assertThatIllegalArgumentException().isThrownBy(() -> new SyncStandbyGrant(B.node(), 0));
   }
 
@@ -50,15 +52,15 @@ final class DurabilityRuleTest {
         IntStream.rangeClosed(1, syncStandbys)
             .mapToObj(i -> new SyncStandbyGrant(new NodeId("n" + i), i))
             .toList();
-    assertThat(DurabilityRule.any(required, all).candidatesNeeded()).isEqualTo(candidates);
+    assertThat(DurabilityRule.anyOf(required, all).candidatesNeeded()).isEqualTo(candidates);
   }
 
   @Test
   void degradesBySizeOnlyWithASingleStandby() {
-    assertThat(new AsyncFallbackPolicy.BySize().waitWith(1)).isPresent();
-    assertThat(new AsyncFallbackPolicy.BySize().waitWith(2)).isEmpty();
-    assertThat(new AsyncFallbackPolicy.Never().waitWith(1)).isEmpty();
-    assertThat(new AsyncFallbackPolicy.After(Duration.ofSeconds(3)).waitWith(5))
+    assertThat(new AsyncFallbackPolicy.BySize().computeDelayFor(1)).isPresent();
+    assertThat(new AsyncFallbackPolicy.BySize().computeDelayFor(2)).isEmpty();
+    assertThat(new AsyncFallbackPolicy.Never().computeDelayFor(1)).isEmpty();
+    assertThat(new AsyncFallbackPolicy.After(Duration.ofSeconds(3)).computeDelayFor(5))
         .hasValue(Duration.ofSeconds(3));
   }
 }

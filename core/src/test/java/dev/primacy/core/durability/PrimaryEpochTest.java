@@ -10,8 +10,8 @@ import org.junit.jupiter.api.Test;
 
 final class PrimaryEpochTest {
   private final PrimaryEpoch before =
-      primaryEpoch(1, 1, DurabilityRule.any(2, List.of(grant("b", 2), grant("c", 3))));
-  private final DurabilityRule reduced = DurabilityRule.any(1, List.of(grant("b", 5)));
+      primaryEpoch(1, 1, DurabilityRule.anyOf(2, List.of(grant("b", 2), grant("c", 3))));
+  private final DurabilityRule reduced = DurabilityRule.anyOf(1, List.of(grant("b", 5)));
 
   @Test
   void aReinstatedPrimaryMixesItsNewRuleWithItsOldOne() {
@@ -25,7 +25,9 @@ final class PrimaryEpochTest {
   }
 
   private List<String> toProve(PrimaryEpoch next) {
-    return next.rulesToProve(List.of(before, next)).stream().map(r -> r.rule().toString()).toList();
+    return next.listRulesToProve(List.of(before, next)).stream()
+        .map(r -> r.rule().toString())
+        .toList();
   }
 
   private static SyncStandbyGrant grant(String node, long number) {

@@ -38,10 +38,10 @@ final class NodeEventsTest {
 
   private void seesPaused(ObservedServer server) {
     MonoTime now = new MonoTime(0);
-    events.see(
+    events.logReport(
         new AgentReport(
             new NodeId("a"),
-            NodeSettings.at("a"),
+            NodeSettings.forAddress("a"),
             new Incarnation(1, 1),
             MemoryBuilder.aMemory().goal(new Goal.Paused(Goal.Paused.Serving.READS)).build(),
             FactsBuilder.facts(server).build(),

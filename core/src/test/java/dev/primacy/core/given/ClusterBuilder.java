@@ -41,7 +41,7 @@ public final class ClusterBuilder {
   private final ViewBuilder view = new ViewBuilder();
 
   private ClusterBuilder(Policy policy) {
-    state = ClusterState.created(new ClusterId("orders"), policy, 1);
+    state = ClusterState.create(new ClusterId("orders"), policy, 1);
   }
 
   /** Creates a cluster that requires one acknowledgement per commit and has no nodes yet. */
@@ -76,7 +76,7 @@ public final class ClusterBuilder {
       TreeSet<SyncStandbyGrant> all =
           new TreeSet<>(state.primaryEpochs().getLast().newestRule().rule().syncStandbys());
       all.add(grant(name));
-      apply(new ReplicatedCommand.ChangeRule(DurabilityRule.any(state.policy().required(), all)));
+      apply(new ReplicatedCommand.ChangeRule(DurabilityRule.anyOf(state.policy().required(), all)));
       activate();
     } else if (state.isLeased(Texts.node(primary))) {
       // The same rule again shows that the primary has heard of the node.
@@ -89,7 +89,7 @@ public final class ClusterBuilder {
 
   /** Adds a registered node that has no grant and reports this server. */
   public ClusterBuilder withNode(String name, ObservedServer server) {
-    apply(new ReplicatedCommand.Register(Texts.node(name), NodeSettings.at(address(name))));
+    apply(new ReplicatedCommand.Register(Texts.node(name), NodeSettings.forAddress(address(name))));
     observationsByNode.add(name, server);
     return this;
   }
@@ -134,7 +134,7 @@ public final class ClusterBuilder {
     List<NodeId> ids = state.nodes().ids();
     for (int i = 0; i < ids.size(); i++) {
       String zone = each.get(i).replace("-", "");
-      settings(ids.get(i).name(), s -> s.inZone(zone));
+      settings(ids.get(i).name(), s -> s.withZone(zone));
     }
     return this;
   }
@@ -166,7 +166,7 @@ public final class ClusterBuilder {
   /** Logs a durability rule that the primary has not loaded. */
   public ClusterBuilder pendingRule(int required, String names) {
     List<SyncStandbyGrant> named = Texts.words(names).stream().map(this::grant).toList();
-    return apply(new ReplicatedCommand.ChangeRule(DurabilityRule.any(required, named)));
+    return apply(new ReplicatedCommand.ChangeRule(DurabilityRule.anyOf(required, named)));
   }
 
   public ClusterBuilder activate() {

@@ -113,6 +113,6 @@ public final class FactsBuilder {
             .withWatchdog(watchdog)
             .withLimits(limits)
             .withFailoverSlots(failoverSlots);
-    return shutdown.map(facts::with).orElse(facts);
+    return shutdown.map(facts::withShutdown).orElse(facts);
   }
 }

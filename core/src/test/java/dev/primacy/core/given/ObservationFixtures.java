@@ -43,7 +43,8 @@ public final class ObservationFixtures {
   void add(String name, ObservedServer server) {
     drafts.put(
         Texts.node(name),
-        new Draft(NodeSettings.at(ClusterBuilder.address(name)), FactsBuilder.facts(server)));
+        new Draft(
+            NodeSettings.forAddress(ClusterBuilder.address(name)), FactsBuilder.facts(server)));
   }
 
   void settings(String name, NodeSettings settings) {
@@ -114,15 +115,16 @@ public final class ObservationFixtures {
       }
       if (draft.setBack) {
         observations =
-            observations.reporting(promisedMore(report), now.minusMillis(draft.silentMillis));
+            observations.withReport(promisedMore(report), now.minusMillis(draft.silentMillis));
       }
       if (draft.unenrolledMillis > 0) {
-        observations = observations.reporting(report, now.minusMillis(draft.unenrolledMillis));
+        observations = observations.withReport(report, now.minusMillis(draft.unenrolledMillis));
       }
-      observations = observations.reporting(report, now.minusMillis(draft.silentMillis));
+      observations = observations.withReport(report, now.minusMillis(draft.silentMillis));
       for (Map.Entry<NodeId, Answer> asked : draft.asked.entrySet()) {
         observations =
-            observations.askedBy(asked.getKey(), new ProbeResult.Asked(asked.getValue(), now));
+            observations.withPeerAnswer(
+                asked.getKey(), new ProbeResult.Asked(asked.getValue(), now));
       }
       observationsByNode.put(
           id, draft.reconnected ? observations.withConnection(true, false) : observations);

@@ -43,7 +43,7 @@ public final class PrimaryBuilder {
   }
 
   public PrimaryBuilder loaded(LoggedDurabilityRule rule, long barrier) {
-    standbyNames = rule.rule().standbyNames();
+    standbyNames = rule.rule().formatStandbyNames();
     loaded = Optional.of(new ObservedServer.Loaded(rule.number(), new Lsn(barrier)));
     return this;
   }

@@ -14,7 +14,7 @@ import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.HostFences;
-import dev.primacy.core.view.PoolerPause;
+import dev.primacy.core.view.PoolerHold;
 import dev.primacy.core.view.UnacknowledgedWal;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
@@ -31,7 +31,7 @@ public final class ViewBuilder {
 
   public static final MonoTime NOW = new MonoTime(1_000_000_000_000L);
 
-  private PoolerPause poolers = PoolerPause.NO_POOLERS;
+  private PoolerHold poolers = PoolerHold.NO_POOLERS;
 
   private final PrimaryBuilder primary = PrimaryBuilder.aPrimary().marker(1);
   private VerdictWithEvidence judgement = new VerdictWithEvidence(Verdict.HEALTHY, List.of());
@@ -176,7 +176,7 @@ public final class ViewBuilder {
         Safeguards.ALL);
   }
 
-  public ViewBuilder poolers(PoolerPause pause) {
+  public ViewBuilder poolers(PoolerHold pause) {
     poolers = pause;
     return this;
   }

@@ -22,7 +22,7 @@ final class AgentMemoryTest {
   @Test
   void dataWhoseNextTokenWasNeverWrittenStillBelongToTheNode() {
     AgentMemory granted =
-        memory.voidingGrants(9, present, REBUILD_ORDER).withNextToken(present, GRANT);
+        memory.withVoidedGrants(9, present, REBUILD_ORDER).withNextToken(present, GRANT);
     assertThat(granted.owns(memory.token())).isTrue();
     assertThat(granted.owns(GRANT)).isTrue();
     assertThat(granted.owns(REBUILD_ORDER)).isFalse();

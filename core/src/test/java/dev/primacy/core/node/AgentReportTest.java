@@ -45,7 +45,7 @@ final class AgentReportTest {
   private static AgentReport report(long asked, ObservedServer.Standby standby) {
     return new AgentReport(
         new NodeId("b"),
-        NodeSettings.at("b.example:5432"),
+        NodeSettings.forAddress("b.example:5432"),
         new Incarnation(3, 1),
         MemoryBuilder.aMemory().build(),
         FactsBuilder.facts(standby).build(),

@@ -84,7 +84,7 @@ abstract class ContractSteps {
         name + " streams",
         () ->
             primary(primary)
-                .walsender(name)
+                .findWalsender(name)
                 .filter(ObservedServer.Walsender::streaming)
                 .isPresent());
   }

@@ -127,7 +127,7 @@ public abstract class FailoverCandidateContract extends ContractSteps {
     perform("b", new Attach(upstream(), b.number(), Lineage.FIRST));
     world.releaseReplay("b");
     world.await("b shows the row", () -> world.shows("b", commit));
-    load("a", DurabilityRule.any(1, List.of(b)));
+    load("a", DurabilityRule.anyOf(1, List.of(b)));
     acknowledged(world.commit("a", SMALL));
   }
 
@@ -176,10 +176,10 @@ public abstract class FailoverCandidateContract extends ContractSteps {
   void applyDelayIsSuspendedOnlyWhileTheGoalSaysSo() {
     Commit first = acknowledgedBy(Hold.DELAYED);
 
-    server("b").noteGoal(new Goal.CatchUp(Optional.empty()));
+    server("b").setGoal(new Goal.CatchUp(Optional.empty()));
     world.await("b shows the row", () -> standby("b").delayed() && world.shows("b", first));
 
-    server("b").noteGoal(new Goal.Detached());
+    server("b").setGoal(new Goal.Detached());
     assertThat(standby("b").delayed()).isTrue();
     world.pass(LONG);
     Commit second = acknowledged(world.commit("a", SMALL));
@@ -255,13 +255,13 @@ public abstract class FailoverCandidateContract extends ContractSteps {
   private Commit acknowledgedBy(Hold hold) {
     b = attach("b", "a");
     world.holdReplay(hold, "b", "a");
-    load("a", DurabilityRule.any(1, List.of(b)));
+    load("a", DurabilityRule.anyOf(1, List.of(b)));
     return acknowledged(world.commit("a", SMALL));
   }
 
   /** The position up to which {@code b} has told the primary that it holds WAL. */
   private Lsn claimed() {
-    return primary("a").walsender(b.applicationName()).orElseThrow().flushed();
+    return primary("a").findWalsender(b.applicationName()).orElseThrow().flushed();
   }
 
   private ObservedServer.Upstream upstream() {
@@ -269,6 +269,6 @@ public abstract class FailoverCandidateContract extends ContractSteps {
   }
 
   private DurabilityRule aloneWithC() {
-    return DurabilityRule.any(1, List.of(new SyncStandbyGrant(new NodeId("c"), number())));
+    return DurabilityRule.anyOf(1, List.of(new SyncStandbyGrant(new NodeId("c"), number())));
   }
 }

@@ -34,7 +34,7 @@ final class GenerationPromiseTest {
   @Test
   void goesOnAsBeforeAndObeysNobodyOlder() {
     SteppedAgent agent =
-        agent(remembering(beStandby("1:100"))).ordered(Order.generationPromise(SECOND));
+        agent(remembering(beStandby("1:100"))).ordered(Order.forGenerationPromise(SECOND));
     assertThat(agent.step(ATTACHED)).isEqualTo("remembers BeStandby");
     assertThat(agent.memory().accepted()).isEqualTo(new OrderStamp(SECOND, Epoch.NONE, 0, 30));
     assertThat(agent.step(ATTACHED)).isEqualTo("rests: AS_ORDERED");
@@ -50,23 +50,25 @@ final class GenerationPromiseTest {
   @Test
   void obeysTheNewManagersWhateverTheirEpoch() {
     SteppedAgent agent =
-        agent(remembering(beStandby("1:100"))).ordered(Order.generationPromise(SECOND));
+        agent(remembering(beStandby("1:100"))).ordered(Order.forGenerationPromise(SECOND));
     agent.step(ATTACHED);
-    agent.ordered(later(1, SECOND.numberOf(3), new Goal.Detached()));
+    agent.ordered(later(1, SECOND.toGlobalIndex(3), new Goal.Detached()));
     assertThat(agent.step(ATTACHED)).isEqualTo("remembers Detached");
   }
 
   @Test
   void aPromiseIsGivenOnce() {
     SteppedAgent agent =
-        agent(remembering(beStandby("1:100"))).ordered(Order.generationPromise(SECOND));
+        agent(remembering(beStandby("1:100"))).ordered(Order.forGenerationPromise(SECOND));
     agent.step(ATTACHED);
-    assertThat(agent.ordered(Order.generationPromise(SECOND)).step(ATTACHED))
+    assertThat(agent.ordered(Order.forGenerationPromise(SECOND)).step(ATTACHED))
         .isEqualTo("rests: AS_ORDERED");
     assertThat(
-            agent.ordered(Order.generationPromise(RecoveryGeneration.FIRST.next(4))).step(ATTACHED))
+            agent
+                .ordered(Order.forGenerationPromise(RecoveryGeneration.FIRST.next(4)))
+                .step(ATTACHED))
         .isEqualTo("rests: AS_ORDERED");
-    assertThat(agent.ordered(Order.generationPromise(SECOND.next(0))).step(ATTACHED))
+    assertThat(agent.ordered(Order.forGenerationPromise(SECOND.next(0))).step(ATTACHED))
         .isEqualTo("remembers BeStandby");
   }
 
@@ -75,15 +77,16 @@ final class GenerationPromiseTest {
   void interruptsNothing() {
     SteppedAgent agent = agent(remembering(new Goal.Rebuild(31, "b", 7, true)));
     LocalEffect copy = new LocalEffect.Clone("b", 31);
-    assertThat(agent.ordered(Order.generationPromise(SECOND)).outdates(copy)).isFalse();
-    assertThat(agent.ordered(later(3, SECOND.numberOf(3), new Goal.Detached())).outdates(copy))
+    assertThat(agent.ordered(Order.forGenerationPromise(SECOND)).outdates(copy)).isFalse();
+    assertThat(agent.ordered(later(3, SECOND.toGlobalIndex(3), new Goal.Detached())).outdates(copy))
         .isTrue();
   }
 
   @Test
   void anUnenrolledAgentPromisesNothing() {
     LocalFacts absent = facts(new ObservedServer.Absent()).build();
-    assertThat(agent(aMemory().unenrolled()).ordered(Order.generationPromise(SECOND)).step(absent))
+    assertThat(
+            agent(aMemory().unenrolled()).ordered(Order.forGenerationPromise(SECOND)).step(absent))
         .isEqualTo("rests: NOT_ENROLLED");
   }
 
@@ -91,9 +94,11 @@ final class GenerationPromiseTest {
   void keepsTheRecordThatAnOrderFollowsFrom() {
     SteppedAgent agent = agent(remembering(beStandby("1:100")));
     RecordCopy record = new RecordCopy("what the managers know");
-    agent.ordered(later(2, SECOND.numberOf(3), new Goal.Detached()).with(record)).step(ATTACHED);
+    agent
+        .ordered(later(2, SECOND.toGlobalIndex(3), new Goal.Detached()).withRecordCopy(record))
+        .step(ATTACHED);
     assertThat(agent.memory().record()).isEqualTo(record);
-    agent.ordered(Order.generationPromise(SECOND.next(0))).step(ATTACHED);
+    agent.ordered(Order.forGenerationPromise(SECOND.next(0))).step(ATTACHED);
     assertThat(agent.memory().record()).as("a promise brings none").isEqualTo(record);
   }
 }

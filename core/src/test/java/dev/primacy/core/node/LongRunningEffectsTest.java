@@ -78,7 +78,7 @@ final class LongRunningEffectsTest {
     NodeController controller =
         new NodeController(
             Texts.node("a"),
-            NodeSettings.at("a"),
+            NodeSettings.forAddress("a"),
             SteppedAgent.remembering(LEAD).build(),
             Optional.empty(),
             3);

@@ -105,7 +105,7 @@ final class NodeControllerTest {
     SteppedAgent agent = agent(remembering(beStandby("1:100"))).ordered(3, 5, 31, DETACHED);
     LocalFacts attached = facts(aStandby().streamingFrom("b:5432", "a_7").build()).build();
     assertThat(agent.step(attached)).isEqualTo("remembers Detached");
-    assertThat(agent.report(attached).promised()).isEqualTo(new Epoch(3));
+    assertThat(agent.report(attached).promisedEpoch()).isEqualTo(new Epoch(3));
     assertThat(agent.step(attached)).isEqualTo("detaches it");
   }
 

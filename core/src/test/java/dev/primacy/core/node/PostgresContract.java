@@ -51,7 +51,7 @@ public abstract class PostgresContract extends ContractSteps {
     SyncStandbyGrant b = attach("b", "a");
     Commit commit = acknowledged(world.commit("a", SMALL));
     world.await("b shows the row", () -> world.shows("b", commit));
-    assertThat(primary("a").walsender(b.applicationName())).isPresent();
+    assertThat(primary("a").findWalsender(b.applicationName())).isPresent();
     assertThat(facts("b").token()).hasValue(b.number());
     assertThat(standby("b").upstream())
         .hasValue(new ObservedServer.Upstream(world.address("a"), b.applicationName()));
@@ -60,9 +60,9 @@ public abstract class PostgresContract extends ContractSteps {
   @Test
   void loadedRuleWaitsForTheStandbysItNames() {
     SyncStandbyGrant b = attach("b", "a");
-    load("a", DurabilityRule.any(1, List.of(b)));
+    load("a", DurabilityRule.anyOf(1, List.of(b)));
     acknowledged(world.commit("a", SMALL));
-    load("a", DurabilityRule.any(1, List.of(new SyncStandbyGrant(new NodeId("c"), number()))));
+    load("a", DurabilityRule.anyOf(1, List.of(new SyncStandbyGrant(new NodeId("c"), number()))));
     neverAcknowledged(world.commit("a", SMALL));
   }
 
@@ -70,19 +70,19 @@ public abstract class PostgresContract extends ContractSteps {
   void loadedRuleAsksAsManyAsItSays() {
     SyncStandbyGrant b = attach("b", "a");
     SyncStandbyGrant c = attach("c", "a");
-    load("a", DurabilityRule.any(1, List.of(b, c)));
+    load("a", DurabilityRule.anyOf(1, List.of(b, c)));
     perform("c", new Detach());
     acknowledged(world.commit("a", SMALL));
-    load("a", DurabilityRule.any(2, List.of(b, c)));
+    load("a", DurabilityRule.anyOf(2, List.of(b, c)));
     neverAcknowledged(world.commit("a", SMALL));
   }
 
   @Test
   void weakerRuleReleasesWhoeverWaits() {
     SyncStandbyGrant b = attach("b", "a");
-    load("a", DurabilityRule.any(1, List.of(new SyncStandbyGrant(new NodeId("c"), number()))));
+    load("a", DurabilityRule.anyOf(1, List.of(new SyncStandbyGrant(new NodeId("c"), number()))));
     Commit waiting = neverAcknowledged(world.commit("a", SMALL));
-    load("a", DurabilityRule.any(1, List.of(b)));
+    load("a", DurabilityRule.anyOf(1, List.of(b)));
     acknowledged(waiting);
   }
 
@@ -91,7 +91,7 @@ public abstract class PostgresContract extends ContractSteps {
     SyncStandbyGrant b = attach("b", "a");
     Commit before = acknowledged(world.commit("a", SMALL));
     Lsn written = primary("a").flushed();
-    long number = load("a", DurabilityRule.any(1, List.of(b)));
+    long number = load("a", DurabilityRule.anyOf(1, List.of(b)));
     ObservedServer.Loaded loaded = primary("a").loaded().orElseThrow();
     assertThat(loaded.rule()).isEqualTo(number);
     assertThat(loaded.barrier()).isGreaterThanOrEqualTo(written);
@@ -121,7 +121,7 @@ public abstract class PostgresContract extends ContractSteps {
   @Test
   void detachedStandbyAcknowledgesNothingMore() {
     SyncStandbyGrant b = attach("b", "a");
-    load("a", DurabilityRule.any(1, List.of(b)));
+    load("a", DurabilityRule.anyOf(1, List.of(b)));
     detach("b");
     neverAcknowledged(world.commit("a", SMALL));
   }
@@ -129,7 +129,7 @@ public abstract class PostgresContract extends ContractSteps {
   @Test
   void acknowledgementMayComeLateFromWhatIsOnItsWay() {
     SyncStandbyGrant b = attach("b", "a");
-    load("a", DurabilityRule.any(1, List.of(b)));
+    load("a", DurabilityRule.anyOf(1, List.of(b)));
     world.freeze("b");
     Commit late = world.commit("a", SMALL);
     world.awaitSent("a", "b");
@@ -149,13 +149,13 @@ public abstract class PostgresContract extends ContractSteps {
     world.crash("a");
     ObservedServer.Standby before = detach("b");
     DurabilityRule rule =
-        DurabilityRule.any(1, List.of(new SyncStandbyGrant(new NodeId("c"), number())));
+        DurabilityRule.anyOf(1, List.of(new SyncStandbyGrant(new NodeId("c"), number())));
     perform("b", new Promote(new Timeline(7, 4712), number(), rule));
     ObservedServer.Primary promoted = primary("b");
     assertThat(promoted.lineage().current()).isEqualTo(new Timeline(7, 4712));
     assertThat(promoted.lineage().contains(before.end())).isTrue();
     assertThat(promoted.lineage().branches()).hasSize(1);
-    assertThat(promoted.standbyNames()).isEqualTo(rule.standbyNames());
+    assertThat(promoted.standbyNames()).isEqualTo(rule.formatStandbyNames());
     assertThat(promoted.loaded()).isPresent();
     neverAcknowledged(world.commit("b", SMALL));
   }
@@ -206,7 +206,7 @@ public abstract class PostgresContract extends ContractSteps {
     world.await("b holds what c holds", () -> !standby("b").end().isBefore(end));
     world.crash("a");
     SyncStandbyGrant c = new SyncStandbyGrant(new NodeId("c"), number());
-    promote("b", new Timeline(4, 4713), DurabilityRule.any(1, List.of(c)));
+    promote("b", new Timeline(4, 4713), DurabilityRule.anyOf(1, List.of(c)));
     attach(c, "b");
     Commit commit = acknowledged(world.commit("b", SMALL));
     world.await("c shows the row", () -> world.shows("c", commit));
@@ -220,7 +220,7 @@ public abstract class PostgresContract extends ContractSteps {
     world.crash("a");
     detach("b");
     DurabilityRule rule =
-        DurabilityRule.any(1, List.of(new SyncStandbyGrant(new NodeId("c"), number())));
+        DurabilityRule.anyOf(1, List.of(new SyncStandbyGrant(new NodeId("c"), number())));
     assertThat(server("b").perform(new Promote(Timeline.FIRST, number(), rule))).isFalse();
     assertThat(facts("b").server()).isInstanceOf(ObservedServer.Standby.class);
     assertThat(facts("b").trouble()).isPresent();
@@ -229,7 +229,8 @@ public abstract class PostgresContract extends ContractSteps {
   @Test
   void attachedStandbyIsNotPromoted() {
     attach("b", "a");
-    assertThat(server("b").perform(new Promote(SECOND, number(), DurabilityRule.any(1, List.of()))))
+    assertThat(
+            server("b").perform(new Promote(SECOND, number(), DurabilityRule.anyOf(1, List.of()))))
         .isFalse();
     assertThat(standby("b").receiving()).isTrue();
   }
@@ -258,13 +259,13 @@ public abstract class PostgresContract extends ContractSteps {
   @Test
   void followerWithMoreWalAcknowledgesWhatItNeverReceives() {
     SyncStandbyGrant b = attach("b", "a");
-    load("a", DurabilityRule.any(1, List.of(b)));
+    load("a", DurabilityRule.anyOf(1, List.of(b)));
     acknowledged(world.commit("a", SMALL));
     detach("b");
     neverAcknowledged(world.commit("a", LARGE));
     world.crash("a");
     SyncStandbyGrant a = new SyncStandbyGrant(new NodeId("a"), number());
-    promote("b", SECOND, DurabilityRule.any(1, List.of(a)));
+    promote("b", SECOND, DurabilityRule.anyOf(1, List.of(a)));
     perform("a", new StartDetached());
     world.await("a has replayed what it has", () -> standby("a").settled());
     var more = standby("a").end();
@@ -277,7 +278,7 @@ public abstract class PostgresContract extends ContractSteps {
             1,
             Lineage.FIRST));
     Commit lost = acknowledged(world.commit("b", SMALL));
-    ObservedServer.Walsender liar = primary("b").walsender(a.applicationName()).orElseThrow();
+    ObservedServer.Walsender liar = primary("b").findWalsender(a.applicationName()).orElseThrow();
     assertThat(liar.flushed()).isGreaterThan(primary("b").flushed());
     world.pass(LONG);
     assertThat(world.shows("a", lost)).isFalse();
@@ -291,7 +292,7 @@ public abstract class PostgresContract extends ContractSteps {
     acknowledged(world.commit("a", SMALL));
     world.crash("a");
     SyncStandbyGrant a = new SyncStandbyGrant(new NodeId("a"), number());
-    promote("b", SECOND, DurabilityRule.any(1, List.of(a)));
+    promote("b", SECOND, DurabilityRule.anyOf(1, List.of(a)));
     perform("a", new StartDetached());
     world.await("a has replayed what it has", () -> standby("a").settled());
     assertThat(primary("b").lineage().contains(standby("a").end())).isFalse();
@@ -315,11 +316,11 @@ public abstract class PostgresContract extends ContractSteps {
   void markerIsAcknowledgedThroughTheLoadedRule() {
     SyncStandbyGrant b = attach("b", "a");
     Epoch first = new Epoch(1);
-    load("a", DurabilityRule.any(1, List.of(new SyncStandbyGrant(new NodeId("c"), number()))));
+    load("a", DurabilityRule.anyOf(1, List.of(new SyncStandbyGrant(new NodeId("c"), number()))));
     perform("a", new WriteMarker(first, new NodeId("a"), 17));
     world.pass(LONG);
     assertThat(primary("a").marker()).isEqualTo(Epoch.NONE);
-    load("a", DurabilityRule.any(1, List.of(b)));
+    load("a", DurabilityRule.anyOf(1, List.of(b)));
     world.await("the marker is acknowledged", () -> primary("a").marker().equals(first));
     world.await("b has replayed the marker", () -> standby("b").marker().equals(first));
   }
@@ -342,7 +343,7 @@ public abstract class PostgresContract extends ContractSteps {
   @Test
   void anyEffectAgainChangesNothing() {
     SyncStandbyGrant b = attach("b", "a");
-    DurabilityRule rule = DurabilityRule.any(1, List.of(b));
+    DurabilityRule rule = DurabilityRule.anyOf(1, List.of(b));
     again(
         "b",
         new Attach(
@@ -354,7 +355,7 @@ public abstract class PostgresContract extends ContractSteps {
     world.await("the marker is acknowledged", () -> primary("a").marker().number() == 1);
     again("b", new Detach());
     again("a", new Stop());
-    again("b", new Promote(SECOND, number(), DurabilityRule.any(1, List.of())));
+    again("b", new Promote(SECOND, number(), DurabilityRule.anyOf(1, List.of())));
     again("a", new StartDetached());
     again("c", new Stop());
     again("c", new Clone(world.address("b"), number()));

@@ -46,9 +46,9 @@ final class RetriesTest {
       failAndWait(CLONE);
     }
     assertThat(said(CLONE)).isEqualTo("Clone: nobody answers");
-    retries.note(CLONE, false, now);
+    retries.recordAttempt(CLONE, false, now);
     pass(Duration.ofDays(30));
-    assertThat(retries.holdsBack(CLONE, now)).isTrue();
+    assertThat(retries.mustWait(CLONE, now)).isTrue();
     assertThat(said(CLONE))
         .isEqualTo(
             "the agent gave up after 20 attempts; remove the cause, then restart the agent; "
@@ -59,20 +59,20 @@ final class RetriesTest {
   @Test
   void triesAgainUnderAnotherOrderAndFromAnotherSource() {
     for (int attempt = 0; attempt < Retries.MAX_CLONE_ATTEMPTS; attempt++) {
-      retries.note(CLONE, false, now);
+      retries.recordAttempt(CLONE, false, now);
     }
     retries.resetBackoff();
-    assertThat(retries.holdsBack(CLONE, now)).as("the same order once more").isTrue();
-    assertThat(retries.holdsBack(new LocalEffect.Clone("b:5432", 51), now)).isFalse();
-    assertThat(retries.holdsBack(new LocalEffect.Clone("c:5432", 50), now)).isFalse();
-    assertThat(new Retries().holdsBack(CLONE, now)).as("another process").isFalse();
+    assertThat(retries.mustWait(CLONE, now)).as("the same order once more").isTrue();
+    assertThat(retries.mustWait(new LocalEffect.Clone("b:5432", 51), now)).isFalse();
+    assertThat(retries.mustWait(new LocalEffect.Clone("c:5432", 50), now)).isFalse();
+    assertThat(new Retries().mustWait(CLONE, now)).as("another process").isFalse();
   }
 
   @Test
   void goesStraightFromARewindThatFailedToAClone() {
-    retries.note(new LocalEffect.Rewind("b:5432", 50), false, now);
+    retries.recordAttempt(new LocalEffect.Rewind("b:5432", 50), false, now);
     pass(Duration.ofMillis(20));
-    assertThat(retries.holdsBack(CLONE, now)).isFalse();
+    assertThat(retries.mustWait(CLONE, now)).isFalse();
   }
 
   @Test
@@ -86,10 +86,10 @@ final class RetriesTest {
 
   @Test
   void anOrderEndsThePauseOfOtherEffects() {
-    retries.note(DETACH, false, now);
-    assertThat(retries.holdsBack(DETACH, now)).isTrue();
+    retries.recordAttempt(DETACH, false, now);
+    assertThat(retries.mustWait(DETACH, now)).isTrue();
     retries.resetBackoff();
-    assertThat(retries.holdsBack(DETACH, now)).isFalse();
+    assertThat(retries.mustWait(DETACH, now)).isFalse();
   }
 
   /**
@@ -98,17 +98,17 @@ final class RetriesTest {
    */
   @Test
   void neverHoldsAStopBack() {
-    retries.note(DETACH, false, now);
-    retries.note(STOP, false, now);
-    assertThat(retries.holdsBack(STOP, now)).isFalse();
+    retries.recordAttempt(DETACH, false, now);
+    retries.recordAttempt(STOP, false, now);
+    assertThat(retries.mustWait(STOP, now)).isFalse();
   }
 
   /** Lets an attempt fail, and returns the time until the next one. */
   private Duration failAndWait(LocalEffect effect) {
-    retries.note(effect, false, now);
+    retries.recordAttempt(effect, false, now);
     Duration waited = Duration.ZERO;
     Duration step = Duration.ofMillis(20);
-    while (retries.holdsBack(effect, now)) {
+    while (retries.mustWait(effect, now)) {
       pass(step);
       waited = waited.plus(step);
     }
@@ -121,7 +121,7 @@ final class RetriesTest {
 
   private String said(LocalEffect next) {
     return retries
-        .withCloneFailure(new NodeControllerResult.Do(next), FACTS)
+        .addCloneFailure(new NodeControllerResult.Do(next), FACTS)
         .trouble()
         .orElseThrow();
   }

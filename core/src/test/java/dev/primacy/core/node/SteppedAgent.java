@@ -32,7 +32,7 @@ public final class SteppedAgent {
   public static final LoggedDurabilityRule RULE =
       new LoggedDurabilityRule(
           40,
-          DurabilityRule.any(1, List.of(new SyncStandbyGrant(Texts.node("c"), 8))),
+          DurabilityRule.anyOf(1, List.of(new SyncStandbyGrant(Texts.node("c"), 8))),
           Stage.ACTIVE,
           Optional.empty());
 
@@ -82,7 +82,7 @@ public final class SteppedAgent {
   private NodeController controller(AgentMemory memory, Optional<Lease> lease, long incarnation) {
     return new NodeController(
         Texts.node("a"),
-        NodeSettings.at("a:5432"),
+        NodeSettings.forAddress("a:5432"),
         memory,
         lease,
         incarnation,
@@ -119,7 +119,7 @@ public final class SteppedAgent {
   }
 
   SteppedAgent hearsManager() {
-    controller.managerHeard();
+    controller.onManagerHeard();
     return this;
   }
 
@@ -178,9 +178,9 @@ public final class SteppedAgent {
   /** Runs one step. A changed memory is saved at once, but effects are not carried out. */
   public String step(LocalFacts facts) {
     AgentMemory before = controller.memory();
-    NodeControllerResult step = controller.next(facts, now);
+    NodeControllerResult step = controller.decideNextStep(facts, now);
     if (step instanceof NodeControllerResult.Remember(var memory)) {
-      controller.remembered(memory);
+      controller.onMemorySaved(memory);
     }
     return say(step, before);
   }
@@ -191,16 +191,16 @@ public final class SteppedAgent {
 
   /** Runs one step like {@link #step}, and tells the agent that its effect was attempted. */
   String stepAndPerform(LocalFacts facts) {
-    NodeControllerResult step = controller.next(facts, now);
+    NodeControllerResult step = controller.decideNextStep(facts, now);
     if (step instanceof NodeControllerResult.Do(var effect)) {
-      controller.performed(effect, facts);
+      controller.onEffectPerformed(effect, facts);
     }
     return say(step, controller.memory());
   }
 
   /** Returns the next step itself, without saving or doing anything. */
   NodeControllerResult next(LocalFacts facts) {
-    return controller.next(facts, now);
+    return controller.decideNextStep(facts, now);
   }
 
   AgentMemory memory() {
@@ -208,7 +208,7 @@ public final class SteppedAgent {
   }
 
   AgentReport report(LocalFacts facts) {
-    return controller.report(facts, now);
+    return controller.buildReport(facts, now);
   }
 
   private static String say(NodeControllerResult step, AgentMemory before) {

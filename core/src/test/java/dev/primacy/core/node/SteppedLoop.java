@@ -38,7 +38,7 @@ final class SteppedLoop {
     NodeController controller =
         new NodeController(
             Texts.node("a"),
-            NodeSettings.at("a:5432"),
+            NodeSettings.forAddress("a:5432"),
             memory,
             Optional.empty(),
             INCARNATION,
@@ -111,13 +111,13 @@ final class SteppedLoop {
   }
 
   private SteppedLoop take(AgentEvent event) {
-    loop.on(event, now).forEach(this::write);
+    loop.handle(event, now).forEach(this::write);
     return slow ? this : answerLooks();
   }
 
   private SteppedLoop answerLooks() {
     while (!looks.isEmpty()) {
-      loop.on(looks.remove(), now).forEach(this::write);
+      loop.handle(looks.remove(), now).forEach(this::write);
     }
     return this;
   }
@@ -134,7 +134,7 @@ final class SteppedLoop {
       case AgentAction.GiveUp _ -> diary.add("gives up");
       case AgentAction.Publish(var report) -> {
         reportedAt = report.asked();
-        diary.add("says " + report.promised() + " " + word(report.server()));
+        diary.add("says " + report.promisedEpoch() + " " + word(report.server()));
       }
       case AgentAction.AskNodes _ -> diary.add("asks the nodes");
       case AgentAction.KeepLease(var lease) -> diary.add(lease.isPresent() ? "leased" : "unleased");

@@ -283,7 +283,7 @@ final class FailureDetectorTest {
     for (String probe : Texts.words(probes)) {
       List<String> parts = List.of(probe.split(":", -1));
       suspect =
-          suspect.probed(
+          suspect.withProbe(
               new ProbeResult(
                   new ManagerId(parts.get(0)),
                   ProbeResult.Answer.valueOf(parts.get(1).toUpperCase(Locale.ROOT)),
@@ -306,7 +306,7 @@ final class FailureDetectorTest {
               .build();
       observationsByNode.put(
           id,
-          NodeObservations.NOTHING.reporting(
+          NodeObservations.NOTHING.withReport(
               report(id, server, MemoryBuilder.aMemory()), ago(100)));
     }
     return observationsByNode;
@@ -316,7 +316,7 @@ final class FailureDetectorTest {
   private static NodeObservations asked(NodeObservations suspect, String text) {
     List<String> parts = List.of(text.split("[=:]", -1));
     ProbeResult.Answer answer = ProbeResult.Answer.valueOf(parts.get(1).toUpperCase(Locale.ROOT));
-    return suspect.askedBy(
+    return suspect.withPeerAnswer(
         new NodeId(parts.get(0)), new ProbeResult.Asked(answer, ago(Long.parseLong(parts.get(2)))));
   }
 
@@ -336,11 +336,11 @@ final class FailureDetectorTest {
       case "forgetful" -> heard(aPrimary().build(), memory.highestVoidGrant(OWN_ADMISSION), 50);
       case "setback" ->
           heard(aPrimary().build(), memory, 60)
-              .reporting(report(SUSPECT, aPrimary().build(), memory.accepted(1, 1, 4)), ago(50));
+              .withReport(report(SUSPECT, aPrimary().build(), memory.accepted(1, 1, 4)), ago(50));
       case "twice" ->
           NodeObservations.NOTHING
               .withConnection(true, true)
-              .reporting(report(SUSPECT, aPrimary().build(), memory), ago(50));
+              .withReport(report(SUSPECT, aPrimary().build(), memory), ago(50));
       case "silent" -> heard(aPrimary().build(), memory, 5000);
       case "never" -> NodeObservations.NOTHING;
       default -> throw new IllegalArgumentException(agent);

@@ -33,7 +33,7 @@ final class NodeObservationsTest {
           """)
   void silenceHasALimit(String why, long millis, boolean fresh) {
     NodeObservations observations = heard(aPrimary().build(), MemoryBuilder.aMemory(), millis);
-    assertThat(observations.fresh(NOW, Times.DEFAULT.silent()).isPresent())
+    assertThat(observations.findFreshReport(NOW, Times.DEFAULT.silent()).isPresent())
         .as(why)
         .isEqualTo(fresh);
   }
@@ -43,10 +43,10 @@ final class NodeObservationsTest {
     NodeObservations observations = heard(aPrimary().build(), MemoryBuilder.aMemory(), 0);
     for (boolean stands : new boolean[] {true, false}) {
       NodeObservations later = observations.withConnection(stands, false);
-      assertThat(later.fresh(NOW, Times.DEFAULT.silent())).isEmpty();
+      assertThat(later.findFreshReport(NOW, Times.DEFAULT.silent())).isEmpty();
       NodeObservations again =
-          later.reporting(report(SUSPECT, aPrimary().build(), MemoryBuilder.aMemory()), NOW);
-      assertThat(again.fresh(NOW, Times.DEFAULT.silent())).isPresent();
+          later.withReport(report(SUSPECT, aPrimary().build(), MemoryBuilder.aMemory()), NOW);
+      assertThat(again.findFreshReport(NOW, Times.DEFAULT.silent())).isPresent();
     }
   }
 
@@ -55,13 +55,13 @@ final class NodeObservationsTest {
     MemoryBuilder memory = MemoryBuilder.aMemory().accepted(1, 1, 5);
     NodeObservations restored =
         heard(aPrimary().build(), memory, 60)
-            .reporting(report(SUSPECT, aPrimary().build(), memory.accepted(1, 1, 4)), ago(50));
+            .withReport(report(SUSPECT, aPrimary().build(), memory.accepted(1, 1, 4)), ago(50));
     assertThat(restored.isRestored()).isTrue();
     NodeObservations obeying =
-        restored.reporting(report(SUSPECT, aPrimary().build(), memory.accepted(1, 1, 9)), NOW);
+        restored.withReport(report(SUSPECT, aPrimary().build(), memory.accepted(1, 1, 9)), NOW);
     assertThat(obeying.isRestored()).isTrue();
     NodeObservations reenrolled =
-        obeying.reporting(report(SUSPECT, aPrimary().build(), memory.enrolmentIndex(9)), NOW);
+        obeying.withReport(report(SUSPECT, aPrimary().build(), memory.enrolmentIndex(9)), NOW);
     assertThat(reenrolled.isRestored()).isFalse();
   }
 
@@ -82,7 +82,7 @@ final class NodeObservationsTest {
     StandbyBuilder now = aStandby().at(end);
     NodeObservations observations =
         heard(aStandby().at("1:100").build(), MemoryBuilder.aMemory(), 60)
-            .reporting(
+            .withReport(
                 report(
                     SUSPECT,
                     (settled ? now : now.unsettled()).build(),
@@ -96,7 +96,7 @@ final class NodeObservationsTest {
     MemoryBuilder memory = MemoryBuilder.aMemory().goal(new Goal.Bootstrap(1));
     NodeObservations again =
         heard(aPrimary().at("1:100").build(), memory, 60)
-            .reporting(report(SUSPECT, aPrimary().at("1:60").build(), memory), NOW);
+            .withReport(report(SUSPECT, aPrimary().at("1:60").build(), memory), NOW);
     assertThat(again.isRestored()).isFalse();
   }
 

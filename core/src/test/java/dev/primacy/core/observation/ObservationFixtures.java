@@ -16,14 +16,14 @@ final class ObservationFixtures {
 
   /** The observations of node a, whose only report arrived {@code millisAgo} milliseconds ago. */
   static NodeObservations heard(ObservedServer server, MemoryBuilder memory, long millisAgo) {
-    return NodeObservations.NOTHING.reporting(
+    return NodeObservations.NOTHING.withReport(
         report(new NodeId("a"), server, memory), ViewBuilder.NOW.minusMillis(millisAgo));
   }
 
   static AgentReport report(NodeId id, ObservedServer server, MemoryBuilder memory) {
     return new AgentReport(
         id,
-        NodeSettings.at(id + ":5432"),
+        NodeSettings.forAddress(id + ":5432"),
         new Incarnation(1, 1),
         memory.build(),
         FactsBuilder.facts(server).build(),

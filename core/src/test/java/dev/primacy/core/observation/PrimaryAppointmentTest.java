@@ -53,13 +53,13 @@ final class PrimaryAppointmentTest {
     AgentReport report =
         new AgentReport(
             NODE,
-            NodeSettings.at("a.example:5432"),
+            NodeSettings.forAddress("a.example:5432"),
             new Incarnation(1, 1),
             MemoryBuilder.aMemory().build(),
             FactsBuilder.facts(server).build(),
             ViewBuilder.NOW);
     SortedMap<NodeId, NodeObservations> observationsByNode = new TreeMap<>();
-    observationsByNode.put(NODE, NodeObservations.NOTHING.reporting(report, ViewBuilder.NOW));
+    observationsByNode.put(NODE, NodeObservations.NOTHING.withReport(report, ViewBuilder.NOW));
     return observationsByNode;
   }
 

@@ -59,7 +59,8 @@ final class RecoveredClusterTest {
     assertThat(after.lastGrant()).isGreaterThan(record.lastGrant() + 100);
     ReplicatedCommand rule =
         new ReplicatedCommand.ChangeRule(
-            DurabilityRule.any(1, List.of(record.nodes().grantOf(Texts.node("b")).orElseThrow())));
+            DurabilityRule.anyOf(
+                1, List.of(record.nodes().grantOf(Texts.node("b")).orElseThrow())));
     ClusterState next =
         states
             .apply(new Entry(new InCluster(record.id(), after.revision(), rule), 0), 10)
@@ -92,7 +93,7 @@ final class RecoveredClusterTest {
     assertThat(after.primaryEpochs()).isEqualTo(record.primaryEpochs());
     assertThat(after.nodes().byId().values()).allMatch(node -> node.grant().isEmpty());
     assertThat(after.history().getLast().problem())
-        .contains(OperationProblem.managersLost(List.of(Texts.node("a"))));
+        .contains(OperationProblem.forLostManagers(List.of(Texts.node("a"))));
   }
 
   @Test
@@ -101,7 +102,7 @@ final class RecoveredClusterTest {
     assertThat(isVoid(after, "a")).isTrue();
     assertThat(isVoid(after, "b")).isFalse();
     ReplicatedCommand again =
-        new ReplicatedCommand.Register(Texts.node("a"), NodeSettings.at("a:5432"), false);
+        new ReplicatedCommand.Register(Texts.node("a"), NodeSettings.forAddress("a:5432"), false);
     ClusterState reenrolled = after.apply(again, after.revision(), after.revision() + 1, 0);
     assertThat(isVoid(reenrolled, "a")).as("also when its agent lost its memory").isTrue();
   }
@@ -129,9 +130,10 @@ final class RecoveredClusterTest {
 
   @Test
   void numbersOfAGenerationAreAboveAllEarlierOnes() {
-    assertThat(RecoveryGeneration.FIRST.numberOf(17)).isEqualTo(17);
-    assertThat(SECOND.numberOf(0)).isGreaterThan(RecoveryGeneration.FIRST.numberOf(1L << 39));
-    assertThat(SECOND.next(0).numberOf(0)).isGreaterThan(SECOND.numberOf(1L << 39));
+    assertThat(RecoveryGeneration.FIRST.toGlobalIndex(17)).isEqualTo(17);
+    assertThat(SECOND.toGlobalIndex(0))
+        .isGreaterThan(RecoveryGeneration.FIRST.toGlobalIndex(1L << 39));
+    assertThat(SECOND.next(0).toGlobalIndex(0)).isGreaterThan(SECOND.toGlobalIndex(1L << 39));
   }
 
   @Test

@@ -228,9 +228,9 @@ final class LeaseTest {
   @Test
   void aLongLeaseIsExtendedByWhatExceedsTheDelayAndNeverShortened() {
     Lease lease = new Lease(1, new MonoTime(0), Duration.ofSeconds(41));
-    assertThat(lease.extended(1, lease.end().minusMillis(12_000))).isEqualTo(lease);
-    assertThat(lease.extended(1, lease.end().minusMillis(1000)).end())
-        .isEqualTo(lease.end().plus(Duration.ofSeconds(10)));
+    assertThat(lease.extend(1, lease.expiry().minusMillis(12_000))).isEqualTo(lease);
+    assertThat(lease.extend(1, lease.expiry().minusMillis(1000)).expiry())
+        .isEqualTo(lease.expiry().plus(Duration.ofSeconds(10)));
   }
 
   @Test
@@ -270,7 +270,7 @@ final class LeaseTest {
   @Test
   void aConfirmationGivesTheNextAgentTimeToStartEvenIfItAddsNoTime() {
     Lease lease = new Lease(1, new MonoTime(0), Duration.ofSeconds(41));
-    assertThat(lease.asInherited().extended(1, lease.asked())).isEqualTo(lease);
+    assertThat(lease.asInherited().extend(1, lease.asked())).isEqualTo(lease);
   }
 
   @Test

@@ -36,7 +36,7 @@ final class FailoverReadinessTest {
 
   @Test
   void eachStreamingSynchronousStandbyCouldTakeOver() {
-    assertThat(readiness().possible()).isTrue();
+    assertThat(readiness().isPossible()).isTrue();
     assertThat(readiness().obstacles()).isEmpty();
   }
 
@@ -44,14 +44,14 @@ final class FailoverReadinessTest {
   @Test
   void oneOfTwoSynchronousStandbysDoesNotSuffice() {
     cluster.silent("c", 60_000);
-    assertThat(readiness().possible()).isFalse();
+    assertThat(readiness().isPossible()).isFalse();
     assertObstacle("c", Obstacle.AGENT_SILENT);
   }
 
   @Test
   void aStoppedStandbyCountsForNothing() {
     cluster.sees("c", new ObservedServer.Down(false));
-    assertThat(readiness().possible()).isFalse();
+    assertThat(readiness().isPossible()).isFalse();
     assertObstacle("c", Obstacle.SERVER_NOT_RUNNING);
   }
 
@@ -65,7 +65,7 @@ final class FailoverReadinessTest {
   void aStandbyOutsideTheRuleMayLackCommits() {
     cluster.withNode("d", StandbyBuilder.aStandby().build()).admit("d");
     cluster.primary(p -> p.walsender(cluster.grant("d").applicationName(), 100));
-    assertThat(readiness().possible()).isTrue();
+    assertThat(readiness().isPossible()).isTrue();
     assertObstacle("d", Obstacle.NOT_SYNC_STANDBY);
   }
 
@@ -80,10 +80,10 @@ final class FailoverReadinessTest {
   @Test
   void settingsCanForbidEveryPromotion() {
     cluster.promotion("b", PromotionPriority.MUST_NOT);
-    assertThat(readiness().possible()).isTrue();
+    assertThat(readiness().isPossible()).isTrue();
     assertObstacle("b", Obstacle.PROMOTION_FORBIDDEN);
     cluster.promotion("c", PromotionPriority.MUST_NOT);
-    assertThat(readiness().possible()).isFalse();
+    assertThat(readiness().isPossible()).isFalse();
   }
 
   @Test
@@ -131,9 +131,9 @@ final class FailoverReadinessTest {
   void theRankingNamesReplay() {
     cluster.sees("b", StandbyBuilder.aStandby().at("1:1000000000").replayed(800_000_000).build());
     cluster.sees("c", StandbyBuilder.aStandby().at("1:1000000000").build());
-    var candidates = FailoverCandidate.potential(cluster.view());
+    var candidates = FailoverCandidate.listPotential(cluster.view());
     var ranking = new CandidateRanking(cluster.view(), candidates, Optional.empty());
-    assertThat(ranking.explain(ranking.best().orElseThrow()))
+    assertThat(ranking.explain(ranking.findBest().orElseThrow()))
         .extracting(RankedCandidate::standing)
         .containsExactly(RankedCandidate.Standing.CHOSEN, RankedCandidate.Standing.MORE_TO_REPLAY);
   }
@@ -144,7 +144,7 @@ final class FailoverReadinessTest {
     Policy leased = lag.withLease(LeaseTerms.DEFAULT);
     assertThat(underLoad(leased).blocker()).isEmpty();
     assertThat(underLoad(lag).blocker()).contains(Blocker.NO_FENCE);
-    assertThat(underLoad(lag.withLease(LeaseTerms.DEFAULT.needingWatchdog(true))).blocker())
+    assertThat(underLoad(lag.withLease(LeaseTerms.DEFAULT.withWatchdogRequired(true))).blocker())
         .contains(Blocker.NO_FENCE);
     assertThat(underLoad(leased.withLossBound(50)).blocker()).contains(Blocker.LOSS_ABOVE_LIMIT);
   }

@@ -47,21 +47,24 @@ final class PolicyChangePreflightTest {
 
   @Test
   void aNewClusterMayAskForStandbysThatAreYetToCome() {
-    assertThat(PolicyChangePreflight.obstacle(aCluster().view(), Policies.standbys(3), Set.of()))
+    assertThat(
+            PolicyChangePreflight.findObstacle(aCluster().view(), Policies.standbys(3), Set.of()))
         .isEmpty();
   }
 
   @Test
   void warnsIfWritesWillNeedEveryNode() {
-    assertThat(PolicyChangePreflight.notes(cluster.view(), Policies.standbys(2)))
+    assertThat(PolicyChangePreflight.describeConsequences(cluster.view(), Policies.standbys(2)))
         .singleElement()
         .asString()
         .contains("while any node is down");
-    assertThat(PolicyChangePreflight.notes(cluster.view(), Policies.delayed(1, 10))).isEmpty();
+    assertThat(PolicyChangePreflight.describeConsequences(cluster.view(), Policies.delayed(1, 10)))
+        .isEmpty();
   }
 
   private String obstacle(Policy next, String replayHeld) {
-    return PolicyChangePreflight.obstacle(cluster.view(), next, Set.copyOf(Texts.nodes(replayHeld)))
+    return PolicyChangePreflight.findObstacle(
+            cluster.view(), next, Set.copyOf(Texts.nodes(replayHeld)))
         .orElse("");
   }
 }

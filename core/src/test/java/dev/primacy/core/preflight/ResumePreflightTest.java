@@ -86,14 +86,16 @@ final class ResumePreflightTest {
     Optional<NodeId> primary = Texts.nodes(wanted).stream().findFirst();
     ResumePreflight found =
         new ResumePreflight(cluster.view(), Optional.empty(), primary, List.of());
-    List<NodeId> refused = found.nodes().stream().filter(n -> !found.passes(n)).toList();
+    List<NodeId> refused =
+        found.listAffectedNodes().stream().filter(n -> !found.passes(n)).toList();
 
-    assertThat(refused.stream().map(n -> n + " " + found.finding(n)).collect(Collectors.joining()))
+    assertThat(
+            refused.stream().map(n -> n + " " + found.checkNode(n)).collect(Collectors.joining()))
         .isEqualTo(obstacle);
-    assertThat(found.command().isPresent()).isEqualTo(obstacle.isEmpty());
+    assertThat(found.buildCommand().isPresent()).isEqualTo(obstacle.isEmpty());
     assertThat(
             new ResumePreflight(cluster.view(), Optional.empty(), primary, refused)
-                .command()
+                .buildCommand()
                 .isPresent())
         .isEqualTo(mayBeGivenUp);
   }

@@ -16,20 +16,20 @@ final class StandbySettingsCheckTest {
   @Test
   void namesWhatIsLowerThanOnThePrimary() {
     ClusterView view = with(80, 50);
-    assertThat(StandbySettingsCheck.of(view, new NodeId("b")))
+    assertThat(StandbySettingsCheck.findTooLowSettings(view, new NodeId("b")))
         .containsExactly(
             new StandbySettingsCheck.TooLow("max_connections", 50, 80, new NodeId("a")));
-    assertThat(StandbySettingsCheck.of(view, new NodeId("a"))).isEmpty();
+    assertThat(StandbySettingsCheck.findTooLowSettings(view, new NodeId("a"))).isEmpty();
   }
 
   @Test
   void moreThanThePrimaryIsFine() {
-    assertThat(StandbySettingsCheck.of(with(50, 80), new NodeId("b"))).isEmpty();
+    assertThat(StandbySettingsCheck.findTooLowSettings(with(50, 80), new NodeId("b"))).isEmpty();
   }
 
   @Test
   void whatIsNotKnownYetIsNotCompared() {
-    assertThat(StandbySettingsCheck.of(cluster.view(), new NodeId("b"))).isEmpty();
+    assertThat(StandbySettingsCheck.findTooLowSettings(cluster.view(), new NodeId("b"))).isEmpty();
   }
 
   private ClusterView with(long primary, long standby) {

@@ -24,7 +24,7 @@ final class SwitchoverPreflightTest {
       aCluster().withPrimary("a").withStandby("b").withStandby("c");
 
   private List<Check> missing(String target) {
-    return SwitchoverPreflight.of(cluster.view(), Texts.node(target)).stream()
+    return SwitchoverPreflight.check(cluster.view(), Texts.node(target)).stream()
         .filter(f -> !f.passed())
         .map(SwitchoverPreflight.Finding::check)
         .toList();
@@ -33,7 +33,7 @@ final class SwitchoverPreflightTest {
   @Test
   void nothingStandsInTheWayOfAWellCluster() {
     assertThat(missing("b")).isEmpty();
-    assertThat(SwitchoverPreflight.of(cluster.view(), Texts.node("b")))
+    assertThat(SwitchoverPreflight.check(cluster.view(), Texts.node("b")))
         .extracting(SwitchoverPreflight.Finding::check)
         .containsExactlyElementsOf(
             EnumSet.complementOf(EnumSet.of(Check.TARGET_HAS_SLOTS, Check.POOLERS_CAN_PAUSE)));
@@ -120,14 +120,14 @@ final class SwitchoverPreflightTest {
     assertThat(obstacle()).isEmpty();
     long most = cluster.view().times().caughtUpBytes();
     cluster.primary(p -> p.at("1:" + (101 + most)));
-    assertThat(obstacle()).contains(OperationProblem.targetIsBehind(1 + most));
+    assertThat(obstacle()).contains(OperationProblem.forLaggingTarget(1 + most));
     cluster.sees("a", new ObservedServer.Down(false));
     Verdict verdict = cluster.view().judgement().verdict();
-    assertThat(obstacle()).contains(OperationProblem.primaryIs(verdict));
+    assertThat(obstacle()).contains(OperationProblem.forUnhealthyPrimary(verdict));
   }
 
   private Optional<OperationProblem> obstacle() {
-    return SwitchoverPreflight.firstProblem(cluster.view(), Texts.node("b"));
+    return SwitchoverPreflight.findFirstProblem(cluster.view(), Texts.node("b"));
   }
 
   @Test

@@ -200,17 +200,18 @@ final class RecoveryPlanTest {
     RecoveryPlan plan = RecoveryPlan.of(kept.sources).orElseThrow();
     assertThat(plan.isPossible(List.of())).isFalse();
     assertThat(plan.isPossible(Texts.nodes("a"))).isFalse();
-    assertThatThrownBy(() -> plan.entry(Texts.nodes("a"), RecoveryGeneration.FIRST.next(1)))
+    assertThatThrownBy(() -> plan.buildLogEntry(Texts.nodes("a"), RecoveryGeneration.FIRST.next(1)))
         .isInstanceOf(IllegalStateException.class);
-    assertThat(plan.entry(Texts.nodes("a c"), RecoveryGeneration.FIRST.next(1)).gone())
+    assertThat(plan.buildLogEntry(Texts.nodes("a c"), RecoveryGeneration.FIRST.next(1)).gone())
         .isEqualTo(Texts.nodes("a c"));
   }
 
   @Test
   void nobodyIsGivenUpWhereNothingIsInDoubt() {
     RecoveryPlan plan = RecoveryPlan.of(trio().sentTo("a b c").silent("c").sources).orElseThrow();
-    assertThat(plan.entry(List.of(), RecoveryGeneration.FIRST.next(1)).gone()).isEmpty();
-    assertThat(plan.entry(Texts.nodes("c"), RecoveryGeneration.FIRST.next(1)).gone()).isEmpty();
+    assertThat(plan.buildLogEntry(List.of(), RecoveryGeneration.FIRST.next(1)).gone()).isEmpty();
+    assertThat(plan.buildLogEntry(Texts.nodes("c"), RecoveryGeneration.FIRST.next(1)).gone())
+        .isEmpty();
   }
 
   /** In an interrupted recovery, agents promise a generation that no record contains yet. */

@@ -18,7 +18,7 @@ final class AmountsTest {
     "9223372036854775807, 8.0 EB"
   })
   void bytes(long bytes, String shown) {
-    assertThat(Amounts.bytes(bytes)).isEqualTo(shown);
+    assertThat(Amounts.formatBytes(bytes)).isEqualTo(shown);
   }
 
   @ParameterizedTest
@@ -31,6 +31,6 @@ final class AmountsTest {
     "90060000, 25 h 1 min"
   })
   void millis(long millis, String shown) {
-    assertThat(Amounts.millis(millis)).isEqualTo(shown);
+    assertThat(Amounts.formatMillis(millis)).isEqualTo(shown);
   }
 }

@@ -67,7 +67,7 @@ final class StalledCommitsTest {
     ClusterBuilder async = aCluster(Policy.ASYNC).withPrimary("a").withStandby("b");
     async.primary(p -> p.noWalsender(async.grant("b").applicationName()));
     assertThat(
-            UnacknowledgedWal.after(
+            UnacknowledgedWal.updateFromReport(
                 Optional.empty(), primaryEpoch(async), primary(async), false, at(0)))
         .isEmpty();
   }
@@ -144,7 +144,7 @@ final class StalledCommitsTest {
 
   private void hear(long millis) {
     wal =
-        UnacknowledgedWal.after(
+        UnacknowledgedWal.updateFromReport(
             wal,
             primaryEpoch(cluster),
             primary(cluster),

@@ -26,7 +26,7 @@ final class LineageTest {
           far behind                               | 1:90 2:110 4 | 12  | 1:12
           """)
   void tellsToWhichTimelineWalBelongs(String why, String history, long lsn, String position) {
-    assertThat(lineage(history).at(new Lsn(lsn))).as(why).isEqualTo(at(position));
+    assertThat(lineage(history).toPosition(new Lsn(lsn))).as(why).isEqualTo(at(position));
   }
 
   @ParameterizedTest(name = "{0}")
@@ -77,12 +77,14 @@ final class LineageTest {
           """)
   void entersATimelineWithItsFirstByte(
       String why, String history, String end, int number, boolean entered) {
-    assertThat(lineage(history).entered(at(end), timeline(number))).as(why).isEqualTo(entered);
+    assertThat(lineage(history).hasReachedTimeline(at(end), timeline(number)))
+        .as(why)
+        .isEqualTo(entered);
   }
 
   @Test
   void aForkAppends() {
-    Lineage forked = lineage("1:90 2").forkedAt(lsn(110), timeline(4));
+    Lineage forked = lineage("1:90 2").forkAt(lsn(110), timeline(4));
     assertThat(forked).isEqualTo(lineage("1:90 2:110 4")).hasToString("1:0/5A -> 2:0/6E -> 4");
   }
 
@@ -102,7 +104,7 @@ final class LineageTest {
           nothing in common, with forks                      | 2:90 3       | 1:90 3       |
           """)
   void partsWhereTheOtherWentAnotherWay(String why, String history, String other, String parting) {
-    assertThat(lineage(history).divergenceFrom(lineage(other)))
+    assertThat(lineage(history).findDivergenceFrom(lineage(other)))
         .as(why)
         .isEqualTo(Optional.ofNullable(parting).map(t -> at(t)));
   }

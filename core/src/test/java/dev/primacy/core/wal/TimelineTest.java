@@ -11,7 +11,7 @@ final class TimelineTest {
   @ParameterizedTest
   @ValueSource(longs = {0, 1, 1000})
   void anOrderedTimelineIsKnownAsSuchAlsoAfterRecoveriesOfTheManagers(long recoveries) {
-    long decision = new RecoveryGeneration(recoveries, 7).numberOf(12);
+    long decision = new RecoveryGeneration(recoveries, 7).toGlobalIndex(12);
 
     assertThat(new Timeline(2, decision).isOrdered()).isTrue();
   }

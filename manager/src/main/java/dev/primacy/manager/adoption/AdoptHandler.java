@@ -33,7 +33,7 @@ public record AdoptHandler(ReplicatedClusters clusters, AgentStreams agents) {
   private static final Duration INTERVAL = Duration.ofMillis(50);
 
   public AdoptResponse handle(AdoptRequest request) {
-    AdoptionPreflight found = preflight(request);
+    AdoptionPreflight found = runPreflight(request);
     ClusterState state = found.view().state();
     if (!state.isObserved() && !state.hasHadPrimary()) {
       throw Refusal.of(
@@ -42,8 +42,8 @@ public record AdoptHandler(ReplicatedClusters clusters, AgentStreams agents) {
                   .formatted(state.id()))
           .toException();
     }
-    if ((!state.isObserved() && found.nodes().isEmpty()) || isUnderWay(found)) {
-      return progress(found, request);
+    if ((!state.isObserved() && found.listNodes().isEmpty()) || isUnderWay(found)) {
+      return buildProgressResponse(found, request);
     }
     return begin(awaitReports(request), request);
   }
@@ -57,10 +57,13 @@ public record AdoptHandler(ReplicatedClusters clusters, AgentStreams agents) {
             && !new AdoptionProgress(found.view()).isOutdated());
   }
 
-  private static AdoptResponse progress(AdoptionPreflight found, AdoptRequest request) {
+  private static AdoptResponse buildProgressResponse(
+      AdoptionPreflight found, AdoptRequest request) {
     AdoptionStatus status =
-        new AdoptionProgress(found.view()).status().orElseGet(AdoptionStatus::getDefaultInstance);
-    AdoptResponse.Builder answer = answer(found).setGuarantees(status.getGuarantees());
+        new AdoptionProgress(found.view())
+            .buildStatus()
+            .orElseGet(AdoptionStatus::getDefaultInstance);
+    AdoptResponse.Builder answer = buildResponse(found).setGuarantees(status.getGuarantees());
     if (status.getWaitsForCount() > 0) {
       return answer.setOutcome(ADOPTION_OUTCOME_UNDER_WAY).build();
     }
@@ -76,12 +79,13 @@ public record AdoptHandler(ReplicatedClusters clusters, AgentStreams agents) {
 
   private AdoptResponse begin(AdoptionPreflight before, AdoptRequest request) {
     Map<NodeId, NodeAdoptionPlan> ofAgents = askAgents(before);
-    AdoptionPreflight found = preflight(request);
-    if (!found.primary().equals(before.primary()) || !ofAgents.keySet().containsAll(toAsk(found))) {
+    AdoptionPreflight found = runPreflight(request);
+    if (!found.findOnlyPrimary().equals(before.findOnlyPrimary())
+        || !ofAgents.keySet().containsAll(listNodesToAsk(found))) {
       throw new ReplicatedClusters.ChangedMeanwhileException();
     }
     AdoptResponse.Builder answer =
-        answer(found).addAllPlans(new AdoptionPlans(found).with(ofAgents));
+        buildResponse(found).addAllPlans(new AdoptionPlans(found).combineWith(ofAgents));
     if (answer.getPlansList().stream().anyMatch(plan -> plan.getObstaclesCount() > 0)
         || !found.passes()) {
       return answer.setOutcome(ADOPTION_OUTCOME_REFUSED).build();
@@ -93,29 +97,29 @@ public record AdoptHandler(ReplicatedClusters clusters, AgentStreams agents) {
                   .formatted(answer.getPrimary(), request.getPrimary()))
           .toException();
     }
-    var command = found.command(request.getRequestedBy()).orElseThrow();
+    var command = found.buildCommand(request.getRequestedBy()).orElseThrow();
     if (request.getDryRun()) {
       clusters.check(found.view().state(), command);
       return answer.setOutcome(ADOPTION_OUTCOME_POSSIBLE).build();
     }
-    long revision = clusters.change(found.view().state(), command);
+    long revision = clusters.applyCommand(found.view().state(), command);
     return answer.setOutcome(ADOPTION_OUTCOME_UNDER_WAY).setRevision(revision).build();
   }
 
-  private static AdoptResponse.Builder answer(AdoptionPreflight found) {
+  private static AdoptResponse.Builder buildResponse(AdoptionPreflight found) {
     ClusterState state = found.view().state();
     return AdoptResponse.newBuilder()
-        .setRisk(AdoptionProgress.risk(state.policy()))
+        .setRisk(AdoptionProgress.describeRisk(state.policy()))
         .setCluster(state.id().name())
         .setRevision(state.revision())
-        .setPrimary(found.primary().map(NodeId::name).orElse(""));
+        .setPrimary(found.findOnlyPrimary().map(NodeId::name).orElse(""));
   }
 
   /** The last reports may be older than the operator's last step. */
   private AdoptionPreflight awaitReports(AdoptRequest request) {
-    Deadline deadline = Deadline.in(FOR_REPORTS);
+    Deadline deadline = Deadline.after(FOR_REPORTS);
     while (true) {
-      AdoptionPreflight found = preflight(request);
+      AdoptionPreflight found = runPreflight(request);
       if (found.passes() || deadline.hasPassed()) {
         return found;
       }
@@ -124,34 +128,37 @@ public record AdoptHandler(ReplicatedClusters clusters, AgentStreams agents) {
   }
 
   /** Leaves out managed nodes, so that a repeated request discards nothing twice. */
-  private AdoptionPreflight preflight(AdoptRequest request) {
+  private AdoptionPreflight runPreflight(AdoptRequest request) {
     ClusterView view = clusters.view(request.getCluster());
     return new AdoptionPreflight(
         view,
         request.getDiscardList().stream()
-            .map(name -> ReplicatedClusters.node(view.state(), name))
+            .map(name -> ReplicatedClusters.requireNode(view.state(), name))
             .filter(view.state()::isObserved)
             .toList());
   }
 
-  private static List<NodeId> toAsk(AdoptionPreflight found) {
-    return found.nodes().stream().filter(id -> found.view().report(id).isPresent()).toList();
+  private static List<NodeId> listNodesToAsk(AdoptionPreflight found) {
+    return found.listNodes().stream()
+        .filter(id -> found.view().findFreshReport(id).isPresent())
+        .toList();
   }
 
   private Map<NodeId, NodeAdoptionPlan> askAgents(AdoptionPreflight found) {
     Map<NodeId, NodeAdoptionPlan> plans = new ConcurrentHashMap<>();
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      toAsk(found).forEach(id -> threads.execute(() -> plans.put(id, ask(found, id))));
+      listNodesToAsk(found)
+          .forEach(id -> threads.execute(() -> plans.put(id, askAgentForPlan(found, id))));
     }
     return plans;
   }
 
-  private NodeAdoptionPlan ask(AdoptionPreflight found, NodeId id) {
+  private NodeAdoptionPlan askAgentForPlan(AdoptionPreflight found, NodeId id) {
     ClusterState state = found.view().state();
     PlanAdoption.Builder question =
         PlanAdoption.newBuilder().setDiscard(found.discarded().contains(id));
     found
-        .primary()
+        .findOnlyPrimary()
         .ifPresent(primary ->
             question
                 .setPrimary(primary.name())
@@ -159,7 +166,7 @@ public record AdoptHandler(ReplicatedClusters clusters, AgentStreams agents) {
                     state.nodes().find(primary).orElseThrow().settings().replicationAddress()));
     return agents
         .configurations()
-        .plan(state.id(), id, question.build())
+        .requestAdoptionPlan(state.id(), id, question.build())
         .orElse(AdoptionPlans.UNANSWERED);
   }
 }

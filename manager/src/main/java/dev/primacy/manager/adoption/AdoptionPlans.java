@@ -18,50 +18,52 @@ record AdoptionPlans(AdoptionPreflight found) {
   static final NodeAdoptionPlan UNANSWERED =
       NodeAdoptionPlan.newBuilder()
           .addObstacles(
-              obstacle(
+              buildObstacle(
                   "its agent has not examined the server in time",
                   "repeat the command; if that does not help, see on its host: journalctl -u primacy-agent"))
           .build();
 
-  List<NodeAdoptionPlan> with(Map<NodeId, NodeAdoptionPlan> ofAgents) {
-    List<NodeAdoptionPlan> plans = new ArrayList<>(List.of(ofCluster()));
+  List<NodeAdoptionPlan> combineWith(Map<NodeId, NodeAdoptionPlan> ofAgents) {
+    List<NodeAdoptionPlan> plans = new ArrayList<>(List.of(buildClusterPlan()));
     found
-        .nodes()
+        .listNodes()
         .forEach(id ->
-            plans.add(of(id, ofAgents.getOrDefault(id, NodeAdoptionPlan.getDefaultInstance()))));
+            plans.add(
+                buildNodePlan(
+                    id, ofAgents.getOrDefault(id, NodeAdoptionPlan.getDefaultInstance()))));
     return plans;
   }
 
-  private NodeAdoptionPlan ofCluster() {
+  private NodeAdoptionPlan buildClusterPlan() {
     NodeAdoptionPlan.Builder plan = NodeAdoptionPlan.newBuilder();
-    clusterObstacle().ifPresent(plan::addObstacles);
-    if (found.view().state().isObserved() && found.primary().isPresent()) {
+    findClusterObstacle().ifPresent(plan::addObstacles);
+    if (found.view().state().isObserved() && found.findOnlyPrimary().isPresent()) {
       addDurability(plan);
     }
     return plan.build();
   }
 
   private void addDurability(NodeAdoptionPlan.Builder plan) {
-    int now = found.requiredNow();
+    int now = found.countCurrentlyRequiredStandbys();
     int wanted = found.view().state().policy().required();
-    if (found.nodes().size() == 1) {
+    if (found.listNodes().size() == 1) {
       plan.addNotes("a single server has no failover; Primacy only starts it again after a crash");
     } else if (now != wanted) {
       plan.addChanges(
           "let commits wait for %s instead of %s%s; to keep it as it is: primacy config set %s synchronous.standbys=%d"
               .formatted(
-                  standbys(wanted),
-                  standbys(now),
+                  formatStandbyCount(wanted),
+                  formatStandbyCount(now),
                   wanted > now ? ", once enough have caught up" : ", which is less safe",
-                  cluster(),
+                  clusterName(),
                   now));
     }
-    if (now > 0 && wanted > 0 && found.passes() && found.firstSyncStandbys().isEmpty()) {
+    if (now > 0 && wanted > 0 && found.passes() && found.chooseFirstSyncStandbys().isEmpty()) {
       plan.addChanges("let commits go on without a standby, until one has caught up");
     }
   }
 
-  private static String standbys(int count) {
+  private static String formatStandbyCount(int count) {
     return switch (count) {
       case 0 -> "no standby";
       case 1 -> "1 standby";
@@ -69,14 +71,14 @@ record AdoptionPlans(AdoptionPreflight found) {
     };
   }
 
-  private NodeAdoptionPlan of(NodeId id, NodeAdoptionPlan ofAgent) {
+  private NodeAdoptionPlan buildNodePlan(NodeId id, NodeAdoptionPlan ofAgent) {
     NodeAdoptionPlan.Builder plan = ofAgent.toBuilder().setNode(id.name());
-    Finding finding = found.finding(id);
+    Finding finding = found.checkNode(id);
     // The agent knows better why its server is of no use, for example because of its version.
     boolean isExplained =
         plan.getObstaclesCount() > 0
             && List.of(Finding.UNUSABLE, Finding.SERVER_SILENT).contains(finding);
-    nodeObstacle(id)
+    findNodeObstacle(id)
         .filter(_ -> !isExplained)
         .ifPresent(obstacle -> plan.addObstacles(0, obstacle));
     switch (finding) {
@@ -88,7 +90,7 @@ record AdoptionPlans(AdoptionPreflight found) {
           plan.addChanges(
               isUnusable(id)
                   ? "clone the primary, but only after you have repaired or emptied the data directory"
-                      + reason(id)
+                      + describeServerProblem(id)
                   : "stop PostgreSQL, and DELETE its data: a clone of the primary replaces them");
       case DISCARDED_WHILE_SILENT ->
           plan.addChanges(
@@ -100,91 +102,94 @@ record AdoptionPlans(AdoptionPreflight found) {
     return plan.build();
   }
 
-  Optional<AdoptionObstacle> clusterObstacle() {
+  Optional<AdoptionObstacle> findClusterObstacle() {
     return found
-        .obstacle()
+        .findObstacle()
         .map(kind ->
             switch (kind) {
               case NOTHING_TO_ADOPT ->
-                  obstacle("all nodes are managed already", "nothing is left to do");
+                  buildObstacle("all nodes are managed already", "nothing is left to do");
               case OTHER_OPERATION ->
-                  obstacle(
+                  buildObstacle(
                       "the cluster is paused, or changes its primary",
-                      "wait until it is steady, or resume it; see: primacy status " + cluster());
+                      "wait until it is steady, or resume it; see: primacy status "
+                          + clusterName());
               case NO_PRIMARY ->
-                  found.nodes().isEmpty()
-                      ? obstacle(
+                  found.listNodes().isEmpty()
+                      ? buildObstacle(
                           "no agent has joined yet",
                           "on each database host: systemctl enable --now primacy-agent")
-                      : obstacle(
+                      : buildObstacle(
                           "no agent reports a running primary"
                               + (found.discarded().isEmpty() ? "" : " that is not discarded"),
                           "start the primary and its agent; a restored server must first end its recovery");
               case SEVERAL_PRIMARIES ->
-                  obstacle(
-                      found.primaries().stream()
+                  buildObstacle(
+                      found.listPrimaries().stream()
                               .map(NodeId::name)
                               .collect(Collectors.joining(" and "))
                           + " run as primaries, and each may hold commits of its own",
                       "choose one, save what you need from the rest, and give up their data with --discard NODE");
               case NO_STANDBY_IN_OTHER_ZONE ->
-                  obstacle(
+                  buildObstacle(
                       "synchronous.other_zone is set, but no standby is ready in another zone than the primary",
                       "check agent.tags.zone on each host, or set that key only after the adoption");
               case SYNC_STANDBY_WITHOUT_AGENT ->
-                  obstacle(
+                  buildObstacle(
                       "commits wait for a standby without an agent: "
-                          + String.join(", ", found.syncStandbysWithoutAgent()),
+                          + String.join(", ", found.listSyncStandbysWithoutAgent()),
                       "start an agent on its host, or take it out of synchronous_standby_names");
             });
   }
 
-  Optional<AdoptionObstacle> nodeObstacle(NodeId id) {
+  Optional<AdoptionObstacle> findNodeObstacle(NodeId id) {
     String orDiscard = ", or give up its data with --discard " + id;
     return Optional.ofNullable(
-        switch (found.finding(id)) {
+        switch (found.checkNode(id)) {
           case PRIMARY, STANDBY, EMPTY, DISCARDED, DISCARDED_WHILE_SILENT -> null;
-          case NOT_OBSERVED -> obstacle("it is managed already", "leave it out of --discard");
+          case NOT_OBSERVED -> buildObstacle("it is managed already", "leave it out of --discard");
           case AGENT_SILENT ->
-              obstacle(
+              buildObstacle(
                   "its agent does not answer",
                   "start it (systemctl start primacy-agent), or forget the node (primacy remove-node %s %s)"
-                          .formatted(cluster(), id)
+                          .formatted(clusterName(), id)
                       + orDiscard);
           case SERVER_SILENT ->
-              obstacle(
-                  "PostgreSQL does not answer its agent" + reason(id),
+              buildObstacle(
+                  "PostgreSQL does not answer its agent" + describeServerProblem(id),
                   "wait until it has started, and check agent.postgres.admin and the port in agent.postgres.listen");
           case STOPPED ->
-              obstacle(
+              buildObstacle(
                   "PostgreSQL does not run",
-                  "start it as you did before" + (found.primary().isPresent() ? orDiscard : ""));
+                  "start it as you did before"
+                      + (found.findOnlyPrimary().isPresent() ? orDiscard : ""));
           case UNUSABLE ->
-              obstacle(
-                  "its data directory cannot be used" + reason(id),
+              buildObstacle(
+                  "its data directory cannot be used" + describeServerProblem(id),
                   "correct that, or agent.postgres.data_dir");
           case OTHER_PRIMARY ->
-              obstacle("it runs as a second primary", "make it a standby" + orDiscard);
+              buildObstacle("it runs as a second primary", "make it a standby" + orDiscard);
           case OTHER_SYSTEM_ID ->
-              obstacle(
+              buildObstacle(
                   "it holds another database: its system identifier is %s, and the primary's is %s"
                       .formatted(
-                          systemId(id), found.primary().map(this::systemId).orElse("unknown")),
+                          formatSystemId(id),
+                          found.findOnlyPrimary().map(this::formatSystemId).orElse("unknown")),
                   "correct agent.postgres.data_dir or agent.cluster" + orDiscard);
           case DIVERGED ->
-              obstacle(
+              buildObstacle(
                   "it has diverged: it holds WAL that the primary does not have",
                   "save what you need from it; then run pg_rewind" + orDiscard);
           case NOT_STREAMING ->
-              obstacle(
+              buildObstacle(
                   "it does not stream from the primary",
                   "repair its replication (its PostgreSQL log says what is wrong)" + orDiscard);
           case CASCADING ->
-              obstacle(
+              buildObstacle(
                   "it streams from another server than the primary",
                   "set agent.tags.upstream to the node that it follows and reload its agent, or name the primary in its primary_conninfo");
           case FAR_BEHIND ->
-              obstacle(
+              buildObstacle(
                   "it is far behind the primary, so commits would wait for it",
                   "wait until it has caught up, or give it the tag acknowledge: false");
         });
@@ -193,15 +198,15 @@ record AdoptionPlans(AdoptionPreflight found) {
   private boolean isUnusable(NodeId id) {
     return found
         .view()
-        .report(id)
+        .findFreshReport(id)
         .filter(r -> r.server() instanceof ObservedServer.Unusable)
         .isPresent();
   }
 
-  private String reason(NodeId id) {
+  private String describeServerProblem(NodeId id) {
     return found
         .view()
-        .report(id)
+        .findFreshReport(id)
         .map(report ->
             switch (report.server()) {
               case ObservedServer.Unusable(String reason) -> ": " + reason;
@@ -211,16 +216,16 @@ record AdoptionPlans(AdoptionPreflight found) {
         .orElse("");
   }
 
-  private String systemId(NodeId id) {
+  private String formatSystemId(NodeId id) {
     return Long.toUnsignedString(
-        found.view().report(id).orElseThrow().facts().systemId().orElseThrow());
+        found.view().findFreshReport(id).orElseThrow().facts().systemId().orElseThrow());
   }
 
-  private String cluster() {
+  private String clusterName() {
     return found.view().state().id().name();
   }
 
-  private static AdoptionObstacle obstacle(String problem, String remedy) {
+  private static AdoptionObstacle buildObstacle(String problem, String remedy) {
     return AdoptionObstacle.newBuilder().setProblem(problem).setRemedy(remedy).build();
   }
 }

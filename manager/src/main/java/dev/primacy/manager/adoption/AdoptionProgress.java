@@ -27,17 +27,19 @@ public record AdoptionProgress(ClusterView view) {
   private static final long MOST_AWAITED_BYTES = 256L << 20;
 
   /** Returns nothing for a cluster whose servers were all made by Primacy. */
-  public Optional<AdoptionStatus> status() {
+  public Optional<AdoptionStatus> buildStatus() {
     ClusterState state = view.state();
     if (state.adoptedAt() == 0 && !state.isObserved() && nodes().noneMatch(state::isObserved)) {
       return Optional.empty();
     }
     AdoptionStatus.Builder status =
-        AdoptionStatus.newBuilder().addAllWaitsFor(waitsFor()).setOutdated(isOutdated());
+        AdoptionStatus.newBuilder().addAllWaitsFor(listPendingSteps()).setOutdated(isOutdated());
     if (state.isObserved()) {
-      state.confirmed().ifPresent(last -> status.setPublishedPrimary(last.primary().name()));
+      state
+          .lastConfirmedEpoch()
+          .ifPresent(last -> status.setPublishedPrimary(last.primary().name()));
     } else if (status.getWaitsForCount() == 0) {
-      state.provenRule().map(this::guarantees).ifPresent(status::setGuarantees);
+      state.provenRule().map(this::describeGuarantees).ifPresent(status::setGuarantees);
     }
     return Optional.of(status.build());
   }
@@ -47,23 +49,23 @@ public record AdoptionProgress(ClusterView view) {
       return false;
     }
     AdoptionPreflight now = new AdoptionPreflight(view, request.discarded());
-    return now.primary().isPresent() && !now.hasPrimaryOf(request);
+    return now.findOnlyPrimary().isPresent() && !now.hasPrimaryOf(request);
   }
 
-  private List<String> waitsFor() {
+  private List<String> listPendingSteps() {
     if (isOutdated()) {
       return List.of("the primary has changed since the request, so it needs a new one");
     }
     if (view.state().operation() instanceof Operation.Adopting(var request, _)) {
-      return preparation(request.discarded());
+      return listPendingPreparations(request.discarded());
     }
     if (nodes().anyMatch(this::isBeingAdopted)) {
-      return preparation(List.of());
+      return listPendingPreparations(List.of());
     }
     return view.state()
         .primaryEpoch()
         .filter(this::mayBeAdopted)
-        .map(this::firstRule)
+        .map(this::listPendingForFirstRule)
         .orElse(List.of());
   }
 
@@ -75,43 +77,43 @@ public record AdoptionProgress(ClusterView view) {
     return view.state().adoptionToken(id).isPresent();
   }
 
-  private List<String> preparation(List<NodeId> discarded) {
+  private List<String> listPendingPreparations(List<NodeId> discarded) {
     AdoptionPlans plans = new AdoptionPlans(new AdoptionPreflight(view, discarded));
     List<String> missing = new ArrayList<>();
-    plans.clusterObstacle().map(AdoptionObstacle::getProblem).ifPresent(missing::add);
+    plans.findClusterObstacle().map(AdoptionObstacle::getProblem).ifPresent(missing::add);
     for (NodeId id : nodes().filter(this::isBeingAdopted).toList()) {
       plans
-          .nodeObstacle(id)
+          .findNodeObstacle(id)
           .map(AdoptionObstacle::getProblem)
           .or(() ->
               AdoptionPreflight.isReady(view, id)
                   ? Optional.empty()
-                  : Optional.of("its agent prepares the server" + trouble(id)))
+                  : Optional.of("its agent prepares the server" + describeTrouble(id)))
           .ifPresent(words -> missing.add(id + ": " + words));
     }
     return missing.isEmpty() ? List.of("the managers record the adoption") : missing;
   }
 
-  private List<String> firstRule(PrimaryEpoch epoch) {
+  private List<String> listPendingForFirstRule(PrimaryEpoch epoch) {
     Optional<DurabilityRule> rule = view.state().provenRule();
     List<String> missing = new ArrayList<>();
     if (rule.isEmpty()) {
       missing.add(
           epoch.primary()
               + ": its first durability rule is not active yet"
-              + trouble(epoch.primary()));
+              + describeTrouble(epoch.primary()));
     }
     List<NodeId> standbys =
         nodes().filter(id -> !id.equals(epoch.primary()) && isAwaited(id)).toList();
-    List<NodeId> allowed = new ZonePromise(view.state()).allowed(epoch.primary(), standbys);
+    List<NodeId> allowed = new ZonePromise(view.state()).filterAllowed(epoch.primary(), standbys);
     int required = view.state().policy().required();
     for (NodeId id : standbys) {
       if (DisplayedNode.of(view, id).state() != DisplayedNode.State.STREAMING) {
-        missing.add(id + ": it does not stream under its new name yet" + trouble(id));
+        missing.add(id + ": it does not stream under its new name yet" + describeTrouble(id));
       } else if (required > 0
           && required <= allowed.size()
           && allowed.contains(id)
-          && rule.filter(r -> !r.names(id)).isPresent()) {
+          && rule.filter(r -> !r.includes(id)).isPresent()) {
         missing.add(id + ": commits do not wait for it yet");
       }
     }
@@ -123,9 +125,9 @@ public record AdoptionProgress(ClusterView view) {
     ClusterState state = view.state();
     return state.nodes().find(id).flatMap(Node::rebuild).isEmpty()
         && !state.isObserved(id)
-        && !state.pauses().names(id)
+        && !state.pauses().isNodePaused(id)
         && !state.hasUpstreamTag(id)
-        && view.lateReport(id)
+        && view.findReportEvenIfLate(id)
             .filter(r ->
                 view.canAcknowledge(id) && !view.isDelayed(id) && isStandbyCloseBehind(r.server()))
             .isPresent();
@@ -139,15 +141,15 @@ public record AdoptionProgress(ClusterView view) {
             .isEmpty();
   }
 
-  private String trouble(NodeId id) {
-    return view.report(id)
+  private String describeTrouble(NodeId id) {
+    return view.findFreshReport(id)
         .flatMap(report -> report.facts().trouble())
         .map(words -> " (" + words + ")")
         .orElse("");
   }
 
   /** Says what the policy puts at risk; empty if a failover loses nothing. */
-  static String risk(Policy policy) {
+  static String describeRisk(Policy policy) {
     String loss = "an automatic failover may lose " + policy.lossInForce().describe();
     if (policy.required() > 0) {
       return policy.lossInForce().allowsLoss()
@@ -159,7 +161,7 @@ public record AdoptionProgress(ClusterView view) {
         : "commits wait for no standby, so the last ones can be lost with the primary's host, and the failover then waits for you (failover.max_data_loss)";
   }
 
-  private String guarantees(DurabilityRule rule) {
+  private String describeGuarantees(DurabilityRule rule) {
     Policy policy = view.state().policy();
     int standbys = view.state().nodes().size() - 1;
     if (standbys == 0) {
@@ -167,7 +169,7 @@ public record AdoptionProgress(ClusterView view) {
     }
     if (rule.isAsync()) {
       return policy.required() == 0
-          ? risk(policy)
+          ? describeRisk(policy)
           : "Primacy starts the primary again after a crash. Commits wait for no standby until one has caught up; only then is a failover without loss guaranteed";
     }
     return "a failover loses no acknowledged commit, also none from before the adoption. Commits wait for %d of (%s)%s"
@@ -177,10 +179,10 @@ public record AdoptionProgress(ClusterView view) {
                 .map(grant -> grant.node().name())
                 .collect(Collectors.joining(" ")),
             policy
-                .fallbackAfter(standbys)
+                .asyncFallbackDelay(standbys)
                 .map(wait ->
                     ", unless standbys are missing for %s (synchronous.fallback)"
-                        .formatted(Amounts.millis(wait.toMillis())))
+                        .formatted(Amounts.formatMillis(wait.toMillis())))
                 .orElse(""));
   }
 

@@ -25,21 +25,21 @@ public record ReleaseHandler(ReplicatedClusters clusters) {
         ReleaseResponse.newBuilder()
             .setCluster(request.getCluster())
             .setRevision(state.revision())
-            .setPrimary(found.primary().map(NodeId::name).orElse(""));
-    if (found.obstacle().equals(Optional.of(Obstacle.ALREADY_OBSERVED))) {
+            .setPrimary(found.findPrimary().map(NodeId::name).orElse(""));
+    if (found.findObstacle().equals(Optional.of(Obstacle.ALREADY_OBSERVED))) {
       return answer.build();
     }
     ReplicatedCommand command =
-        found.command(request.getForce()).orElseThrow(() -> refusal(found).toException());
+        found.buildCommand(request.getForce()).orElseThrow(() -> buildRefusal(found).toException());
     if (request.getDryRun()) {
       clusters.check(state, command);
     } else {
-      answer.setRevision(clusters.change(state, command));
+      answer.setRevision(clusters.applyCommand(state, command));
     }
-    return answer.setChanged(true).addAllNotes(problems(found)).build();
+    return answer.setChanged(true).addAllNotes(listProblems(found)).build();
   }
 
-  private static Refusal refusal(ReleasePreflight found) {
+  private static Refusal buildRefusal(ReleasePreflight found) {
     ClusterState state = found.view().state();
     if (!state.hasHadPrimary()) {
       return Refusal.of(
@@ -47,26 +47,28 @@ public record ReleaseHandler(ReplicatedClusters clusters) {
           "%1$s has no database yet, so nothing was released; to remove it: primacy cluster delete %1$s"
               .formatted(state.id()));
     }
-    if (!found.rivals().isEmpty()) {
+    if (!found.listRivalPrimaries().isEmpty()) {
       return Refusal.of(
           Refusal.Reason.NOT_READY,
           "nothing was released, because %s could each take writes afterwards. Pause the cluster, stop all of them but one with pg_ctl stop, and repeat the command"
               .formatted(
-                  LogLine.listOf(
-                      Stream.concat(found.primary().stream(), found.rivals().stream()).toList())));
+                  LogLine.joinWithAnd(
+                      Stream.concat(
+                              found.findPrimary().stream(), found.listRivalPrimaries().stream())
+                          .toList())));
     }
     return Refusal.of(
-        ReplicatedClusters.lackOfStandbys(found.view()),
+        ReplicatedClusters.classifyLackOfStandbys(found.view()),
         "nothing was released: %s. Nobody would repair that afterwards; to go on anyway, add --force"
-            .formatted(String.join("; ", problems(found))));
+            .formatted(String.join("; ", listProblems(found))));
   }
 
-  private static List<String> problems(ReleasePreflight found) {
+  private static List<String> listProblems(ReleasePreflight found) {
     List<String> problems = new ArrayList<>();
-    found.obstacle().map(ReleaseHandler::words).ifPresent(problems::add);
+    found.findObstacle().map(ReleaseHandler::describe).ifPresent(problems::add);
     for (NodeId id : found.view().state().nodes().ids()) {
       found
-          .finding(id)
+          .checkNode(id)
           .map(finding ->
               switch (finding) {
                 case AGENT_SILENT ->
@@ -86,14 +88,14 @@ public record ReleaseHandler(ReplicatedClusters clusters) {
               })
           .ifPresent(problems::add);
     }
-    if (found.primary().isEmpty() && found.view().state().hasHadPrimary()) {
+    if (found.findPrimary().isEmpty() && found.view().state().hasHadPrimary()) {
       problems.add(
           "every server will start as a standby; make sure that no primary runs, then promote the node with the newest WAL: pg_ctl promote");
     }
     return problems;
   }
 
-  private static String words(Obstacle obstacle) {
+  private static String describe(Obstacle obstacle) {
     return switch (obstacle) {
       case ALREADY_OBSERVED, NOTHING_TO_RELEASE -> "no server is managed";
       case OTHER_OPERATION -> "a failover or switchover is not finished";

@@ -19,12 +19,12 @@ final class AgentRejection {
 
   private AgentRejection() {}
 
-  static String unknown(AgentStreams.Key key) {
+  static String describeUnknownCluster(AgentStreams.Key key) {
     return "there is no cluster '%s'; correct agent.cluster, or run: primacy cluster create %s"
         .formatted(key.cluster(), key.cluster());
   }
 
-  static String deleted(AgentStreams.Key key) {
+  static String describeDeletedCluster(AgentStreams.Key key) {
     return ("node %s belongs to a cluster '%s' that was deleted; its data are untouched, and it gets"
             + " no orders and no failover. To stop this agent: systemctl disable --now"
             + " primacy-agent. To join a new cluster, give it an empty agent.state_dir; the"
@@ -32,7 +32,7 @@ final class AgentRejection {
         .formatted(key.node(), key.cluster());
   }
 
-  static String otherCertificate(AgentStreams.Key key, CertificateHolder caller) {
+  static String describeWrongCertificate(AgentStreams.Key key, CertificateHolder caller) {
     return "this is the certificate of %s; node %s of cluster %s needs its own: primacy cert issue"
         .formatted(caller, key.node(), key.cluster());
   }
@@ -40,13 +40,13 @@ final class AgentRejection {
   /**
    * @param address the address of the other agent's server
    */
-  static String claimed(AgentStreams.Key key, String address) {
+  static String describeClaimedNode(AgentStreams.Key key, String address) {
     return ("node %s of cluster %s is served by another agent, for the server at %s;"
             + " nothing was changed; give this one another name (agent.node), or stop that one")
         .formatted(key.node(), key.cluster(), address);
   }
 
-  static Diagnostic replaced(AgentReport report, String host, ClusterState state) {
+  static Diagnostic describeReplacedHost(AgentReport report, String host, ClusterState state) {
     return AGENT_REFUSED.createFor(
         report.node().name(),
         "%s at %s was replaced: a newer host has joined under this name, at %s. The cluster ignores the old host, %s"
@@ -60,16 +60,17 @@ final class AgentRejection {
         "on the old host: systemctl disable --now primacy-agent. To use it again, see /usr/share/primacy/docs/guides/hosts.md");
   }
 
-  static Diagnostic duplicate(NodeId node, List<AgentStream> streams) {
+  static Diagnostic describeDuplicateAgents(NodeId node, List<AgentStream> streams) {
     return AGENT_REFUSED.createFor(
         node.name(),
         "%s has two agents, for the servers at %s, so it gets no orders and no failover"
             .formatted(
-                node, LogLine.listOf(streams.stream().map(AgentStream::describeHost).toList())),
+                node,
+                LogLine.joinWithAnd(streams.stream().map(AgentStream::describeHost).toList())),
         "on the host that is a copy: systemctl disable --now primacy-agent");
   }
 
-  static String foreign(AgentStreams.Key key, AgentReport report, OptionalLong wanted) {
+  static String describeForeignData(AgentStreams.Key key, AgentReport report, OptionalLong wanted) {
     String found = Long.toUnsignedString(report.facts().systemId().orElse(0));
     String theirs =
         wanted.isPresent()

@@ -59,7 +59,7 @@ final class AgentStream implements StreamObserver<AgentMessage> {
     this.metrics = metrics;
     this.answers = answers;
     // With this handler, gRPC ignores messages on a cancelled stream instead of throwing.
-    answers.setOnCancelHandler(this::gone);
+    answers.setOnCancelHandler(this::onClosed);
     // Otherwise each message waits for the port's thread. If that thread is busy, the
     // reports become older and older.
     answers.disableAutoRequest();
@@ -83,7 +83,7 @@ final class AgentStream implements StreamObserver<AgentMessage> {
   }
 
   /** Returns the last report; empty if the agent has been silent for a while. */
-  Optional<AgentReport> latest() {
+  Optional<AgentReport> findFreshReport() {
     return isLive() ? latest : Optional.empty();
   }
 
@@ -115,21 +115,21 @@ final class AgentStream implements StreamObserver<AgentMessage> {
         var hello = message.getHello();
         instance = hello.getInstance();
         address = hello.getSettings().getAddress();
-        streams.helloReceived(this, hello).ifPresent(named -> key = named);
+        streams.onHello(this, hello).ifPresent(named -> key = named);
       }
-      case REPORT -> report(message.getReport());
-      case ANSWERED -> answered(message.getAnswered());
-      case INSPECTED -> inspected(message.getInspected());
-      case RECORD -> recordReceived(message.getRecord());
+      case REPORT -> onReport(message.getReport());
+      case ANSWERED -> onProbeAnswer(message.getAnswered());
+      case INSPECTED -> onActivityAnswer(message.getInspected());
+      case RECORD -> onRecordReceived(message.getRecord());
       case CHECKED, RELOADED, PLANNED ->
           Optional.ofNullable(key)
-              .ifPresent(from -> streams.configurations().answered(from, message));
-      case CERTIFICATE -> certificateReceived(message.getCertificate());
+              .ifPresent(from -> streams.configurations().onAnswer(from, message));
+      case CERTIFICATE -> onCertificateReceived(message.getCertificate());
       case KIND_NOT_SET -> {} // from a newer build
     }
   }
 
-  private void report(dev.primacy.api.v1.AgentReport message) {
+  private void onReport(dev.primacy.api.v1.AgentReport message) {
     AgentStreams.Key from = key;
     if (from == null || !message.getNode().equals(from.node().name())) {
       return;
@@ -138,16 +138,17 @@ final class AgentStream implements StreamObserver<AgentMessage> {
     if (report.isPresent()) {
       enrolled = report.get().memory().enrolled();
       measureInterval();
-      hurryIfNewOrder(report.get());
+      acknowledgeSoonIfNewOrder(report.get());
       latest = report;
-      streams.reported(this, from, report.get(), message.getDetails());
+      streams.onReport(this, from, report.get(), message.getDetails());
       acknowledgeReport(from, report.get());
     }
   }
 
   private void measureInterval() {
     if (latest.isPresent() && latest.get().server() instanceof ObservedServer.Primary) {
-      metrics.time(ManagerMetric.PRIMARY_REPORT_INTERVAL, Duration.ofNanos(heardAt - reportedAt));
+      metrics.recordDuration(
+          ManagerMetric.PRIMARY_REPORT_INTERVAL, Duration.ofNanos(heardAt - reportedAt));
     }
     reportedAt = heardAt;
   }
@@ -158,7 +159,7 @@ final class AgentStream implements StreamObserver<AgentMessage> {
     if (now - answeredAt >= (seldom ? FOLLOWER_TO_STANDBY_NANOS : ANSWER_NANOS)) {
       LogStatus group = streams.group();
       streams
-          .confirmation(from, last, group)
+          .buildConfirmation(from, last, group)
           .ifPresent(heard -> {
             answeredAt = now;
             answeredAsFollower = group.role() != LogStatus.Role.LEADER;
@@ -171,7 +172,7 @@ final class AgentStream implements StreamObserver<AgentMessage> {
    * A new primary learns from the answer that it is confirmed, and its on_role_change waits for
    * that.
    */
-  private void hurryIfNewOrder(AgentReport next) {
+  private void acknowledgeSoonIfNewOrder(AgentReport next) {
     if (next.server() instanceof ObservedServer.Primary
         && latest
             .filter(last -> last.memory().accepted().isBefore(next.memory().accepted()))
@@ -180,22 +181,22 @@ final class AgentStream implements StreamObserver<AgentMessage> {
     }
   }
 
-  private void answered(PeerProbed message) {
+  private void onProbeAnswer(PeerProbed message) {
     AgentStreams.Key from = key;
     if (from != null) {
-      streams.answered(from, message);
+      streams.onProbeAnswer(from, message);
     }
   }
 
-  private void inspected(ActivityFound message) {
+  private void onActivityAnswer(ActivityFound message) {
     AgentStreams.Key from = key;
     if (from != null) {
-      streams.inspections().answered(from, message);
+      streams.inspections().onAnswer(from, message);
     }
   }
 
   /** An agent speaks only of its own certificate, whichever holder it names. */
-  private void certificateReceived(CertificateStatus status) {
+  private void onCertificateReceived(CertificateStatus status) {
     AgentStreams.Key from = key;
     if (from != null) {
       var holder = new CertificateHolder(CertificateRole.AGENT, from.cluster() + "/" + from.node());
@@ -203,10 +204,10 @@ final class AgentStream implements StreamObserver<AgentMessage> {
     }
   }
 
-  private void recordReceived(KeptRecord record) {
+  private void onRecordReceived(KeptRecord record) {
     AgentStreams.Key from = key;
     if (from != null) {
-      streams.recordReceived(from, record);
+      streams.onRecordReceived(from, record);
     }
   }
 
@@ -235,12 +236,12 @@ final class AgentStream implements StreamObserver<AgentMessage> {
 
   @Override
   public void onError(Throwable failure) {
-    gone();
+    onClosed();
   }
 
   @Override
   public void onCompleted() {
-    gone();
+    onClosed();
     synchronized (answers) {
       if (!ended) {
         ended = true;
@@ -249,10 +250,10 @@ final class AgentStream implements StreamObserver<AgentMessage> {
     }
   }
 
-  private void gone() {
+  private void onClosed() {
     AgentStreams.Key from = key;
     if (from != null) {
-      streams.closed(this, from);
+      streams.onStreamClosed(this, from);
     }
   }
 }

@@ -121,7 +121,7 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
       Supplier<LogStatus> group,
       Metrics metrics) {
     this.metrics = metrics;
-    metrics.expect(ManagerMetric.PRIMARY_REPORT_INTERVAL);
+    metrics.registerHistogram(ManagerMetric.PRIMARY_REPORT_INTERVAL);
     this.self = self;
     this.group = group;
     this.states = states;
@@ -156,7 +156,7 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
   }
 
   private void send(Key node, ManagerMessage message) {
-    AgentStream stream = newest(node);
+    AgentStream stream = findNewestStream(node);
     if (stream != null && stream.lastReport().filter(last -> isOutdated(node, last)).isEmpty()) {
       stream.send(message);
     }
@@ -183,16 +183,16 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
   }
 
   /** Returns the nodes of a cluster whose agents have a stream here, even a silent one. */
-  public synchronized SortedSet<NodeId> connected(ClusterId cluster) {
+  public synchronized SortedSet<NodeId> listConnectedNodes(ClusterId cluster) {
     SortedSet<NodeId> nodes = new TreeSet<>(streamsOf(cluster).keySet());
-    for (var ofCluster : lost.clusters(cluster::equals).values()) {
+    for (var ofCluster : lost.listClusters(cluster::equals).values()) {
       nodes.addAll(ofCluster);
     }
     return nodes;
   }
 
   /** Returns the certificates of a cluster's agents. */
-  public synchronized List<CertificateStatus> certificates(ClusterId cluster) {
+  public synchronized List<CertificateStatus> listCertificates(ClusterId cluster) {
     return streamsOf(cluster).values().stream()
         .flatMap(List::stream)
         .flatMap(stream -> stream.certificate().stream())
@@ -205,12 +205,12 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
   }
 
   /** Returns the agents that were lately refused, and those that claim the same node. */
-  public synchronized List<Diagnostic> refused(ClusterState state) {
-    List<Diagnostic> found = new ArrayList<>(refused.of(state));
+  public synchronized List<Diagnostic> listRefusedAgents(ClusterState state) {
+    List<Diagnostic> found = new ArrayList<>(refused.listProblems(state));
     streamsOf(state.id())
         .forEach((node, all) -> {
           if (all.size() > 1) {
-            found.add(AgentRejection.duplicate(node, all));
+            found.add(AgentRejection.describeDuplicateAgents(node, all));
           }
         });
     return found;
@@ -228,33 +228,33 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
   /**
    * Asks the agent of {@code standby}, if it has a stream here, to try to connect to another node.
    */
-  public void ask(ClusterId cluster, NodeId standby, NodeId node, Address address) {
+  public void requestPeerProbe(ClusterId cluster, NodeId standby, NodeId node, Address address) {
     ProbePeer ask =
         ProbePeer.newBuilder().setNode(node.name()).setAddress(address.toString()).build();
     send(new Key(cluster, standby), ManagerMessage.newBuilder().setAsk(ask).build());
   }
 
   /** Asks the agent of a standby, if it has a stream here, to end this start of its server. */
-  public void restart(ClusterId cluster, NodeId standby, long incarnation) {
+  public void requestRestart(ClusterId cluster, NodeId standby, long incarnation) {
     RestartServer restart = RestartServer.newBuilder().setIncarnation(incarnation).build();
     send(new Key(cluster, standby), ManagerMessage.newBuilder().setRestart(restart).build());
   }
 
   /** Asks an agent, if it has a stream here, to begin a verification of the newest backup. */
-  public void verify(ClusterId cluster, Verification run) {
+  public void requestVerification(ClusterId cluster, Verification run) {
     send(
         new Key(cluster, new NodeId(run.getNode())),
         ManagerMessage.newBuilder().setVerify(run).build());
   }
 
-  public void cancel(ClusterId cluster, Verification run) {
+  public void cancelVerification(ClusterId cluster, Verification run) {
     send(
         new Key(cluster, new NodeId(run.getNode())),
         ManagerMessage.newBuilder().setCancelVerification(run.getId()).build());
   }
 
   /** Takes the result of an agent's attempt to connect to another node. */
-  void answered(Key from, PeerProbed answered) {
+  void onProbeAnswer(Key from, PeerProbed answered) {
     if (Names.isName(answered.getNode())) {
       NodeId about = new NodeId(answered.getNode());
       ApiEnums.PROBE_ANSWER
@@ -264,9 +264,9 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
     }
   }
 
-  private synchronized @Nullable AgentStream newest(Key key) {
+  private synchronized @Nullable AgentStream findNewestStream(Key key) {
     List<AgentStream> all = streamsOf(key);
-    return all.isEmpty() ? lost.newest(key) : all.getLast();
+    return all.isEmpty() ? lost.findNewestStream(key) : all.getLast();
   }
 
   private SortedMap<NodeId, List<AgentStream>> streamsOf(ClusterId cluster) {
@@ -281,7 +281,7 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
    * Asks agents for their copies of the cluster's record. The result is in the order of {@code
    * nodes}, and empty for an agent that does not answer in time.
    */
-  public List<Optional<RecordCopy>> records(ClusterId cluster, List<NodeId> nodes) {
+  public List<Optional<RecordCopy>> fetchRecordCopies(ClusterId cluster, List<NodeId> nodes) {
     return records.ask(
         cluster,
         nodes,
@@ -291,28 +291,28 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
                 .build());
   }
 
-  void recordReceived(Key from, KeptRecord record) {
-    records.answered(from, record.getQuestion(), Optional.of(new RecordCopy(record.getRecord())));
+  void onRecordReceived(Key from, KeptRecord record) {
+    records.onAnswer(from, record.getQuestion(), Optional.of(new RecordCopy(record.getRecord())));
   }
 
   /**
    * Returns the clusters that these managers do not know although agents remember orders for them.
    * Either the record is lost, or this manager has not caught up yet.
    */
-  public synchronized SortedMap<ClusterId, SortedSet<NodeId>> lost() {
-    return lost.clusters(id -> states.get().find(id).isEmpty());
+  public synchronized SortedMap<ClusterId, SortedSet<NodeId>> listLostClusters() {
+    return lost.listClusters(id -> states.get().find(id).isEmpty());
   }
 
   /**
    * Returns the last reports of a cluster's agents, even if these managers do not know the cluster.
    * A node that two agents claim is left out.
    */
-  public synchronized SortedMap<NodeId, AgentReport> heard(ClusterId cluster) {
-    SortedMap<NodeId, AgentReport> heard = lost.heard(cluster);
+  public synchronized SortedMap<NodeId, AgentReport> collectLastReports(ClusterId cluster) {
+    SortedMap<NodeId, AgentReport> heard = lost.collectLastReports(cluster);
     streamsOf(cluster)
         .forEach((node, all) -> {
           if (all.size() == 1) {
-            all.getFirst().latest().ifPresent(report -> heard.put(node, report));
+            all.getFirst().findFreshReport().ifPresent(report -> heard.put(node, report));
           }
         });
     return heard;
@@ -322,7 +322,7 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
    * Answers an agent's greeting, or rejects the agent. Returns the node that the agent serves;
    * empty if it was rejected.
    */
-  Optional<Key> helloReceived(AgentStream stream, Hello hello) {
+  Optional<Key> onHello(AgentStream stream, Hello hello) {
     if (!Names.isName(hello.getCluster()) || !Names.isName(hello.getNode())) {
       stream.refuse(
           Refusal.Reason.BAD_NAME,
@@ -331,11 +331,12 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
     }
     Key key = new Key(new ClusterId(hello.getCluster()), new NodeId(hello.getNode()));
     Optional<CertificateHolder> wrongHolder =
-        CallerCheck.caller()
+        CallerCheck.currentCaller()
             .filter(caller -> !caller.name().equals(key.cluster() + "/" + key.node()));
     if (wrongHolder.isPresent()) {
       stream.refuse(
-          Refusal.Reason.NOT_ALLOWED, AgentRejection.otherCertificate(key, wrongHolder.get()));
+          Refusal.Reason.NOT_ALLOWED,
+          AgentRejection.describeWrongCertificate(key, wrongHolder.get()));
       return Optional.empty();
     }
     stream.send(
@@ -351,7 +352,7 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
    * leader, or its group does not decide on the cluster. Such a group may consist of managers that
    * were removed from another one.
    */
-  Optional<ReportsReceived> confirmation(Key key, AgentReport report, LogStatus status) {
+  Optional<ReportsReceived> buildConfirmation(Key key, AgentReport report, LogStatus status) {
     RecoveryGeneration obeyed = report.memory().accepted().generation();
     if (status.leader().isEmpty()) {
       return Optional.empty();
@@ -361,10 +362,10 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
         .find(key.cluster())
         .filter(state -> !state.generation().isBefore(obeyed))
         .map(state ->
-            confirmation(status, state.generation())
-                .setVerifications(VerificationResults.of(state, details(state.id())))
+            buildConfirmation(status, state.generation())
+                .setVerifications(VerificationResults.collect(state, details(state.id())))
                 .putAllReplicationAddresses(replicationAddresses(state))
-                .setStanding(standing(state, report))
+                .setStanding(buildStanding(state, report))
                 .build());
   }
 
@@ -376,27 +377,27 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
                 id -> state.nodes().find(id).orElseThrow().settings().replicationAddress()));
   }
 
-  private NodeStanding standing(ClusterState state, AgentReport own) {
+  private NodeStanding buildStanding(ClusterState state, AgentReport own) {
     if (!state.isObserved()) {
-      return NodeStatusMapper.standing(state, own, primary(state));
+      return NodeStatusMapper.buildStanding(state, own, findPrimaryReport(state));
     }
-    return ObservedStanding.of(
+    return ObservedStanding.build(
         state,
         own,
         state.nodes().ids().stream()
-            .flatMap(node -> Stream.ofNullable(newest(new Key(state.id(), node))))
-            .flatMap(stream -> stream.latest().stream())
+            .flatMap(node -> Stream.ofNullable(findNewestStream(new Key(state.id(), node))))
+            .flatMap(stream -> stream.findFreshReport().stream())
             .toList());
   }
 
-  private Optional<AgentReport> primary(ClusterState state) {
+  private Optional<AgentReport> findPrimaryReport(ClusterState state) {
     return state
         .primary()
-        .map(node -> newest(new Key(state.id(), node)))
-        .flatMap(AgentStream::latest);
+        .map(node -> findNewestStream(new Key(state.id(), node)))
+        .flatMap(AgentStream::findFreshReport);
   }
 
-  private static ReportsReceived.Builder confirmation(
+  private static ReportsReceived.Builder buildConfirmation(
       LogStatus status, RecoveryGeneration generation) {
     ReportsReceived.Builder heard = ReportsReceived.newBuilder();
     if (status.hasCommittedMembers()) {
@@ -410,22 +411,22 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
   }
 
   /** Takes a report, or rejects the agent that sent it. */
-  void reported(AgentStream stream, Key key, AgentReport report, ServerDetails found) {
+  void onReport(AgentStream stream, Key key, AgentReport report, ServerDetails found) {
     AllClusters all = states.get();
     Optional<ClusterState> state = all.find(key.cluster());
     if (wasDeleted(all, key, report)) {
-      closed(stream, key);
-      stream.refuse(Refusal.Reason.UNKNOWN_CLUSTER, AgentRejection.deleted(key));
+      onStreamClosed(stream, key);
+      stream.refuse(Refusal.Reason.UNKNOWN_CLUSTER, AgentRejection.describeDeletedCluster(key));
     } else if (state.isEmpty()) {
-      reportedOfUnknown(stream, key, report);
-    } else if (accepts(stream, key, report, state.get())) {
-      keep(key, found, state.get());
+      onReportOfUnknownCluster(stream, key, report);
+    } else if (acceptOrReject(stream, key, report, state.get())) {
+      storeDetails(key, found, state.get());
       inbox.post(key.cluster(), new ControllerInput.Reported(report));
     }
   }
 
   /** Keeps a node's details, and drops those of removed nodes and deleted clusters. */
-  private synchronized void keep(Key key, ServerDetails found, ClusterState state) {
+  private synchronized void storeDetails(Key key, ServerDetails found, ClusterState state) {
     if (!details.containsKey(key.cluster())) {
       details.keySet().removeIf(cluster -> states.get().find(cluster).isEmpty());
     }
@@ -445,19 +446,20 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
    * Keeps the stream if the agent has heard of a primary, because its copy of the record may be
    * needed. Any other agent has nothing to lose and names the wrong cluster, so it is rejected.
    */
-  private synchronized void reportedOfUnknown(AgentStream stream, Key key, AgentReport report) {
+  private synchronized void onReportOfUnknownCluster(
+      AgentStream stream, Key key, AgentReport report) {
     if (report.knowsOfAPrimary()) {
       lost.add(key, stream);
     } else {
       close(stream, key);
-      stream.refuse(Refusal.Reason.UNKNOWN_CLUSTER, AgentRejection.unknown(key));
+      stream.refuse(Refusal.Reason.UNKNOWN_CLUSTER, AgentRejection.describeUnknownCluster(key));
     }
   }
 
-  private synchronized boolean accepts(
+  private synchronized boolean acceptOrReject(
       AgentStream stream, Key key, AgentReport report, ClusterState state) {
     lost.remove(key, stream);
-    Optional<AgentStream> other = other(stream, key);
+    Optional<AgentStream> other = findOtherLiveStream(stream, key);
     return switch (AgentAcceptance.of(state, report, other.isPresent())) {
       case OPEN -> {
         open(stream, key);
@@ -467,17 +469,17 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
         close(stream, key);
         stream.refuse(
             Refusal.Reason.NODE_CLAIMED_TWICE,
-            AgentRejection.claimed(key, other.map(AgentStream::address).orElse("")));
+            AgentRejection.describeClaimedNode(key, other.map(AgentStream::address).orElse("")));
         yield false;
       }
       case REPLACED -> {
         close(stream, key);
-        turnAway(stream, key, report, state);
+        rejectReplacedAgent(stream, key, report, state);
         yield false;
       }
       case FOREIGN_DATA -> {
         close(stream, key);
-        String reason = AgentRejection.foreign(key, report, state.systemId());
+        String reason = AgentRejection.describeForeignData(key, report, state.systemId());
         refused.addForeign(
             key,
             AGENT_REFUSED.createFor(
@@ -491,18 +493,19 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
   }
 
   /** The agent goes on running and connecting, so that it keeps its server stopped. */
-  private void turnAway(AgentStream stream, Key key, AgentReport report, ClusterState state) {
-    Diagnostic replaced = AgentRejection.replaced(report, stream.describeHost(), state);
+  private void rejectReplacedAgent(
+      AgentStream stream, Key key, AgentReport report, ClusterState state) {
+    Diagnostic replaced = AgentRejection.describeReplacedHost(report, stream.describeHost(), state);
     String reason = Diagnostics.describe(replaced);
     if (refused.addReplaced(key, replaced)) {
       LOGGER.atWarn().addKeyValue("cluster", key.cluster()).log("{}", reason);
     }
-    Order order = AgentAcceptance.orderForReplaced(state, report);
+    Order order = AgentAcceptance.buildOrderForReplacedAgent(state, report);
     stream.send(ManagerMessage.newBuilder().setOrder(OrderMapper.write(order)).build());
     stream.refuse(Refusal.Reason.NAME_TAKEN, reason);
   }
 
-  private Optional<AgentStream> other(AgentStream stream, Key key) {
+  private Optional<AgentStream> findOtherLiveStream(AgentStream stream, Key key) {
     return streamsOf(key).stream()
         .filter(s -> s != stream && s.instance() != stream.instance() && s.isLive())
         .findFirst();
@@ -515,7 +518,8 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
             .computeIfAbsent(key.node(), _ -> new ArrayList<>());
     if (all.contains(stream)) {
       if (all.size() > 1) {
-        post(key, all); // repeated: the control loop may not have known the cluster before
+        postConnectionState(
+            key, all); // repeated: the control loop may not have known the cluster before
       }
       return;
     }
@@ -524,41 +528,42 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
       all.removeIf(other -> {
         if (!other.hasStateFile()) {
           other.refuse(
-              Refusal.Reason.NODE_CLAIMED_TWICE, AgentRejection.claimed(key, stream.address()));
+              Refusal.Reason.NODE_CLAIMED_TWICE,
+              AgentRejection.describeClaimedNode(key, stream.address()));
         }
         return !other.hasStateFile();
       });
     }
     all.add(stream);
-    tell(key, all);
+    announceConnectionChange(key, all);
   }
 
   private void close(AgentStream stream, Key key) {
     List<AgentStream> all = streamsOf(key);
     if (all.contains(stream)) {
       all.remove(stream);
-      tell(key, all);
+      announceConnectionChange(key, all);
       streamsOf(key.cluster()).values().removeIf(List::isEmpty);
       streams.remove(key.cluster(), Map.of());
     }
   }
 
-  synchronized void closed(AgentStream stream, Key key) {
+  synchronized void onStreamClosed(AgentStream stream, Key key) {
     lost.remove(key, stream);
     close(stream, key);
   }
 
-  private void tell(Key key, List<AgentStream> all) {
+  private void announceConnectionChange(Key key, List<AgentStream> all) {
     if (all.size() > 1) {
       LOGGER
           .atError()
           .addKeyValue("cluster", key.cluster())
-          .log("{}", Diagnostics.describe(AgentRejection.duplicate(key.node(), all)));
+          .log("{}", Diagnostics.describe(AgentRejection.describeDuplicateAgents(key.node(), all)));
     }
-    post(key, all);
+    postConnectionState(key, all);
   }
 
-  private void post(Key key, List<AgentStream> all) {
+  private void postConnectionState(Key key, List<AgentStream> all) {
     inbox.post(
         key.cluster(), new ControllerInput.Connection(key.node(), !all.isEmpty(), all.size() > 1));
   }

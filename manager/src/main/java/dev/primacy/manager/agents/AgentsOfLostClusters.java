@@ -56,12 +56,12 @@ final class AgentsOfLostClusters {
     }
   }
 
-  @Nullable AgentStream newest(AgentStreams.Key key) {
+  @Nullable AgentStream findNewestStream(AgentStreams.Key key) {
     List<AgentStream> all = streams.get(key);
     return all == null ? null : all.getLast();
   }
 
-  SortedMap<ClusterId, SortedSet<NodeId>> clusters(Predicate<ClusterId> wanted) {
+  SortedMap<ClusterId, SortedSet<NodeId>> listClusters(Predicate<ClusterId> wanted) {
     SortedMap<ClusterId, SortedSet<NodeId>> clusters = new TreeMap<>();
     for (AgentStreams.Key key : streams.keySet()) {
       if (wanted.test(key.cluster())) {
@@ -72,11 +72,11 @@ final class AgentsOfLostClusters {
   }
 
   /** Returns the last reports of a cluster's agents. A node that two agents claim is left out. */
-  SortedMap<NodeId, AgentReport> heard(ClusterId cluster) {
+  SortedMap<NodeId, AgentReport> collectLastReports(ClusterId cluster) {
     SortedMap<NodeId, AgentReport> heard = new TreeMap<>();
     streams.forEach((key, all) -> {
       if (key.cluster().equals(cluster) && all.size() == 1) {
-        all.getFirst().latest().ifPresent(report -> heard.put(key.node(), report));
+        all.getFirst().findFreshReport().ifPresent(report -> heard.put(key.node(), report));
       }
     });
     return heard;

@@ -37,7 +37,7 @@ public final class ConfigurationQuestions {
     plans = new QuestionsToAgents<>(sender, PLAN_TIMEOUT);
   }
 
-  public List<Optional<ConfigurationChecked>> check(
+  public List<Optional<ConfigurationChecked>> requestCheck(
       ClusterId cluster, List<NodeId> nodes, ClusterConfiguration proposed) {
     return checks.ask(
         cluster,
@@ -51,7 +51,7 @@ public final class ConfigurationQuestions {
                 .build());
   }
 
-  public List<Optional<NodeReload>> reload(ClusterId cluster, List<NodeId> nodes) {
+  public List<Optional<NodeReload>> requestReload(ClusterId cluster, List<NodeId> nodes) {
     return reloads.ask(
         cluster,
         nodes,
@@ -61,7 +61,8 @@ public final class ConfigurationQuestions {
                 .build());
   }
 
-  public Optional<NodeAdoptionPlan> plan(ClusterId cluster, NodeId node, PlanAdoption question) {
+  public Optional<NodeAdoptionPlan> requestAdoptionPlan(
+      ClusterId cluster, NodeId node, PlanAdoption question) {
     return plans
         .ask(
             cluster,
@@ -73,14 +74,14 @@ public final class ConfigurationQuestions {
         .getFirst();
   }
 
-  void answered(AgentStreams.Key from, AgentMessage answer) {
+  void onAnswer(AgentStreams.Key from, AgentMessage answer) {
     if (answer.hasChecked()) {
-      checks.answered(from, answer.getChecked().getQuestion(), Optional.of(answer.getChecked()));
+      checks.onAnswer(from, answer.getChecked().getQuestion(), Optional.of(answer.getChecked()));
     } else if (answer.hasPlanned()) {
-      plans.answered(
+      plans.onAnswer(
           from, answer.getPlanned().getQuestion(), Optional.of(answer.getPlanned().getPlan()));
     } else {
-      reloads.answered(
+      reloads.onAnswer(
           from, answer.getReloaded().getQuestion(), Optional.of(answer.getReloaded().getResult()));
     }
   }

@@ -25,7 +25,7 @@ public final class PendingActivityQueries {
    * Asks all nodes at once. The answers are in the order of {@code nodes}, and empty for a node
    * that does not answer in time.
    */
-  public List<Optional<ServerActivity>> of(ClusterId cluster, List<NodeId> nodes) {
+  public List<Optional<ServerActivity>> queryNodes(ClusterId cluster, List<NodeId> nodes) {
     return questions.ask(
         cluster,
         nodes,
@@ -35,8 +35,8 @@ public final class PendingActivityQueries {
                 .build());
   }
 
-  void answered(AgentStreams.Key from, ActivityFound inspected) {
-    questions.answered(
+  void onAnswer(AgentStreams.Key from, ActivityFound inspected) {
+    questions.onAnswer(
         from,
         inspected.getQuestion(),
         inspected.hasFound() ? Optional.of(inspected.getFound()) : Optional.empty());

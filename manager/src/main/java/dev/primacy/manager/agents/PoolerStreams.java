@@ -15,7 +15,7 @@ import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.Names;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.view.NoActionReason;
-import dev.primacy.core.view.PoolerPause;
+import dev.primacy.core.view.PoolerHold;
 import dev.primacy.manager.config.OtherManagers;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
 import dev.primacy.manager.control.UnknownClusterRefusal;
@@ -65,23 +65,23 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
   }
 
   /** Passes changes on, from the cluster to its poolers and back. It never blocks. */
-  public void published(Snapshot snapshot) {
+  public void onSnapshot(Snapshot snapshot) {
     ClusterId cluster = snapshot.view().state().id();
-    PoolerPause pause = PoolerPause.NO_POOLERS;
-    for (Adapter adapter : live(cluster)) {
+    PoolerHold hold = PoolerHold.NO_POOLERS;
+    for (Adapter adapter : listLiveAdapters(cluster)) {
       PoolerReport report = adapter.report;
-      pause = pause.and(new PoolerPause(report.getPausedFor(), report.getFailedFor()));
-      adapter.instruct(snapshot, false);
+      hold = hold.combineWith(new PoolerHold(report.getPausedFor(), report.getFailedFor()));
+      adapter.sendInstruction(snapshot, false);
     }
-    if (!pause.equals(snapshot.view().poolers())) {
-      inbox.post(cluster, new ControllerInput.PoolersChanged(pause));
+    if (!hold.equals(snapshot.view().poolers())) {
+      inbox.post(cluster, new ControllerInput.PoolersChanged(hold));
     }
   }
 
   /** Returns what a switchover would cost the clients of the poolers. */
-  public List<Diagnostic> warnings(ClusterId cluster) {
+  public List<Diagnostic> listSwitchoverWarnings(ClusterId cluster) {
     List<Diagnostic> warnings = new ArrayList<>();
-    for (Adapter adapter : live(cluster)) {
+    for (Adapter adapter : listLiveAdapters(cluster)) {
       boolean cannotPause =
           !adapter.report.getProblem().isEmpty() && adapter.report.getPausedFor() == 0;
       for (String text : adapter.report.getWarningsList()) {
@@ -96,33 +96,33 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
   }
 
   /** Returns the poolers whose adapters are connected, ordered by name. */
-  public List<PoolerStatus> status(ClusterId cluster) {
+  public List<PoolerStatus> listStatuses(ClusterId cluster) {
     return adapters.getOrDefault(cluster, Set.of()).stream()
         .filter(adapter -> adapter.isLive() && !adapter.ended)
         .map(adapter -> adapter.report)
         .sorted(Comparator.comparing(PoolerReport::getName))
         .map(report ->
             PoolerStatus.newBuilder()
-                .setName(oneShortLine(report.getName()))
-                .setProblem(oneShortLine(report.getProblem()))
+                .setName(truncateToOneLine(report.getName()))
+                .setProblem(truncateToOneLine(report.getProblem()))
                 .build())
         .toList();
   }
 
   public void addGauges(GaugeReadings page) {
     for (ClusterId cluster : snapshots.get().keySet()) {
-      List<PoolerStatus> poolers = status(cluster);
+      List<PoolerStatus> poolers = listStatuses(cluster);
       long inTrouble = poolers.stream().filter(pooler -> !pooler.getProblem().isEmpty()).count();
       page.set(ManagerMetric.POOLERS, poolers.size(), cluster.name());
       page.set(ManagerMetric.POOLERS_IN_TROUBLE, inTrouble, cluster.name());
     }
   }
 
-  private static String oneShortLine(String text) {
+  private static String truncateToOneLine(String text) {
     return text.substring(0, Math.min(text.length(), LONGEST_TEXT)).replace('\n', ' ');
   }
 
-  private List<Adapter> live(ClusterId cluster) {
+  private List<Adapter> listLiveAdapters(ClusterId cluster) {
     Set<Adapter> all = adapters.get(cluster);
     if (all == null) {
       return List.of();
@@ -131,7 +131,7 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
     return List.copyOf(all);
   }
 
-  private static long pauseFor(Snapshot snapshot) {
+  private static long findOperationToHoldFor(Snapshot snapshot) {
     return snapshot.view().state().operation() instanceof Operation.PreparingSwitchover switchover
             && snapshot.waiting().equals(Optional.of(NoActionReason.WAITING_FOR_POOLERS))
         ? switchover.index()
@@ -151,7 +151,7 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
 
     Adapter(ServerCallStreamObserver<PoolerInstruction> answers) {
       this.answers = answers;
-      answers.setOnCancelHandler(this::leave);
+      answers.setOnCancelHandler(this::onDisconnected);
     }
 
     boolean isLive() {
@@ -166,8 +166,8 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
       String name = next.getCluster();
       Snapshot snapshot = Names.isName(name) ? snapshots.get().get(new ClusterId(name)) : null;
       if (snapshot == null) {
-        leave();
-        answers.onError(UnknownClusterRefusal.named(name, snapshots.get().keySet()).toException());
+        onDisconnected();
+        answers.onError(UnknownClusterRefusal.build(name, snapshots.get().keySet()).toException());
         return;
       }
       report =
@@ -176,23 +176,23 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
               : PoolerReport.newBuilder()
                   .setPausedFor(next.getPausedFor())
                   .setFailedFor(next.getFailedFor())
-                  .setName(oneShortLine(next.getName()))
-                  .setProblem(oneShortLine(next.getProblem()))
+                  .setName(truncateToOneLine(next.getName()))
+                  .setProblem(truncateToOneLine(next.getProblem()))
                   .build();
       heardAt = System.nanoTime();
       ClusterId cluster = new ClusterId(name);
       adapters.computeIfAbsent(cluster, _ -> ConcurrentHashMap.newKeySet()).add(this);
-      instruct(snapshot, true);
-      if (pauseFor(snapshot) != 0) {
+      sendInstruction(snapshot, true);
+      if (findOperationToHoldFor(snapshot) != 0) {
         inbox.post(
             cluster, new ControllerInput.Tick()); // the clients must not wait for the next one
       }
     }
 
-    synchronized void instruct(Snapshot snapshot, boolean evenIfUnchanged) {
+    synchronized void sendInstruction(Snapshot snapshot, boolean evenIfUnchanged) {
       boolean changed =
           sent.getTopology().getRevision() != snapshot.view().state().revision()
-              || sent.getPauseFor() != pauseFor(snapshot);
+              || sent.getPauseFor() != findOperationToHoldFor(snapshot);
       if (ended || !(changed || evenIfUnchanged) || !answers.isReady()) {
         return;
       }
@@ -201,10 +201,11 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
         sent =
             PoolerInstruction.newBuilder()
                 .setTopology(
-                    TopologyMapper.of(TopologyBuilder.of(snapshot.view())).toBuilder().clearNodes())
-                .setPauseFor(pauseFor(snapshot))
+                    TopologyMapper.write(TopologyBuilder.build(snapshot.view())).toBuilder()
+                        .clearNodes())
+                .setPauseFor(findOperationToHoldFor(snapshot))
                 .addAllManagers(
-                    status.hasCommittedMembers() ? OtherManagers.addresses(status) : List.of())
+                    status.hasCommittedMembers() ? OtherManagers.listAddresses(status) : List.of())
                 .build();
         answers.onNext(sent);
       }
@@ -212,19 +213,19 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
 
     @Override
     public void onError(Throwable failure) {
-      leave();
+      onDisconnected();
     }
 
     @Override
     public synchronized void onCompleted() {
       if (!ended) {
-        leave();
+        onDisconnected();
         answers.onCompleted();
       }
     }
 
     /** Its last report still counts for a while, because a broken stream is no consent. */
-    private synchronized void leave() {
+    private synchronized void onDisconnected() {
       ended = true;
     }
   }

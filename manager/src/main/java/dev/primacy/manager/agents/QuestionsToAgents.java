@@ -85,7 +85,7 @@ final class QuestionsToAgents<A> {
   }
 
   /** Takes an answer. It is ignored unless it comes from the node that was asked. */
-  void answered(AgentStreams.Key from, long number, Optional<A> answer) {
+  void onAnswer(AgentStreams.Key from, long number, Optional<A> answer) {
     PendingQuestion<A> waiting = open.get(number);
     if (waiting != null && waiting.node().equals(from)) {
       waiting.answer().complete(answer);

@@ -32,10 +32,10 @@ final class RefusedAgents {
 
   private boolean add(Refused refused, Duration time) {
     shownUntil.values().removeIf(Deadline::hasPassed);
-    return shownUntil.size() < MOST && shownUntil.put(refused, Deadline.in(time)) == null;
+    return shownUntil.size() < MOST && shownUntil.put(refused, Deadline.after(time)) == null;
   }
 
-  synchronized List<Diagnostic> of(ClusterState state) {
+  synchronized List<Diagnostic> listProblems(ClusterState state) {
     shownUntil.values().removeIf(Deadline::hasPassed);
     shownUntil
         .keySet()

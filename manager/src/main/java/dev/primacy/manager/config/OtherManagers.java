@@ -30,7 +30,7 @@ public record OtherManagers(SortedMap<ManagerId, List<Address>> addresses) {
   }
 
   /** Returns the managers that the configuration file lists. */
-  public static OtherManagers configured(ManagerSettings settings) {
+  public static OtherManagers fromConfiguration(ManagerSettings settings) {
     SortedMap<ManagerId, List<Address>> all = new TreeMap<>();
     settings.peers().stream()
         .filter(peer -> !peer.id().equals(settings.id()))
@@ -42,7 +42,8 @@ public record OtherManagers(SortedMap<ManagerId, List<Address>> addresses) {
    * Returns the members of the group. A member whose address the group does not know, or that does
    * not answer there, may answer at the configured one.
    */
-  public static OtherManagers members(LogStatus group, ManagerId self, OtherManagers configured) {
+  public static OtherManagers fromGroupMembers(
+      LogStatus group, ManagerId self, OtherManagers configured) {
     SortedMap<ManagerId, List<Address>> all = new TreeMap<>();
     for (LogStatus.Member member : group.members()) {
       if (!member.id().equals(self)) {
@@ -59,7 +60,7 @@ public record OtherManagers(SortedMap<ManagerId, List<Address>> addresses) {
   }
 
   /** Returns these managers, and those that they name as members of their group. */
-  public OtherManagers learning(ManagerId self, Collection<PingResponse> answers) {
+  public OtherManagers withReportedMembers(ManagerId self, Collection<PingResponse> answers) {
     SortedMap<ManagerId, List<Address>> all = new TreeMap<>(addresses);
     answers.stream()
         .flatMap(answer -> answer.getAddressesList().stream())
@@ -71,27 +72,27 @@ public record OtherManagers(SortedMap<ManagerId, List<Address>> addresses) {
                     all.merge(
                         new ManagerId(reported.getManager()),
                         List.of(address),
-                        OtherManagers::both)));
+                        OtherManagers::mergeAddresses)));
     return new OtherManagers(all);
   }
 
-  private static List<Address> both(List<Address> known, List<Address> reported) {
+  private static List<Address> mergeAddresses(List<Address> known, List<Address> reported) {
     return Stream.concat(known.stream(), reported.stream()).distinct().toList();
   }
 
   /** Returns these managers, after one of them has answered at {@code address}. */
-  public OtherManagers answeredAt(ManagerId manager, Address address) {
+  public OtherManagers withPreferredAddress(ManagerId manager, Address address) {
     List<Address> known = addresses.getOrDefault(manager, List.of());
     if (!known.contains(address) || known.getFirst().equals(address)) {
       return this;
     }
     SortedMap<ManagerId, List<Address>> all = new TreeMap<>(addresses);
-    all.put(manager, both(List.of(address), known));
+    all.put(manager, mergeAddresses(List.of(address), known));
     return new OtherManagers(all);
   }
 
   /** Returns where the manager probably answers; empty if it is unknown. */
-  public Optional<Address> find(ManagerId manager) {
+  public Optional<Address> findAddress(ManagerId manager) {
     return addresses.getOrDefault(manager, List.of()).stream().findFirst();
   }
 
@@ -99,7 +100,7 @@ public record OtherManagers(SortedMap<ManagerId, List<Address>> addresses) {
    * Returns the gRPC addresses of all members of a group. Empty unless all are known, because
    * clients would forget the others.
    */
-  public static List<String> addresses(LogStatus group) {
+  public static List<String> listAddresses(LogStatus group) {
     List<String> all = group.members().stream().map(LogStatus.Member::api).toList();
     return all.contains("") ? List.of() : all;
   }

@@ -87,7 +87,7 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
     void run(ClusterId cluster, ControllerOutput output);
 
     /** Returns the nodes whose hosts can be switched off, with the timeout of each command. */
-    default SortedMap<NodeId, Duration> fenceCommands(ClusterId cluster) {
+    default SortedMap<NodeId, Duration> fenceCommandTimeouts(ClusterId cluster) {
       return Collections.emptySortedMap();
     }
   }
@@ -168,25 +168,25 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
   }
 
   @Override
-  public void applied(AllClusters states, long index, long ofTerm) {
+  public void onApplied(AllClusters states, long index, long ofTerm) {
     mustPost(new Event.Applied(states));
   }
 
   @Override
-  public void leads(long newTerm) {
+  public void onLeadershipGained(long newTerm) {
     mustPost(new Event.Leadership(OptionalLong.of(newTerm)));
   }
 
   @Override
-  public void follows() {
+  public void onLeadershipLost() {
     mustPost(new Event.Leadership(OptionalLong.empty()));
   }
 
   @Override
-  public void leader(Optional<ManagerId> leader) {}
+  public void onLeaderChanged(Optional<ManagerId> leader) {}
 
   @Override
-  public void failed(String reason) {
+  public void onFailure(String reason) {
     fatal.accept(reason);
   }
 
@@ -198,7 +198,7 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
   public void run() {
     try {
       while (running) {
-        iterate(inbox.poll(nextTick() - System.nanoTime(), TimeUnit.NANOSECONDS));
+        runIteration(inbox.poll(nextTick() - System.nanoTime(), TimeUnit.NANOSECONDS));
         onIteration.run();
       }
     } catch (InterruptedException e) {
@@ -218,7 +218,7 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
     }
   }
 
-  private void iterate(@Nullable Event first) {
+  private void runIteration(@Nullable Event first) {
     // Later inputs wait for the next iteration. Otherwise a steady flow would keep all results
     // unpublished.
     List<Event> events = new ArrayList<>();
@@ -228,23 +228,23 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
     inbox.drainTo(events);
     // Only now: a lease must be counted from after the arrival of its request.
     now = new MonoTime(System.nanoTime());
-    events.forEach(this::take);
+    events.forEach(this::handle);
     tickIfDue();
-    giveTurns();
-    touched.forEach(this::act);
+    wakeWaitingProposers();
+    touched.forEach(this::runController);
     touched.forEach(this::publish);
     touched.clear();
   }
 
-  private void take(Event event) {
+  private void handle(Event event) {
     switch (event) {
       case Event.ToCluster(var cluster, var input) -> {
         if (input instanceof ControllerInput.ProposalEnded) {
           proposalsUnderWay--;
         }
-        take(cluster, input);
+        passToController(cluster, input);
       }
-      case Event.Applied(var states) -> applied(states);
+      case Event.Applied(var states) -> onApplied(states);
       case Event.Leadership(var newTerm) -> {
         term = newTerm;
         waitingProposals.clear();
@@ -252,52 +252,52 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
             newTerm.isPresent()
                 ? new ControllerInput.LeadershipGained(newTerm.getAsLong())
                 : new ControllerInput.LeadershipLost();
-        controllers.keySet().forEach(cluster -> take(cluster, input));
+        controllers.keySet().forEach(cluster -> passToController(cluster, input));
       }
     }
   }
 
-  private void applied(AllClusters states) {
-    states.byId().values().forEach(state -> applied(states, state));
+  private void onApplied(AllClusters states) {
+    states.byId().values().forEach(state -> onApplied(states, state));
     if (controllers.size() > states.byId().size()) {
       List.copyOf(controllers.keySet()).stream()
           .filter(cluster -> states.find(cluster).isEmpty())
-          .forEach(this::remove);
+          .forEach(this::removeController);
     }
   }
 
   @SuppressWarnings("ReferenceEquality") // this runs for every cluster after every commit
-  private void applied(AllClusters states, ClusterState state) {
+  private void onApplied(AllClusters states, ClusterState state) {
     SupervisedController controller = controllers.get(state.id());
     if (controller == null) {
-      add(states, state);
+      addController(states, state);
     } else if (controller.state() != state) {
       ClusterState known = controller.state();
       // After a snapshot of the log, a new cluster may have the name already.
       if (states.wasDeleted(known.id(), known.generation(), known.epoch(), known.revision())) {
-        remove(known.id());
-        add(states, state);
+        removeController(known.id());
+        addController(states, state);
       } else {
-        take(state.id(), new ControllerInput.Committed(state));
+        passToController(state.id(), new ControllerInput.Committed(state));
       }
     }
   }
 
-  private void add(AllClusters states, ClusterState state) {
+  private void addController(AllClusters states, ClusterState state) {
     ClusterId cluster = state.id();
     SortedMap<NodeId, NodeHighWaterMark> nodes =
         new TreeMap<>(remembered.getOrDefault(cluster, Collections.emptySortedMap()));
     nodes.values().removeIf(mark -> wasDeleted(states, cluster, mark.accepted()));
     controllers.put(cluster, new SupervisedController(state, counted, nodes));
-    SortedMap<NodeId, Duration> fences = effects.fenceCommands(cluster);
+    SortedMap<NodeId, Duration> fences = effects.fenceCommandTimeouts(cluster);
     if (!fences.isEmpty()) {
-      take(cluster, new ControllerInput.FenceCommandsKnown(fences));
+      passToController(cluster, new ControllerInput.FenceCommandsKnown(fences));
     }
-    term.ifPresent(t -> take(cluster, new ControllerInput.LeadershipGained(t)));
+    term.ifPresent(t -> passToController(cluster, new ControllerInput.LeadershipGained(t)));
     touched.add(cluster);
   }
 
-  private void remove(ClusterId cluster) {
+  private void removeController(ClusterId cluster) {
     controllers.remove(cluster);
     snapshots.remove(cluster);
     waitingProposals.remove(cluster);
@@ -314,10 +314,10 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
     if (nextTick() - now.nanos() <= 0 || touched.size() == controllers.size()) {
       lastTick = now.nanos();
       idleUntil = lastTick + MAX_IDLE_NANOS;
-      count();
+      updateManagerCount();
       snapshots.forEach((cluster, last) -> {
         if (!touched.contains(cluster)) {
-          tickUnlessIdle(cluster, last.view().calmUntil());
+          tickUnlessIdle(cluster, last.view().computeIdleDeadline());
         }
       });
     }
@@ -327,7 +327,7 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
     if (idle.nanos() - lastTick > 0) {
       wakeBy(idle);
     } else {
-      take(cluster, new ControllerInput.Tick());
+      passToController(cluster, new ControllerInput.Tick());
     }
   }
 
@@ -339,33 +339,34 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
     return lastTick + Math.max(TICK_NANOS, idleUntil - lastTick);
   }
 
-  private void count() {
+  private void updateManagerCount() {
     int present = managers.getAsInt();
     if (present != counted) {
       counted = present;
       controllers
           .keySet()
-          .forEach(cluster -> take(cluster, new ControllerInput.ManagersCounted(present)));
+          .forEach(
+              cluster -> passToController(cluster, new ControllerInput.ManagersCounted(present)));
     }
   }
 
-  private void take(ClusterId cluster, ControllerInput input) {
+  private void passToController(ClusterId cluster, ControllerInput input) {
     SupervisedController controller = controllers.get(cluster);
     if (controller != null) {
-      controller.take(input, now);
+      controller.acceptInput(input, now);
       touched.add(cluster);
     }
   }
 
-  private void act(ClusterId cluster) {
-    controller(cluster).act(output -> carryOut(cluster, output), now);
+  private void runController(ClusterId cluster) {
+    controller(cluster).emitOutputs(output -> execute(cluster, output), now);
   }
 
   /**
    * Lets proposals wait their turn. If the Raft log refused them, hundreds of controllers would
    * propose again at once, without end.
    */
-  private void carryOut(ClusterId cluster, ControllerOutput output) {
+  private void execute(ClusterId cluster, ControllerOutput output) {
     if (!(output instanceof ControllerOutput.Propose)) {
       effects.run(cluster, output);
     } else if (proposalsUnderWay < MAX_PROPOSALS) {
@@ -377,11 +378,11 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
   }
 
   /** A controller that had to wait decides again: its primary may be back. */
-  private void giveTurns() {
+  private void wakeWaitingProposers() {
     while (proposalsUnderWay < MAX_PROPOSALS && !waitingProposals.isEmpty()) {
       ClusterId cluster = waitingProposals.removeFirst();
-      take(cluster, new ControllerInput.ProposalEnded());
-      act(cluster);
+      passToController(cluster, new ControllerInput.ProposalEnded());
+      runController(cluster);
     }
   }
 
@@ -391,7 +392,7 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
         .snapshot(now)
         .ifPresent(snapshot -> {
           snapshots.put(cluster, snapshot);
-          wakeBy(snapshot.view().calmUntil());
+          wakeBy(snapshot.view().computeIdleDeadline());
           try {
             published.accept(snapshot);
           } catch (RuntimeException bug) {

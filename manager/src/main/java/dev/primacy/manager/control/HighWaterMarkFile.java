@@ -38,7 +38,7 @@ public final class HighWaterMarkFile implements AutoCloseable {
 
   private final Path file;
   private final String group;
-  private final BackgroundTask task = BackgroundTask.named("high-water-marks");
+  private final BackgroundTask task = BackgroundTask.create("high-water-marks");
   private HighWaterMarks saved = HighWaterMarks.getDefaultInstance();
   private boolean failing;
 
@@ -68,13 +68,14 @@ public final class HighWaterMarkFile implements AutoCloseable {
     } catch (NoSuchFileException e) {
       return Collections.emptySortedMap();
     } catch (IOException | IllegalArgumentException e) {
-      LOGGER.warn("{} is damaged and will be replaced: {}", file, FailureText.of(e));
+      LOGGER.warn("{} is damaged and will be replaced: {}", file, FailureText.describe(e));
       return Collections.emptySortedMap();
     }
   }
 
   /** Saves the newest values from now on, every 10 s if they have changed. */
-  public void keep(Supplier<SortedMap<ClusterId, ControlLoop.Snapshot>> snapshots) {
+  public void startSavingPeriodically(
+      Supplier<SortedMap<ClusterId, ControlLoop.Snapshot>> snapshots) {
     task.repeat(
         Duration.ofSeconds(EVERY_SECONDS),
         Duration.ofSeconds(EVERY_SECONDS),
@@ -101,7 +102,7 @@ public final class HighWaterMarkFile implements AutoCloseable {
       if (!failing) {
         LOGGER.warn(
             "this manager cannot save the nodes' high-water marks, and goes on: {}",
-            FailureText.of(e));
+            FailureText.describe(e));
       }
       failing = true;
     }

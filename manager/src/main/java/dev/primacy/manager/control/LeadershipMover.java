@@ -42,7 +42,7 @@ public final class LeadershipMover implements AutoCloseable {
   private final ReplicatedLog<?, ?, ?> log;
   private final Supplier<SortedMap<ClusterId, Snapshot>> snapshots;
   private final Supplier<MonoTime> now;
-  private final BackgroundTask task = BackgroundTask.named("lead-placement");
+  private final BackgroundTask task = BackgroundTask.create("lead-placement");
 
   // Only the clock's thread uses these.
   private long term = -1;
@@ -72,7 +72,7 @@ public final class LeadershipMover implements AutoCloseable {
 
   private void tick(Consumer<String> fatal) {
     try {
-      ask();
+      transferLeadershipIfNeeded();
     } catch (RuntimeException e) {
       fatal.accept("a bug in the placement of the Raft leader: " + e);
       throw e;
@@ -80,7 +80,7 @@ public final class LeadershipMover implements AutoCloseable {
   }
 
   /** Checks once, and transfers the leadership if another manager should lead. */
-  void ask() {
+  void transferLeadershipIfNeeded() {
     LogStatus status = log.status();
     if (status.role() != Role.LEADER) {
       return;
@@ -90,19 +90,20 @@ public final class LeadershipMover implements AutoCloseable {
       since = now.get();
     }
     List<ClusterView> views = snapshots.get().values().stream().map(Snapshot::view).toList();
-    new LeaderPlacement(self, since, hosts(status), eligible(status))
-        .move(views, now.get())
+    new LeaderPlacement(self, since, mapManagersToHosts(status), listEligibleManagers(status))
+        .findBetterLeader(views, now.get())
         .ifPresent(to -> {
           since = now.get();
           LOGGER.info(
               "the Raft leadership moves to {}, because a primary runs on the host of {}",
               to,
               self);
-          var _ = log.handOver(to).thenAccept(handover -> say(to, handover));
+          var _ =
+              log.transferLeadership(to).thenAccept(handover -> logTransferResult(to, handover));
         });
   }
 
-  private static SortedMap<ManagerId, String> hosts(LogStatus status) {
+  private static SortedMap<ManagerId, String> mapManagersToHosts(LogStatus status) {
     SortedMap<ManagerId, String> hosts = new TreeMap<>();
     for (LogStatus.Member member : status.members()) {
       Address.parse(member.address()).ifPresent(a -> hosts.put(member.id(), a.host()));
@@ -114,7 +115,7 @@ public final class LeadershipMover implements AutoCloseable {
    * Returns the managers that the leader hears from. The log itself checks whether theirs are
    * recent enough.
    */
-  private static SortedSet<ManagerId> eligible(LogStatus status) {
+  private static SortedSet<ManagerId> listEligibleManagers(LogStatus status) {
     SortedSet<ManagerId> eligible = new TreeSet<>();
     status.members().stream()
         .filter(m -> m.silentMillis().orElse(Long.MAX_VALUE) < SILENT_MILLIS)
@@ -122,7 +123,7 @@ public final class LeadershipMover implements AutoCloseable {
     return eligible;
   }
 
-  private static void say(ManagerId to, GroupChangeResult handover) {
+  private static void logTransferResult(ManagerId to, GroupChangeResult handover) {
     switch (handover) {
       case GroupChangeResult.Done() -> LOGGER.debug("{} is the Raft leader now", to);
       case GroupChangeResult.Failed(String reason) -> {

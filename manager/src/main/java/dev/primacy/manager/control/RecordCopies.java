@@ -22,7 +22,7 @@ public final class RecordCopies {
   /**
    * @param atMillis the wall-clock time, in milliseconds
    */
-  public RecordCopy of(ClusterState record, long atMillis) {
+  public RecordCopy getOrEncode(ClusterState record, long atMillis) {
     Written known = newest.get(record.id());
     if (known == null || !known.record().equals(record)) {
       known =

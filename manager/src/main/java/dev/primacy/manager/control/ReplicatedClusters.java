@@ -74,7 +74,7 @@ public final class ReplicatedClusters {
   public Snapshot snapshot(String cluster) {
     Snapshot snapshot = Names.isName(cluster) ? snapshots().get(new ClusterId(cluster)) : null;
     if (snapshot == null) {
-      throw UnknownClusterRefusal.named(cluster, snapshots().keySet()).toException();
+      throw UnknownClusterRefusal.build(cluster, snapshots().keySet()).toException();
     }
     return snapshot;
   }
@@ -84,10 +84,10 @@ public final class ReplicatedClusters {
   }
 
   /** Like {@link #view}, but refuses the request if the cluster is only observed. */
-  public ClusterView managed(String cluster) {
+  public ClusterView requireManagedView(String cluster) {
     ClusterView view = view(cluster);
     if (view.state().isObserved()) {
-      throw Refusal.onlyObserved(cluster, cluster).toException();
+      throw Refusal.forObservedCluster(cluster, cluster).toException();
     }
     return view;
   }
@@ -96,7 +96,7 @@ public final class ReplicatedClusters {
    * Returns the reason to refuse a request that needs more standbys: it is only early while some
    * are on their way.
    */
-  public static Reason lackOfStandbys(ClusterView view) {
+  public static Reason classifyLackOfStandbys(ClusterView view) {
     ClusterState state = view.state();
     var onItsWay =
         Set.of(
@@ -107,15 +107,15 @@ public final class ReplicatedClusters {
         !(state.operation() instanceof Operation.Steady)
             || state.primaryEpoch().filter(epoch -> epoch.rules().size() > 1).isPresent()
             || state.nodes().ids().stream()
-                .filter(id -> state.pauses().of(Optional.of(id)).isEmpty())
+                .filter(id -> state.pauses().find(Optional.of(id)).isEmpty())
                 .anyMatch(id -> onItsWay.contains(DisplayedNode.of(view, id).state()));
     return isEarly ? Reason.TOO_EARLY : Reason.NOT_READY;
   }
 
   /** Returns the confirmed primary. */
-  public static NodeId primary(ClusterState state) {
+  public static NodeId requirePrimary(ClusterState state) {
     return state
-        .confirmed()
+        .lastConfirmedEpoch()
         .map(PrimaryEpoch::primary)
         .orElseThrow(() ->
             Refusal.of(
@@ -139,7 +139,7 @@ public final class ReplicatedClusters {
   /** Refuses a request that would change a paused node. */
   public static void requireNoPause(ClusterState state, NodeId node) {
     requireNoPause(state);
-    if (state.pauses().names(node)) {
+    if (state.pauses().isNodePaused(node)) {
       throw Refusal.of(
               Reason.NOT_READY,
               "%s is paused, so nothing was done; first: primacy resume %s --node %s"
@@ -149,11 +149,11 @@ public final class ReplicatedClusters {
   }
 
   /** Returns the node; empty if the name is. */
-  public static Optional<NodeId> optionalNode(ClusterState state, String name) {
-    return name.isEmpty() ? Optional.empty() : Optional.of(node(state, name));
+  public static Optional<NodeId> resolveOptionalNode(ClusterState state, String name) {
+    return name.isEmpty() ? Optional.empty() : Optional.of(requireNode(state, name));
   }
 
-  public static NodeId node(ClusterState state, String name) {
+  public static NodeId requireNode(ClusterState state, String name) {
     return Optional.of(name)
         .filter(Names::isName)
         .map(NodeId::new)
@@ -172,16 +172,16 @@ public final class ReplicatedClusters {
    *
    * @throws ChangedMeanwhileException if the cluster is no longer in the state {@code seen}
    */
-  public long change(ClusterState seen, ReplicatedCommand command) {
+  public long applyCommand(ClusterState seen, ReplicatedCommand command) {
     requireAllowed(seen, command);
     Applied<Outcome> applied = commit(new Change.InCluster(seen.id(), seen.revision(), command));
     if (applied.result() != Outcome.DONE) {
       throw new ChangedMeanwhileException();
     }
-    return seen.generation().numberOf(applied.index());
+    return seen.generation().toGlobalIndex(applied.index());
   }
 
-  /** The dry run of {@link #change}: refuses what that would refuse, and changes nothing. */
+  /** The dry run of {@link #applyCommand}: refuses what that would refuse, and changes nothing. */
   public void check(ClusterState seen, ReplicatedCommand command) {
     requireAllowed(seen, command);
     if (needsHigherLevel(new Entry(new Change.InCluster(seen.id(), seen.revision(), command), 0))) {
@@ -203,7 +203,7 @@ public final class ReplicatedClusters {
    * control thread publishes it a little after the log has applied it.
    */
   public void awaitNewerThan(ClusterState seen) {
-    Deadline deadline = Deadline.in(Duration.ofSeconds(COMMIT_SECONDS));
+    Deadline deadline = Deadline.after(Duration.ofSeconds(COMMIT_SECONDS));
     while (!deadline.hasPassed() && isShown(seen)) {
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(2));
     }
@@ -241,7 +241,7 @@ public final class ReplicatedClusters {
   private Applied<Outcome> append(Entry entry) {
     return switch (submit(entry)) {
       case Applied<Outcome> applied -> applied;
-      case SubmissionResult.NotLeading<Outcome>(var leader) -> throw notLeading(leader);
+      case SubmissionResult.NotLeading<Outcome>(var leader) -> throw buildNotLeaderRefusal(leader);
       case SubmissionResult.Refused<Outcome>(var reason) ->
           throw Refusal.of(Reason.OVERLOADED, "nothing was changed: " + reason).toException();
       case SubmissionResult.Unknown<Outcome>(var reason) ->
@@ -256,18 +256,19 @@ public final class ReplicatedClusters {
     try {
       return log.submit(entry).toCompletableFuture().get(COMMIT_SECONDS, TimeUnit.SECONDS);
     } catch (TimeoutException | ExecutionException e) {
-      return new SubmissionResult.Unknown<>("the Raft log did not answer: " + FailureText.of(e));
+      return new SubmissionResult.Unknown<>(
+          "the Raft log did not answer: " + FailureText.describe(e));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return new SubmissionResult.Unknown<>("interrupted");
     }
   }
 
-  public static StatusRuntimeException notLeading(Optional<ManagerId> leader) {
+  public static StatusRuntimeException buildNotLeaderRefusal(Optional<ManagerId> leader) {
     return leader
         .map(l ->
             Refusal.of(Reason.NOT_LEADER, l + " is the leader: send the request there")
-                .with("leader", l.name()))
+                .withDetail("leader", l.name()))
         .orElse(
             Refusal.of(
                 Reason.NO_LEADER,

@@ -27,8 +27,8 @@ final class SupervisedController {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(SupervisedController.class);
 
-  // A fault that repeats must not flood the Raft log. The pause is far shorter than a lease.
-  static final Duration PAUSE = Duration.ofMillis(500);
+  // A fault that repeats must not flood the Raft log. The backoff is far shorter than a lease.
+  static final Duration BACKOFF = Duration.ofMillis(500);
   // Long enough for a monitoring system to see a single fault.
   static final Duration SHOWN = Duration.ofMinutes(5);
   private static final Duration BETWEEN_LOG_LINES = Duration.ofMinutes(1);
@@ -55,20 +55,20 @@ final class SupervisedController {
     return state;
   }
 
-  void take(ControllerInput input, MonoTime now) {
+  void acceptInput(ControllerInput input, MonoTime now) {
     if (input instanceof ControllerInput.Committed(var committed)) {
       state = committed;
     }
-    // The successor sees no observation during its pause: one of them may have caused the fault.
-    if (!ControlLoop.isRepeated(input) || !isPaused(now)) {
-      guard(() -> controller.take(input, now), now);
+    // The successor sees no observation during its backoff: one of them may have caused the fault.
+    if (!ControlLoop.isRepeated(input) || !isBackingOff(now)) {
+      runGuarded(() -> controller.acceptInput(input, now), now);
     }
   }
 
   /** Passes on the actions that follow from all inputs so far. */
-  void act(Consumer<ControllerOutput> outputs, MonoTime now) {
-    if (!isPaused(now)) {
-      guard(() -> controller.next(now).forEach(outputs), now);
+  void emitOutputs(Consumer<ControllerOutput> outputs, MonoTime now) {
+    if (!isBackingOff(now)) {
+      runGuarded(() -> controller.computeOutputs(now).forEach(outputs), now);
     }
   }
 
@@ -78,23 +78,23 @@ final class SupervisedController {
     // After a fault, the successor tries.
     boolean isOutdated = !isNew && !renewView(now);
     return lastView.map(
-        view -> new Snapshot(view, controller.waiting(), shownFault(now), isOutdated));
+        view -> new Snapshot(view, controller.waiting(), findRecentFault(now), isOutdated));
   }
 
   private boolean renewView(MonoTime now) {
     Controller asked = controller;
-    guard(() -> lastView = Optional.of(asked.view(now)), now);
+    runGuarded(() -> lastView = Optional.of(asked.buildView(now)), now);
     return controller == asked;
   }
 
   /** Runs work for this cluster, and replaces the controller if that fails. */
-  void guard(Runnable work, MonoTime now) {
+  void runGuarded(Runnable work, MonoTime now) {
     try {
       work.run();
     } catch (RuntimeException | StackOverflowError bug) {
       report(bug, now);
       lastView.ifPresent(view -> remembered = view.highWaterMarks());
-      controller = controller.successor(state, remembered, now);
+      controller = controller.createSuccessor(state, remembered, now);
       replacedAt = Optional.of(now);
     }
   }
@@ -116,11 +116,11 @@ final class SupervisedController {
     }
   }
 
-  private boolean isPaused(MonoTime now) {
-    return replacedAt.filter(at -> isWithin(at, PAUSE, now)).isPresent();
+  private boolean isBackingOff(MonoTime now) {
+    return replacedAt.filter(at -> isWithin(at, BACKOFF, now)).isPresent();
   }
 
-  private Optional<String> shownFault(MonoTime now) {
+  private Optional<String> findRecentFault(MonoTime now) {
     return fault.filter(known -> isWithin(known.at(), SHOWN, now)).map(Fault::text);
   }
 

@@ -12,7 +12,7 @@ public final class UnknownClusterRefusal {
 
   private UnknownClusterRefusal() {}
 
-  public static Refusal named(String name, Collection<ClusterId> known) {
+  public static Refusal build(String name, Collection<ClusterId> known) {
     String others =
         known.isEmpty()
             ? "there is none yet; to create one: primacy cluster create NAME"
@@ -24,6 +24,6 @@ public final class UnknownClusterRefusal {
                 + (known.size() > MAX_NAMES ? " and more; to see all: primacy status" : "");
     return Refusal.of(
             Refusal.Reason.UNKNOWN_CLUSTER, "no cluster is named '%s'; %s".formatted(name, others))
-        .with("cluster", name);
+        .withDetail("cluster", name);
   }
 }

@@ -22,7 +22,7 @@ final class ArchiverDiagnostics {
         found.add(
             ARCHIVER_WORKS.createFor(
                 node.getName(),
-                "archiver on %s: %s".formatted(node.getName(), figures(archiver)),
+                "archiver on %s: %s".formatted(node.getName(), formatFigures(archiver)),
                 ""));
       }
     }
@@ -43,7 +43,7 @@ final class ArchiverDiagnostics {
             .anyMatch(f -> f.getKind() == ServerFindingKind.SERVER_FINDING_KIND_ARCHIVER_OFF);
   }
 
-  private static String figures(Archiver archiver) {
+  private static String formatFigures(Archiver archiver) {
     long files = archiver.getWaitingFiles();
     String waiting =
         files == 0
@@ -51,11 +51,11 @@ final class ArchiverDiagnostics {
             : (files == 1 ? "%d file (%s) waits, for %s" : "%d files (%s) wait, the oldest for %s")
                 .formatted(
                     files,
-                    Amounts.bytes(archiver.getWaitingBytes()),
-                    Amounts.millis(archiver.getOldestWaitingMillis()));
+                    Amounts.formatBytes(archiver.getWaitingBytes()),
+                    Amounts.formatMillis(archiver.getOldestWaitingMillis()));
     return archiver.hasLastSuccessMillisAgo()
         ? "%s; last success %s ago"
-            .formatted(waiting, Amounts.millis(archiver.getLastSuccessMillisAgo()))
+            .formatted(waiting, Amounts.formatMillis(archiver.getLastSuccessMillisAgo()))
         : waiting + "; none archived since the server's start";
   }
 }

@@ -21,7 +21,9 @@ public final class BackupDiagnostics {
     BackupStatus backup = cluster.getBackup();
     String verify = "run: primacy backup verify " + cluster.getName();
     String success =
-        backup.hasLastSuccess() ? Amounts.millis(backup.getSuccessAgeMillis()) + " ago" : "never";
+        backup.hasLastSuccess()
+            ? Amounts.formatMillis(backup.getSuccessAgeMillis()) + " ago"
+            : "never";
     if (backup.getFailed()) {
       Verification run = backup.getLastFailure();
       found.add(
@@ -55,8 +57,8 @@ public final class BackupDiagnostics {
   public static String describeTimes(Verification run) {
     return "%s restored in %s, WAL replayed in %s"
         .formatted(
-            Amounts.bytes(run.getRestoredBytes()),
-            Amounts.millis(run.getRestoreMillis()),
-            Amounts.millis(run.getReplayMillis()));
+            Amounts.formatBytes(run.getRestoredBytes()),
+            Amounts.formatMillis(run.getRestoreMillis()),
+            Amounts.formatMillis(run.getReplayMillis()));
   }
 }

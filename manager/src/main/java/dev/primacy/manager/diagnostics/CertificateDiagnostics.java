@@ -22,10 +22,10 @@ public final class CertificateDiagnostics {
   static void addSummary(List<Diagnostic> found, StatusResponse status) {
     status.getCertificatesList().stream()
         .min(Comparator.comparingLong(CertificateStatus::getRemainingSeconds))
-        .filter(first -> !endsSoon(first))
+        .filter(first -> !expiresSoon(first))
         .map(first ->
             "certificates: the first one expires in %d days (%s)"
-                .formatted(days(first), first.getHolder()))
+                .formatted(remainingDays(first), first.getHolder()))
         .ifPresent(line -> found.add(CERTIFICATES_VALID.create(line, "")));
   }
 
@@ -38,15 +38,15 @@ public final class CertificateDiagnostics {
 
   static void addTo(List<Diagnostic> found, List<CertificateStatus> certificates) {
     certificates.stream()
-        .filter(CertificateDiagnostics::endsSoon)
+        .filter(CertificateDiagnostics::expiresSoon)
         .forEach(each -> found.add(explainExpiry(each)));
   }
 
   private static Diagnostic explainExpiry(CertificateStatus certificate) {
     String when =
         certificate.getRemainingSeconds() < 0
-            ? "expired %d days ago".formatted(-days(certificate))
-            : "expires in %d days".formatted(days(certificate));
+            ? "expired %d days ago".formatted(-remainingDays(certificate))
+            : "expires in %d days".formatted(remainingDays(certificate));
     return CERTIFICATE_EXPIRES.createFor(
         certificate.getHolder().replaceFirst(".*[ /]", ""),
         "the certificate of %s %s; 30 days after its end, failovers may stop working"
@@ -54,11 +54,11 @@ public final class CertificateDiagnostics {
         "replace its file by a new one: primacy cert issue " + certificate.getHolder());
   }
 
-  private static boolean endsSoon(CertificateStatus certificate) {
+  private static boolean expiresSoon(CertificateStatus certificate) {
     return certificate.getRemainingSeconds() < SOON.toSeconds();
   }
 
-  private static long days(CertificateStatus certificate) {
+  private static long remainingDays(CertificateStatus certificate) {
     return Duration.ofSeconds(certificate.getRemainingSeconds()).toDays();
   }
 }

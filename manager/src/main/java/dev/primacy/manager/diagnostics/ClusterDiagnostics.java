@@ -39,7 +39,7 @@ final class ClusterDiagnostics {
     if (hasLeader) {
       TakeoverDiagnostics.addTo(found, cluster, status.getManagersList());
     }
-    FailoverDelayDiagnostics.addTo(found, cluster);
+    FailoverBackoffDiagnostics.addTo(found, cluster);
     ArchiverDiagnostics.addTo(found, cluster);
     cluster.getDiagnosticsList().stream()
         .filter(each -> !ArchiverDiagnostics.isSaidByFinding(cluster, each.getMessage()))

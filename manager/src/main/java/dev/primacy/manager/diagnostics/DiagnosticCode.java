@@ -172,7 +172,7 @@ public enum DiagnosticCode {
 
   /** Returns the code as the API and the metrics spell it. */
   public String label() {
-    return ApiEnums.label(this);
+    return ApiEnums.toMetricLabel(this);
   }
 
   /** Creates a diagnostic about the whole cluster, or about all managers. */

@@ -76,11 +76,11 @@ public final class Diagnostics {
             .sorted(PROBLEMS_FIRST)
             .collect(
                 Collectors.groupingBy(
-                    Diagnostics::withoutNode, LinkedHashMap::new, Collectors.toList()));
+                    Diagnostics::stripNode, LinkedHashMap::new, Collectors.toList()));
     return alike.values().stream().map(Diagnostics::joinNodes).toList();
   }
 
-  private static Diagnostic withoutNode(Diagnostic one) {
+  private static Diagnostic stripNode(Diagnostic one) {
     return one.getNodesCount() == 1 && one.getMessage().startsWith(one.getNodes(0))
         ? one.toBuilder()
             .clearNodes()
@@ -93,13 +93,13 @@ public final class Diagnostics {
     if (alike.size() == 1) {
       return alike.getFirst();
     }
-    Diagnostic common = withoutNode(alike.getFirst());
+    Diagnostic common = stripNode(alike.getFirst());
     List<String> nodes = alike.stream().flatMap(each -> each.getNodesList().stream()).toList();
     // "each of" keeps a verb in the singular right.
     String subject =
         common.getMessage().startsWith(":")
             ? String.join(", ", nodes)
-            : "each of " + LogLine.listOf(nodes);
+            : "each of " + LogLine.joinWithAnd(nodes);
     return common.toBuilder().addAllNodes(nodes).setMessage(subject + common.getMessage()).build();
   }
 }

@@ -82,7 +82,7 @@ final class ManagerDiagnostics {
   private static Diagnostic explainLostRecord(LostCluster lost) {
     String keepers =
         (lost.getNodesCount() == 1 ? "the agent of %s keeps" : "the agents of %s keep")
-            .formatted(LogLine.listOf(lost.getNodesList()));
+            .formatted(LogLine.joinWithAnd(lost.getNodesList()));
     return RECORD_LOST
         .create(
             "no failover is possible, because these managers lack its record. Its servers continue to run, and %s the record"

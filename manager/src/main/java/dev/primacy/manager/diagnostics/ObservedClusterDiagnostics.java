@@ -91,27 +91,29 @@ public final class ObservedClusterDiagnostics {
   private static Optional<Diagnostic> findProblem(NodeStatus node) {
     return switch (node.getState()) {
       case "running", "streaming", "catching_up", "absent", "unexpected_primary" ->
-          report(node, "its agent has not finished the release", "see its agent's log")
+          buildDiagnostic(node, "its agent has not finished the release", "see its agent's log")
               .filter(_ -> node.getLettingGo());
       case "silent" ->
-          report(node, "its agent is silent", "on its host: systemctl start primacy-agent");
+          buildDiagnostic(
+              node, "its agent is silent", "on its host: systemctl start primacy-agent");
       case "connecting", "detached" ->
-          report(node, "it does not stream from the primary", "see its PostgreSQL log");
+          buildDiagnostic(node, "it does not stream from the primary", "see its PostgreSQL log");
       case "down", "dying" ->
-          report(
+          buildDiagnostic(
               node, "PostgreSQL does not run, and Primacy will not start it", "start it by hand");
       case "foreign" ->
-          report(
+          buildDiagnostic(
               node,
               "it holds another database than the primary",
               "correct agent.cluster or agent.postgres.data_dir on its host");
       default ->
-          report(node, "it is " + node.getState().replace('_', ' '), "see its agent's log")
+          buildDiagnostic(node, "it is " + node.getState().replace('_', ' '), "see its agent's log")
               .filter(_ -> node.getTrouble().isEmpty());
     };
   }
 
-  private static Optional<Diagnostic> report(NodeStatus node, String message, String remedy) {
+  private static Optional<Diagnostic> buildDiagnostic(
+      NodeStatus node, String message, String remedy) {
     return Optional.of(
         OBSERVED_NODE_NOT_READY.createFor(node.getName(), node.getName() + ": " + message, remedy));
   }

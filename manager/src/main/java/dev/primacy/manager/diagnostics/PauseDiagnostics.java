@@ -31,7 +31,7 @@ public final class PauseDiagnostics {
   }
 
   /** Returns the nodes of this pause whose agents have not confirmed it. */
-  public static List<String> unconfirmed(ClusterStatus cluster, Pause pause) {
+  public static List<String> listUnconfirmedNodes(ClusterStatus cluster, Pause pause) {
     return cluster.getNodesList().stream()
         .filter(node -> !node.getAgentPaused())
         .map(NodeStatus::getName)
@@ -42,7 +42,7 @@ public final class PauseDiagnostics {
   static void addTo(List<Diagnostic> found, ClusterStatus cluster, long nowMillis) {
     for (Pause pause : cluster.getPausesList()) {
       String message = describeStart(pause) + "; " + describeEffect(pause);
-      String command = resume(cluster.getName(), pause);
+      String command = formatResumeCommand(cluster.getName(), pause);
       found.add(
           pause.getNode().isEmpty()
               ? PAUSED.create(message, TO_END + command)
@@ -53,7 +53,7 @@ public final class PauseDiagnostics {
                 "the pause has run out, but goes on until its end is safe",
                 "to see why: " + command + " --dry-run"));
       }
-      for (String node : unconfirmed(cluster, pause)) {
+      for (String node : listUnconfirmedNodes(cluster, pause)) {
         found.add(
             PAUSE_UNCONFIRMED.createFor(
                 node,
@@ -65,7 +65,8 @@ public final class PauseDiagnostics {
 
   public static List<String> describe(String cluster, Pause pause) {
     return List.of(
-        describeStart(pause), describeEffect(pause) + "; " + TO_END + resume(cluster, pause));
+        describeStart(pause),
+        describeEffect(pause) + "; " + TO_END + formatResumeCommand(cluster, pause));
   }
 
   private static String describeChange(ClusterStatus cluster, String node) {
@@ -82,9 +83,9 @@ public final class PauseDiagnostics {
     return "%s is paused since %s by %s%s%s"
         .formatted(
             pause.getNode().isEmpty() ? "the cluster" : pause.getNode(),
-            time(pause.getSinceMillis()),
+            formatTime(pause.getSinceMillis()),
             pause.getRequestedBy(),
-            pause.hasUntilMillis() ? ", until " + time(pause.getUntilMillis()) : "",
+            pause.hasUntilMillis() ? ", until " + formatTime(pause.getUntilMillis()) : "",
             pause.getReason().isEmpty() ? "" : ": " + pause.getReason());
   }
 
@@ -94,13 +95,13 @@ public final class PauseDiagnostics {
         : pause.getNode() + " cannot take over, and is not started or repaired";
   }
 
-  public static String resume(String cluster, Pause pause) {
+  public static String formatResumeCommand(String cluster, Pause pause) {
     return "primacy resume "
         + cluster
         + (pause.getNode().isEmpty() ? "" : " --node " + pause.getNode());
   }
 
-  private static String time(long millis) {
+  private static String formatTime(long millis) {
     return TIME.format(Instant.ofEpochMilli(millis).atZone(ZoneId.systemDefault()));
   }
 }

@@ -71,7 +71,8 @@ final class PrimaryDiagnostics {
     return cluster.getPhase() == Phase.PHASE_STEADY
         ? cluster.getPrimary() + " does not serve as primary, so writes fail"
         : "there is no primary at the moment (%s)"
-            .formatted(ApiEnums.label(cluster.getPhase()).replace("phase_", "").replace('_', ' '));
+            .formatted(
+                ApiEnums.toMetricLabel(cluster.getPhase()).replace("phase_", "").replace('_', ' '));
   }
 
   /** Says how the policy in force differs from the configured one. */

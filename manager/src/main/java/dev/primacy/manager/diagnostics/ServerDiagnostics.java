@@ -44,7 +44,7 @@ public final class ServerDiagnostics {
   }
 
   static String formatCode(ServerFindingKind kind) {
-    return ApiEnums.label(kind).replace("server_finding_kind_", "");
+    return ApiEnums.toMetricLabel(kind).replace("server_finding_kind_", "");
   }
 
   private static boolean waitsForRestart(NodeStatus node) {
@@ -61,14 +61,14 @@ public final class ServerDiagnostics {
     String reload = "then type: primacy reload " + cluster;
     return switch (finding.getKind()) {
       case SERVER_FINDING_KIND_RESTART_PENDING ->
-          report(
+          buildDiagnostic(
               "%s is %s, and will be %s after a restart of PostgreSQL"
                   .formatted(name, value, otherOrDefault),
               "type: primacy restart "
                   + cluster
                   + (restartsAll ? " --rolling" : " --node " + node));
       case SERVER_FINDING_KIND_OVERRIDDEN ->
-          report(
+          buildDiagnostic(
               "%s sets %s to %s, but Primacy's configuration says %s"
                   .formatted(cause, name, value, other),
               cause.equals("ALTER SYSTEM")
@@ -76,41 +76,41 @@ public final class ServerDiagnostics {
                       .formatted(name)
                   : "to use that, remove the other line");
       case SERVER_FINDING_KIND_CHANGED_BACK ->
-          report(
+          buildDiagnostic(
               "%s was changed to %s by hand, and Primacy has changed it back to %s"
                   .formatted(name, otherOrDefault, value),
               "leave this setting to Primacy");
       case SERVER_FINDING_KIND_PREVENTS_START ->
-          report(
+          buildDiagnostic(
               "%s sets %s to '%s', but this node needs '%s'; PostgreSQL runs, but will not be started again"
                   .formatted(cause, name, finding.getValue(), finding.getOther()),
               "remove that line");
       case SERVER_FINDING_KIND_RAISED_TO_START ->
-          report(
+          buildDiagnostic(
               "%s is %s instead of %s, because a standby must not have less than its primary had"
                   .formatted(name, value, otherOrDefault),
               "to lower it, give all nodes the same value, then type: primacy restart %s --rolling"
                   .formatted(cluster));
       case SERVER_FINDING_KIND_LOWER_THAN_PRIMARY ->
-          report(
+          buildDiagnostic(
               "%s is %s, but %s on the primary %s, so this standby replays no more WAL: its readers see old rows, and a failover takes longer"
                   .formatted(name, value, other, cause),
               "its agent restarts it with " + other);
       case SERVER_FINDING_KIND_UNREADABLE_SETTING ->
-          report(
+          buildDiagnostic(
               "PostgreSQL ignores changes of its settings until this line is corrected: " + cause,
               "correct it, " + reload);
       case SERVER_FINDING_KIND_UNREADABLE_RULE ->
-          report(
+          buildDiagnostic(
               "PostgreSQL ignores changes of its client rules until this one is corrected: '%s': %s"
                   .formatted(other, cause),
               "correct it, " + reload);
       case SERVER_FINDING_KIND_HOST_FILE_REFUSED ->
-          report(
+          buildDiagnostic(
               "primacy.yaml was changed: " + cause,
               "to test the file, type on that host: primacy check-config");
       case SERVER_FINDING_KIND_CONFIGURATION_REFUSED ->
-          report(
+          buildDiagnostic(
               "cannot use version %s of the configuration, and %s: %s"
                   .formatted(
                       other,
@@ -118,29 +118,29 @@ public final class ServerDiagnostics {
                       cause),
               "correct this host, or type: primacy config edit " + cluster);
       case SERVER_FINDING_KIND_CONFIGURATION_BEHIND ->
-          report(
+          buildDiagnostic(
               "has not applied version %s of the configuration yet".formatted(other),
               "it does so as soon as its agent runs and is not paused");
       case SERVER_FINDING_KIND_ROLE_CHANGE_FAILED ->
-          report(
+          buildDiagnostic(
               "on_role_change for the role %s %s; PostgreSQL is not affected; the agent's log has the output"
                   .formatted(value, cause),
               "to run it again, type on that host: systemctl reload primacy-agent");
       case SERVER_FINDING_KIND_CONNECTIONS_TAKEN ->
-          report(
+          buildDiagnostic(
               "clients use %s of %s connections, and the rest is reserved, so PostgreSQL refuses new clients"
                   .formatted(value, other),
               "a connection pooler needs fewer; to see who uses them, run there: select usename, client_addr, state, count(*) from pg_stat_activity group by 1, 2, 3");
       case SERVER_FINDING_KIND_DEBIAN_CLUSTER ->
-          report(
+          buildDiagnostic(
               "Debian's cluster %s has the same data directory, so a boot or an upgrade of PostgreSQL can start or stop the server beside Primacy"
                   .formatted(name),
               "as root, run on that host: echo disabled >" + cause);
-      default -> report(cause, finding.getRemedy());
+      default -> buildDiagnostic(cause, finding.getRemedy());
     };
   }
 
-  private Diagnostic report(String message, String remedy) {
+  private Diagnostic buildDiagnostic(String message, String remedy) {
     return Diagnostic.newBuilder()
         .setCode(formatCode(finding.getKind()))
         .setSeverity(finding.getWarning() ? SEVERITY_WARNING : SEVERITY_PROBLEM)

@@ -22,43 +22,46 @@ final class StalledCommitDiagnostics {
   static Diagnostic create(ClusterStatus cluster) {
     return COMMITS_WAIT.create(
         "writes have been waiting for %s: %s; no acknowledged commit is lost, and reads continue"
-            .formatted(Amounts.millis(cluster.getCommitWait().getMillis()), missing(cluster)),
-        remedy(cluster)
-            + ZoneDiagnostics.wayOut(cluster)
-                .or(() -> wayOut(cluster))
+            .formatted(
+                Amounts.formatMillis(cluster.getCommitWait().getMillis()),
+                describeMissingStandbys(cluster)),
+        describeRemedy(cluster)
+            + ZoneDiagnostics.suggestRemedy(cluster)
+                .or(() -> suggestFallback(cluster))
                 .map(way -> "; " + way)
                 .orElse(""));
   }
 
   /** A fallback helps only against standbys that are not connected. */
-  private static Optional<String> wayOut(ClusterStatus cluster) {
+  private static Optional<String> suggestFallback(ClusterStatus cluster) {
     CommitWait wait = cluster.getCommitWait();
     return Optional.of(
-            "to let writes continue with fewer copies of each commit: " + allowFallback(cluster))
+            "to let writes continue with fewer copies of each commit: "
+                + formatFallbackCommand(cluster))
         .filter(_ ->
             !wait.hasAsyncFallbackInMillis()
                 && wait.getMissingList().stream()
                     .allMatch(m -> m.getAbsence() == Absence.ABSENCE_NOT_CONNECTED));
   }
 
-  static String allowFallback(ClusterStatus cluster) {
+  static String formatFallbackCommand(ClusterStatus cluster) {
     return "primacy config set %s synchronous.fallback=10s".formatted(cluster.getName());
   }
 
-  private static String missing(ClusterStatus cluster) {
+  private static String describeMissingStandbys(ClusterStatus cluster) {
     return cluster.getCommitWait().getMissingCount() == 0
         ? "no standby is ready to acknowledge them"
         : cluster.getCommitWait().getMissingList().stream()
             .map(m ->
                 m.getNode()
                     + " "
-                    + (replaysFirst(cluster, m)
+                    + (isReplayingBeforeConnecting(cluster, m)
                         ? "must replay its WAL before it connects to the primary"
-                        : words(m, state(cluster, m.getNode()))))
+                        : describeAbsence(m, findNodeState(cluster, m.getNode()))))
             .collect(joining(", "));
   }
 
-  private static String words(MissingSyncStandby missing, String state) {
+  private static String describeAbsence(MissingSyncStandby missing, String state) {
     return switch (missing.getAbsence()) {
       case ABSENCE_NOT_CONNECTED -> "is not connected to the primary (%s)".formatted(state);
       case ABSENCE_CATCHING_UP -> "is still catching up";
@@ -69,15 +72,17 @@ final class StalledCommitDiagnostics {
     };
   }
 
-  private static String remedy(ClusterStatus cluster) {
+  private static String describeRemedy(ClusterStatus cluster) {
     CommitWait wait = cluster.getCommitWait();
     if (wait.hasAsyncFallbackInMillis()) {
       return "Primacy lets writes continue with fewer standbys in "
-          + Amounts.millis(wait.getAsyncFallbackInMillis());
+          + Amounts.formatMillis(wait.getAsyncFallbackInMillis());
     }
     String first =
         wait.getMissingList().stream()
-            .filter(m -> m.getAbsence() != Absence.ABSENCE_CATCHING_UP && !replaysFirst(cluster, m))
+            .filter(m ->
+                m.getAbsence() != Absence.ABSENCE_CATCHING_UP
+                    && !isReplayingBeforeConnecting(cluster, m))
             .map(MissingSyncStandby::getNode)
             .findFirst()
             .orElse("");
@@ -98,18 +103,18 @@ final class StalledCommitDiagnostics {
                   .formatted(until, n.getName()))
           .orElse(until);
     }
-    if (!state(cluster, first).equals(SILENT)
+    if (!findNodeState(cluster, first).equals(SILENT)
         && cluster.getNodesList().stream()
             .anyMatch(n -> n.getName().equals(cluster.getPrimary()) && !n.getTrouble().isEmpty())) {
       return "%s; see first what %s reports below".formatted(until, cluster.getPrimary());
     }
-    return state(cluster, first).equals(SILENT)
+    return findNodeState(cluster, first).equals(SILENT)
         ? "%s; start the agent on the host of %s: systemctl start primacy-agent"
             .formatted(until, first)
         : "%s; check the disk and the PostgreSQL log of %s".formatted(until, first);
   }
 
-  private static String state(ClusterStatus cluster, String node) {
+  private static String findNodeState(ClusterStatus cluster, String node) {
     return cluster.getNodesList().stream()
         .filter(n -> n.getName().equals(node))
         .map(NodeStatus::getState)
@@ -118,7 +123,8 @@ final class StalledCommitDiagnostics {
         .replace('_', ' ');
   }
 
-  private static boolean replaysFirst(ClusterStatus cluster, MissingSyncStandby missing) {
+  private static boolean isReplayingBeforeConnecting(
+      ClusterStatus cluster, MissingSyncStandby missing) {
     return missing.getAbsence() == Absence.ABSENCE_NOT_CONNECTED
         && cluster.getNodesList().stream()
             .filter(n -> n.getName().equals(missing.getNode()) && n.getReplayBacklogBytes() > 0)

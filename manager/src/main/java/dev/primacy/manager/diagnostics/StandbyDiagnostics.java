@@ -82,24 +82,25 @@ record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
       case TAKEOVER_OBSTACLE_AGENT_SILENT -> explainMissingReport();
       case TAKEOVER_OBSTACLE_BEING_REBUILT ->
           node.getTrouble().isEmpty()
-              ? report("its data is being replaced", "wait until that is done")
-              : report(
+              ? buildDiagnostic("its data is being replaced", "wait until that is done")
+              : buildDiagnostic(
                   "its rebuild is held up by the error that its agent reports",
                   "remove the cause of that error");
       case TAKEOVER_OBSTACLE_SERVER_NOT_RUNNING ->
-          report(
+          buildDiagnostic(
               node.getState().equals("unresponsive")
                   ? "its PostgreSQL server does not answer"
                   : "its PostgreSQL server is not running (%s)".formatted(formatState()),
               PauseDiagnostics.isPaused(cluster) ? "start it by hand, or end the pause" : SEE_LOG);
       case TAKEOVER_OBSTACLE_NOT_STREAMING ->
           node.getState().equals("catching_up")
-              ? report("it still fetches older WAL", "wait until it has caught up")
+              ? buildDiagnostic("it still fetches older WAL", "wait until it has caught up")
               : findDelay().orElseGet(this::explainMissingStream);
       case TAKEOVER_OBSTACLE_NOT_SYNC_STANDBY ->
-          report("commits do not wait for it yet", "Primacy adds it when it has caught up");
+          buildDiagnostic(
+              "commits do not wait for it yet", "Primacy adds it when it has caught up");
       case TAKEOVER_OBSTACLE_SETTINGS_TOO_LOW ->
-          report(
+          buildDiagnostic(
               "one of its settings is lower than the primary's, so it replays no more WAL",
               "type: primacy restart %s --node %s".formatted(cluster.getName(), node.getName()));
       case TAKEOVER_OBSTACLE_PAUSED,
@@ -113,23 +114,24 @@ record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
 
   private Diagnostic explainMissingReport() {
     if (node.getState().equals("duplicate")) {
-      return report("two agents claim to be this node", "stop the wrong one");
+      return buildDiagnostic("two agents claim to be this node", "stop the wrong one");
     }
     if (!node.getState().equals("silent")) {
-      return report(
+      return buildDiagnostic(
           "the managers do not trust its agent's reports (%s)".formatted(formatState()),
           "if this lasts, see its agent's log");
     }
     return node.getVerdict() == Verdict.VERDICT_SUSPECTED
             || node.getVerdict() == Verdict.VERDICT_UNREACHABLE
-        ? report(
+        ? buildDiagnostic(
             "its agent is silent, and its host may be down or cut off",
             "if the host runs: systemctl start primacy-agent")
-        : report("its agent is silent", "start it on its host: systemctl start primacy-agent");
+        : buildDiagnostic(
+            "its agent is silent", "start it on its host: systemctl start primacy-agent");
   }
 
   private Diagnostic explainMissingStream() {
-    return report(
+    return buildDiagnostic(
         "it does not receive WAL from " + cluster.getPrimary(),
         node.getReplayBacklogBytes() > 0 && WriteGapDiagnostics.findReplay(node).isPresent()
             ? "it connects only when it has replayed its WAL"
@@ -150,14 +152,14 @@ record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
             node.getName(),
             node.getName() + " receives no WAL until it has replayed what it has",
             "it connects by itself within its recovery_min_apply_delay of "
-                + Amounts.millis(pace.getDelayMillis())));
+                + Amounts.formatMillis(pace.getDelayMillis())));
   }
 
   private String formatState() {
     return node.getState().replace('_', ' ');
   }
 
-  private Diagnostic report(String cause, String remedy) {
+  private Diagnostic buildDiagnostic(String cause, String remedy) {
     return STANDBY_NOT_READY.createFor(
         node.getName(), node.getName() + " cannot take over: " + cause, remedy);
   }

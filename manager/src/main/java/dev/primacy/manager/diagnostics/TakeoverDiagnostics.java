@@ -73,19 +73,19 @@ final class TakeoverDiagnostics {
         cluster.getNodesList().stream()
             .filter(node -> node.getName().equals(cluster.getPrimary()))
             .findFirst()
-            .flatMap(node -> hostOf(node.getAddress()));
+            .flatMap(node -> parseHost(node.getAddress()));
     long left =
         managers.stream()
             .filter(m ->
                 m.getRole() == ManagerRole.MANAGER_ROLE_LEADER
                     || m.getRole() == ManagerRole.MANAGER_ROLE_FOLLOWER)
-            .filter(m -> !hostOf(m.getAddress()).equals(host))
+            .filter(m -> !parseHost(m.getAddress()).equals(host))
             .count();
     return cluster.getFailoverPossible() && host.isPresent() && 2 * left <= managers.size();
   }
 
   /** A loopback address names no host. */
-  private static Optional<String> hostOf(String address) {
+  private static Optional<String> parseHost(String address) {
     return Address.parse(address).filter(a -> !a.isLoopback()).map(Address::host);
   }
 
@@ -100,47 +100,47 @@ final class TakeoverDiagnostics {
     }
     return switch (cluster.getFailoverBlocker()) {
       case FAILOVER_BLOCKER_NO_FENCE ->
-          report(
+          buildDiagnostic(
               host,
               "commits wait for no standby, and nothing would fence it",
-              fenceRemedy(cluster));
+              describeFenceRemedy(cluster));
       case FAILOVER_BLOCKER_LOSS_ABOVE_LIMIT ->
           ValueMapper.readLossInForce(cluster.getPolicy()).limitsOnlyLag()
-              ? report(
+              ? buildDiagnostic(
                   host,
                   "every standby is too far behind",
                   "let one catch up, or: primacy config set %s failover.max_lag_last_seen=SIZE"
                       .formatted(cluster.getName()))
-              : report(
+              : buildDiagnostic(
                   host,
                   "the standbys' lag and what it may write until it is fenced exceed failover.max_data_loss",
-                  strictLimitRemedy(cluster));
+                  describeStrictLimitRemedy(cluster));
       case FAILOVER_BLOCKER_TOO_FEW_TO_ACKNOWLEDGE ->
-          report(
+          buildDiagnostic(
               primary,
               "too few standbys would be left to acknowledge the commits of a new primary",
-              moreStandbys(cluster));
+              suggestMoreStandbys(cluster));
       case FAILOVER_BLOCKER_PAUSED,
           FAILOVER_BLOCKER_NO_CANDIDATE,
           FAILOVER_BLOCKER_UNSPECIFIED,
           UNRECOGNIZED ->
-          report(
+          buildDiagnostic(
               primary,
               "no standby can take over",
               "repair the standbys, or add one that may be promoted");
     };
   }
 
-  private static Diagnostic report(String failing, String cause, String remedy) {
+  private static Diagnostic buildDiagnostic(String failing, String cause, String remedy) {
     return FAILOVER_IMPOSSIBLE.create(
         "if %s fails now, writes stop until it is back, because %s".formatted(failing, cause),
         remedy);
   }
 
-  private static String fenceRemedy(ClusterStatus cluster) {
+  private static String describeFenceRemedy(ClusterStatus cluster) {
     LossPolicy loss = ValueMapper.readLossInForce(cluster.getPolicy());
     if (!loss.allowsLoss()) {
-      return strictLimitRemedy(cluster);
+      return describeStrictLimitRemedy(cluster);
     }
     String orLease =
         ", or: primacy config set %s failover.fence=lease".formatted(cluster.getName());
@@ -151,16 +151,17 @@ final class TakeoverDiagnostics {
     };
   }
 
-  private static String strictLimitRemedy(ClusterStatus cluster) {
+  private static String describeStrictLimitRemedy(ClusterStatus cluster) {
     return cluster.getPolicy().getRequired() > 0
         ? "this ends when a standby is synchronous again"
         : "to limit only the lag last seen: primacy config unset %s failover.max_data_loss"
             .formatted(cluster.getName());
   }
 
-  private static String moreStandbys(ClusterStatus cluster) {
+  private static String suggestMoreStandbys(ClusterStatus cluster) {
     if (cluster.getPausesCount() > 0) {
-      return "end the pause: " + PauseDiagnostics.resume(cluster.getName(), cluster.getPauses(0));
+      return "end the pause: "
+          + PauseDiagnostics.formatResumeCommand(cluster.getName(), cluster.getPauses(0));
     }
     for (NodeStatus node : cluster.getNodesList()) {
       if (node.getTakeoverObstacle() == TakeoverObstacle.TAKEOVER_OBSTACLE_BEING_REBUILT
@@ -172,11 +173,11 @@ final class TakeoverDiagnostics {
         + (cluster.getPolicy().getOtherZone() ? " in a further zone" : "")
         + (cluster.getDurability().getRequired() > 1 ? ", or lower synchronous.standbys" : "")
         + "; or let commits do without one: "
-        + StalledCommitDiagnostics.allowFallback(cluster);
+        + StalledCommitDiagnostics.formatFallbackCommand(cluster);
   }
 
   /** Returns the names of the standbys that could take over, besides the best one. */
-  static String alsoReady(ClusterStatus cluster) {
+  static String describeOtherReadyStandbys(ClusterStatus cluster) {
     return cluster.getNodesList().stream()
         .filter(node -> node.getRole() == Role.ROLE_STANDBY)
         .filter(

@@ -24,11 +24,11 @@ public final class WriteGapDiagnostics {
   private WriteGapDiagnostics() {}
 
   /** Returns the words that follow "writes stop for". */
-  public static String time(WriteGap gap) {
+  public static String formatDuration(WriteGap gap) {
     String time =
         gap.getMillis() < 60_000
             ? Math.round(gap.getMillis() / 1000.0) + " s"
-            : Amounts.millis(gap.getMillis());
+            : Amounts.formatMillis(gap.getMillis());
     if (!gap.getUnknown()) {
       return "about " + time;
     }
@@ -49,7 +49,7 @@ public final class WriteGapDiagnostics {
     WriteGap gap = cluster.getWriteGap();
     return isLong(gap)
         || (gap.getUnknown()
-            && slowest(cluster)
+            && findSlowestNode(cluster)
                 .map(node -> node.getDetails().getReplayPace())
                 .filter(p -> p.getPaused() || isStalled(p))
                 .isPresent());
@@ -60,11 +60,12 @@ public final class WriteGapDiagnostics {
     WriteGap gap = cluster.getWriteGap();
     DiagnosticCode code = isProblem(cluster) ? FAILOVER_SLOW : FAILOVER_TIME_UNKNOWN;
     String message =
-        "a failover to %s would stop writes for %s".formatted(gap.getCandidate(), time(gap));
+        "a failover to %s would stop writes for %s"
+            .formatted(gap.getCandidate(), formatDuration(gap));
     if (gap.getSlowest().isEmpty()) {
       return code.create(message, "see: primacy explain " + cluster.getName());
     }
-    Optional<Diagnostic> replay = slowest(cluster).flatMap(WriteGapDiagnostics::findReplay);
+    Optional<Diagnostic> replay = findSlowestNode(cluster).flatMap(WriteGapDiagnostics::findReplay);
     return code.createFor(
         gap.getSlowest(),
         message
@@ -78,13 +79,13 @@ public final class WriteGapDiagnostics {
 
   static String describeShortGap(ClusterStatus cluster) {
     WriteGap gap = cluster.getWriteGap();
-    String others = TakeoverDiagnostics.alsoReady(cluster);
+    String others = TakeoverDiagnostics.describeOtherReadyStandbys(cluster);
     boolean alone = gap.getRequired() == 0 && cluster.getDurability().getRequired() > 0;
     return "a failover would work now, to %s%s; writes would stop for %s%s"
             .formatted(
                 gap.getCandidate(),
                 others.isEmpty() ? "" : " or else " + others,
-                time(gap),
+                formatDuration(gap),
                 alone ? ", and then wait for no standby" : "")
         + describeLoss(cluster);
   }
@@ -100,31 +101,36 @@ public final class WriteGapDiagnostics {
   static Optional<Diagnostic> findReplay(NodeStatus node) {
     ReplayPace pace = node.getDetails().getReplayPace();
     if (pace.getPaused()) {
-      return report(
+      return buildDiagnostic(
           node, ", and replay is paused", "to continue, run there: select pg_wal_replay_resume()");
     }
     if (pace.getDelayMillis() > 0) {
-      return report(
+      return buildDiagnostic(
           node,
-          ", because recovery_min_apply_delay is " + Amounts.millis(pace.getDelayMillis()),
+          ", because recovery_min_apply_delay is " + Amounts.formatMillis(pace.getDelayMillis()),
           "");
     }
     if (isStalled(pace)) {
-      return report(node, ", and replay stands still", "check its disk and its PostgreSQL log");
+      return buildDiagnostic(
+          node, ", and replay stands still", "check its disk and its PostgreSQL log");
     }
     if (pace.hasBytesPerSecond()) {
       long seconds = node.getReplayBacklogBytes() / pace.getBytesPerSecond();
       String speed =
           " at %s/s, which takes %s"
-              .formatted(Amounts.bytes(pace.getBytesPerSecond()), Amounts.millis(seconds * 1000));
-      return report(node, speed, "check its disk and its load").filter(_ -> seconds > 0);
+              .formatted(
+                  Amounts.formatBytes(pace.getBytesPerSecond()),
+                  Amounts.formatMillis(seconds * 1000));
+      return buildDiagnostic(node, speed, "check its disk and its load").filter(_ -> seconds > 0);
     }
-    return report(node, " at an unknown speed", "if this lasts, a query there holds replay up")
+    return buildDiagnostic(
+            node, " at an unknown speed", "if this lasts, a query there holds replay up")
         .filter(_ -> node.getReplayBacklogBytes() > NOTABLE_BYTES);
   }
 
-  private static Optional<Diagnostic> report(NodeStatus node, String pace, String remedy) {
-    String has = " has %s of WAL to replay".formatted(Amounts.bytes(node.getReplayBacklogBytes()));
+  private static Optional<Diagnostic> buildDiagnostic(NodeStatus node, String pace, String remedy) {
+    String has =
+        " has %s of WAL to replay".formatted(Amounts.formatBytes(node.getReplayBacklogBytes()));
     return Optional.of(
         REPLAY_BEHIND.createFor(node.getName(), node.getName() + has + pace, remedy));
   }
@@ -139,7 +145,7 @@ public final class WriteGapDiagnostics {
     return pace.hasBytesPerSecond() && pace.getBytesPerSecond() == 0;
   }
 
-  private static Optional<NodeStatus> slowest(ClusterStatus cluster) {
+  private static Optional<NodeStatus> findSlowestNode(ClusterStatus cluster) {
     return cluster.getNodesList().stream()
         .filter(node -> node.getName().equals(cluster.getWriteGap().getSlowest()))
         .findFirst();

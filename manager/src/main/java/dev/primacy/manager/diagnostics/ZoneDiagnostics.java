@@ -32,7 +32,7 @@ final class ZoneDiagnostics {
               "start or add a standby in another zone, and let it catch up"));
     }
     if (cluster.getPolicy().getOtherZone()) {
-      for (String node : nodesWithoutZone(cluster)) {
+      for (String node : listNodesWithoutZone(cluster)) {
         found.add(
             ZONE_MISSING.createFor(
                 node,
@@ -45,15 +45,15 @@ final class ZoneDiagnostics {
     for (ZoneLoss loss : cluster.getZoneLossesList()) {
       found.add(
           (isHarmless(loss, size) ? ZONE_LOSS_HARMLESS : ZONE_LOSS_HARMFUL)
-              .create(describeLoss(loss, size), remedies(cluster, loss, size)));
+              .create(describeLoss(loss, size), describeRemedies(cluster, loss, size)));
     }
-    unplaced(cluster, managers)
+    describeMissingZones(cluster, managers)
         .ifPresent(message ->
             found.add(ZONE_UNKNOWN.create(message, "set agent.tags.zone or manager.zone")));
   }
 
   /** Returns the way out while commits wait for another zone. */
-  static Optional<String> wayOut(ClusterStatus cluster) {
+  static Optional<String> suggestRemedy(ClusterStatus cluster) {
     boolean hasFallenBack =
         cluster.getDurability().getZonePromiseBroken()
             && cluster.getPolicy().getAsyncFallback().hasAfter();
@@ -65,8 +65,9 @@ final class ZoneDiagnostics {
   }
 
   /** Names those for which the lines on the loss of each zone may be wrong. */
-  private static Optional<String> unplaced(ClusterStatus cluster, List<ManagerStatus> managers) {
-    List<String> names = new ArrayList<>(nodesWithoutZone(cluster));
+  private static Optional<String> describeMissingZones(
+      ClusterStatus cluster, List<ManagerStatus> managers) {
+    List<String> names = new ArrayList<>(listNodesWithoutZone(cluster));
     managers.stream()
         .filter(m -> m.getZone().isEmpty() && m.getRole() != ManagerRole.MANAGER_ROLE_UNREACHABLE)
         .forEach(m -> names.add("manager " + m.getId()));
@@ -77,7 +78,7 @@ final class ZoneDiagnostics {
                 .formatted(String.join(", ", names)));
   }
 
-  private static List<String> nodesWithoutZone(ClusterStatus cluster) {
+  private static List<String> listNodesWithoutZone(ClusterStatus cluster) {
     return cluster.getNodesList().stream()
         .filter(node -> node.getZone().isEmpty())
         .map(NodeStatus::getName)
@@ -99,7 +100,7 @@ final class ZoneDiagnostics {
     return "if zone %s is lost, %s; %s; %d of %d managers are left%s"
         .formatted(
             loss.getZone(),
-            writes(loss),
+            describeWrites(loss),
             loss.getCommitsAtRisk()
                 ? "acknowledged commits can be lost"
                 : "no acknowledged commit is lost",
@@ -108,7 +109,7 @@ final class ZoneDiagnostics {
             keepsMajority(loss, managers) ? "" : ", too few for a failover");
   }
 
-  private static String writes(ZoneLoss loss) {
+  private static String describeWrites(ZoneLoss loss) {
     return switch (loss.getOutcome()) {
       case ZONE_LOSS_OUTCOME_WRITES_CONTINUE -> "writes continue";
       case ZONE_LOSS_OUTCOME_FAILOVER -> "writes continue after an automatic failover";
@@ -123,7 +124,7 @@ final class ZoneDiagnostics {
     };
   }
 
-  private static String remedies(ClusterStatus cluster, ZoneLoss loss, int managers) {
+  private static String describeRemedies(ClusterStatus cluster, ZoneLoss loss, int managers) {
     List<String> steps = new ArrayList<>();
     if (loss.getCommitsAtRisk() && !cluster.getPolicy().getOtherZone()) {
       steps.add(

@@ -43,7 +43,8 @@ public final class FenceFindings {
   }
 
   /** Returns what this manager knows without running a command. */
-  public static List<Diagnostic> ofState(ClusterView view, Map<NodeId, ServerDetails> details) {
+  public static List<Diagnostic> deriveFromState(
+      ClusterView view, Map<NodeId, ServerDetails> details) {
     FenceFindings all = new FenceFindings(view);
     all.addWatchdogs(details);
     view.hostFences().timeouts().forEach(all::addAttempt);
@@ -52,14 +53,15 @@ public final class FenceFindings {
   }
 
   /** Returns what follows from the settings of the cluster and its hosts. */
-  public static List<Diagnostic> ofSettings(ClusterView view, Map<NodeId, ServerDetails> details) {
+  public static List<Diagnostic> deriveFromSettings(
+      ClusterView view, Map<NodeId, ServerDetails> details) {
     FenceFindings all = new FenceFindings(view);
     all.addWatchdogs(details);
     all.addEstimate();
     return List.copyOf(all.found);
   }
 
-  public static List<Diagnostic> ofTests(
+  public static List<Diagnostic> deriveFromTests(
       ClusterView view, SortedMap<ManagerId, List<FenceTest>> tests) {
     FenceFindings all = new FenceFindings(view);
     all.addTests(tests);
@@ -69,7 +71,7 @@ public final class FenceFindings {
   private void addWatchdogs(Map<NodeId, ServerDetails> details) {
     Optional<LeaseTerms> lease = view.state().policy().lease();
     for (NodeId node : view.state().nodes().ids()) {
-      if (view.report(node).isEmpty() || view.state().isObserved()) {
+      if (view.findFreshReport(node).isEmpty() || view.state().isObserved()) {
         continue;
       }
       String device = details.getOrDefault(node, ServerDetails.getDefaultInstance()).getWatchdog();
@@ -91,20 +93,26 @@ public final class FenceFindings {
                 .formatted(node, device),
             "");
       } else {
-        add(FENCE_READY, node, "the watchdog %s of %s %s".formatted(device, node, use(node)), "");
+        add(
+            FENCE_READY,
+            node,
+            "the watchdog %s of %s %s".formatted(device, node, describeWatchdogUse(node)),
+            "");
       }
     }
   }
 
-  private String use(NodeId node) {
+  private String describeWatchdogUse(NodeId node) {
     return view.state()
-        .longestLease(node)
+        .findLongestLease(node)
         .filter(_ -> view.state().isBackedByWatchdog(node))
         .map(terms ->
             "backs its lease: if the host falls silent, it counts as fenced within %d s"
                 .formatted(
                     Math.ceilDiv(
-                        terms.untilFenced(view.state().policy().times().silent()).toMillis(),
+                        terms
+                            .computeTimeUntilFenced(view.state().policy().times().silent())
+                            .toMillis(),
                         1000)))
         .orElse(
             "is ready; it is armed while that node acknowledges commits alone"
@@ -157,7 +165,7 @@ public final class FenceFindings {
             FENCE_IN_DOUBT,
             last.primary(),
             "%s may write %s until its fence command ends, more than failover.max_data_loss (%s), so a failover by that command needs an operator"
-                .formatted(last.primary(), Amounts.bytes(unseen), Amounts.bytes(limit)),
+                .formatted(last.primary(), Amounts.formatBytes(unseen), Amounts.formatBytes(limit)),
             "raise the limit, or shorten the command's timeout");
       }
     }
@@ -211,8 +219,9 @@ public final class FenceFindings {
         add(
             FENCE_UNUSABLE,
             node,
-            "%s fails its test%s: %s".formatted(command, age(List.of(test)), test.getFailure()),
-            view.report(node).isPresent()
+            "%s fails its test%s: %s"
+                .formatted(command, describeAge(List.of(test)), test.getFailure()),
+            view.findFreshReport(node).isPresent()
                 ? "correct manager.fences there, or a failover may need an operator"
                 : "if that host is off, switch it on");
       } else {
@@ -224,13 +233,13 @@ public final class FenceFindings {
           FENCE_READY,
           node,
           "the fence command of %s works on %s, and says that the host is on%s"
-              .formatted(node, LogLine.listOf(working), age(tests.values())),
+              .formatted(node, LogLine.joinWithAnd(working), describeAge(tests.values())),
           "");
     }
   }
 
   /** A slow command is still being tested, so its result is that of the previous check. */
-  private static String age(Collection<FenceTest> tests) {
+  private static String describeAge(Collection<FenceTest> tests) {
     long seconds = tests.stream().mapToLong(FenceTest::getAgeSeconds).max().orElse(0);
     return seconds <= 1 ? "" : " (%d s ago; a newer test is under way)".formatted(seconds);
   }

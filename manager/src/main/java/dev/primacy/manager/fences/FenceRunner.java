@@ -56,32 +56,32 @@ public final class FenceRunner implements AutoCloseable {
   /** Returns the timeout of each node of the cluster that has a fence command. */
   public SortedMap<NodeId, Duration> timeouts(ClusterId cluster) {
     SortedMap<NodeId, Duration> timeouts = new TreeMap<>();
-    of(cluster).forEach(fence -> timeouts.put(fence.node(), fence.command().timeout()));
+    listFences(cluster).forEach(fence -> timeouts.put(fence.node(), fence.command().timeout()));
     return timeouts;
   }
 
-  private Stream<Fence> of(ClusterId cluster) {
+  private Stream<Fence> listFences(ClusterId cluster) {
     return settings.fences().stream().filter(fence -> fence.cluster().equals(cluster));
   }
 
   public void start(ClusterId cluster, SwitchOff request) {
     FenceCommand command =
-        of(cluster)
+        listFences(cluster)
             .filter(fence -> fence.node().equals(request.node()))
             .findFirst()
             .orElseThrow()
             .command();
     Run run = new Run(cluster, request);
     wanted.add(run);
-    Deadline deadline = Deadline.in(command.timeout(), () -> !wanted.contains(run));
+    Deadline deadline = Deadline.after(command.timeout(), () -> !wanted.contains(run));
     Thread.ofVirtual()
         .name("fence")
         .start(() -> {
           Optional<String> failure = Optional.of("a bug in the manager");
           try {
-            failure = obstacle(run, deadline).or(() -> switchOff(run, command, deadline));
+            failure = findObstacle(run, deadline).or(() -> switchOff(run, command, deadline));
           } finally {
-            ended(run, failure);
+            onCommandEnded(run, failure);
           }
         });
   }
@@ -91,7 +91,7 @@ public final class FenceRunner implements AutoCloseable {
   }
 
   private Optional<String> switchOff(Run run, FenceCommand command, Deadline deadline) {
-    say(
+    log(
         run,
         Level.WARN,
         "switching off the host of %s, because no other fence stops its PostgreSQL"
@@ -99,23 +99,23 @@ public final class FenceRunner implements AutoCloseable {
     return command.switchOff(deadline);
   }
 
-  private void ended(Run run, Optional<String> failure) {
+  private void onCommandEnded(Run run, Optional<String> failure) {
     NodeId node = run.request().node();
     boolean cancelled = !wanted.remove(run);
     CompletableFuture.delayedExecutor(ManagersBesideHost.SILENT_MILLIS, TimeUnit.MILLISECONDS)
         .execute(() -> goingOff.remove(run));
     if (failure.isEmpty()) {
-      say(
+      log(
           run,
           Level.WARN,
           "the host of %s is off; switch it on again when a new primary serves".formatted(node));
     } else if (cancelled) {
-      say(
+      log(
           run,
           Level.WARN,
           "the fence command of %s was cancelled; its host may be on or off".formatted(node));
     } else {
-      say(
+      log(
           run,
           Level.ERROR,
           "the host of %s is not known to be off, so no standby is promoted yet: %s"
@@ -124,7 +124,7 @@ public final class FenceRunner implements AutoCloseable {
     inbox.accept(run.cluster(), new ControllerInput.SwitchOffEnded(run.request(), failure));
   }
 
-  private static void say(Run run, Level level, String sentence) {
+  private static void log(Run run, Level level, String sentence) {
     LOGGER.atLevel(level).addKeyValue("cluster", run.cluster()).log("{}", sentence);
   }
 
@@ -132,7 +132,7 @@ public final class FenceRunner implements AutoCloseable {
    * Returns why the command must not run. A manager that has stalled may not know that its
    * successor has reinstated the node, so it first proves that it still leads.
    */
-  private Optional<String> obstacle(Run run, Deadline deadline) {
+  private Optional<String> findObstacle(Run run, Deadline deadline) {
     boolean leads =
         log.confirmLeadership()
             .thenApply(answer -> answer instanceof SubmissionResult.Applied)
@@ -162,7 +162,7 @@ public final class FenceRunner implements AutoCloseable {
     }
     if (!others.working().contains(settings.id())) {
       // Nobody would hear the result. The next leader runs its own command.
-      var _ = log.handOver(others.working().getFirst());
+      var _ = log.transferLeadership(others.working().getFirst());
       return Optional.of(
           "it was not run, because the leading manager runs on that host, and first transfers its leadership");
     }

@@ -47,14 +47,14 @@ public final class FenceTests {
    * Returns the tests of each manager that answers, for one cluster or, without a name, all within
    * the limits.
    */
-  public SortedMap<ManagerId, List<FenceTest>> onAllManagers(
+  public SortedMap<ManagerId, List<FenceTest>> runOnAllManagers(
       String cluster, CertificateLimits limits) {
     TestFencesRequest request =
         TestFencesRequest.newBuilder()
             .addAllClusters(cluster.isEmpty() ? limits.clusters() : List.of(cluster))
             .build();
     CompletableFuture<TestFencesResponse> own =
-        CompletableFuture.supplyAsync(() -> here(request), Thread::startVirtualThread);
+        CompletableFuture.supplyAsync(() -> runLocally(request), Thread::startVirtualThread);
     SortedMap<ManagerId, List<FenceTest>> all = new TreeMap<>();
     peers
         .askEach(ManagerServiceGrpc.getTestFencesMethod(), request)
@@ -66,14 +66,15 @@ public final class FenceTests {
   /**
    * Tests this manager's commands. For one that takes long, it answers with the previous result.
    */
-  public TestFencesResponse here(TestFencesRequest request) {
+  public TestFencesResponse runLocally(TestFencesRequest request) {
     List<Fence> fences =
         settings.fences().stream()
             .filter(f ->
                 request.getClustersCount() == 0
                     || request.getClustersList().contains(f.cluster().name()))
             .toList();
-    CompletableFuture.allOf(fences.stream().map(this::start).toArray(CompletableFuture<?>[]::new))
+    CompletableFuture.allOf(
+            fences.stream().map(this::startTest).toArray(CompletableFuture<?>[]::new))
         .completeOnTimeout(null, PATIENCE.toMillis(), TimeUnit.MILLISECONDS)
         .join();
     TestFencesResponse.Builder response = TestFencesResponse.newBuilder();
@@ -92,7 +93,7 @@ public final class FenceTests {
     return response.build();
   }
 
-  private CompletableFuture<?> start(Fence fence) {
+  private CompletableFuture<?> startTest(Fence fence) {
     return running.compute(
         fence,
         (_, last) ->

@@ -59,13 +59,13 @@ public final class GroupChanges {
 
   /** Starts to add a new manager, and returns at once, because copying the log may take a while. */
   public AddManagerResponse add(AddManagerRequest request) {
-    Address address = parse(request.getAddress());
-    PingResponse newcomer = ask(address, "the new manager");
+    Address address = parseAddress(request.getAddress());
+    PingResponse newcomer = ping(address, "the new manager");
     ManagerId manager = nameOf(newcomer);
-    boolean takesPart = takesPart(manager, newcomer);
-    Optional<LogStatus.Member> known = find(manager);
+    boolean takesPart = isAlreadyMember(manager, newcomer);
+    Optional<LogStatus.Member> known = findMember(manager);
     if (!takesPart && known.isPresent() && !known.get().api().equals(address.toString())) {
-      throw refusal(
+      throw buildRefusal(
           Reason.NAME_TAKEN,
           ("the group has a manager %1$s at %2$s. If it moves to %3$s: primacy managers replace"
                   + " %1$s --at %3$s. Otherwise, give the new one another name (manager.id)")
@@ -73,7 +73,9 @@ public final class GroupChanges {
     }
     AddManagerResponse.Builder response =
         AddManagerResponse.newBuilder().setManager(manager.name()).setTakesPart(takesPart);
-    return takesPart ? response.build() : response.setAddress(begin(manager, address)).build();
+    return takesPart
+        ? response.build()
+        : response.setAddress(beginAdding(manager, address)).build();
   }
 
   /**
@@ -81,27 +83,27 @@ public final class GroupChanges {
    * old member leaves in the same step in which the new one enters.
    */
   public ReplaceManagerResponse replace(ReplaceManagerRequest request) {
-    LogStatus.Member member = known(request.getManager());
+    LogStatus.Member member = requireMember(request.getManager());
     ManagerId manager = member.id();
     Address present =
         manager.equals(settings.id())
             ? settings.self().api()
-            : peers.others().find(manager).orElseGet(() -> parse(member.api()));
-    Address address = request.getAddress().isEmpty() ? present : parse(request.getAddress());
-    PingResponse answer = ask(address, manager.name());
+            : peers.others().findAddress(manager).orElseGet(() -> parseAddress(member.api()));
+    Address address = request.getAddress().isEmpty() ? present : parseAddress(request.getAddress());
+    PingResponse answer = ping(address, manager.name());
     if (!answer.getManager().equals(manager.name())) {
-      throw refusal(
+      throw buildRefusal(
           Reason.BAD_NAME,
           "the manager at %s is %s, not %s".formatted(address, answer.getManager(), manager));
     }
-    boolean takesPart = takesPart(manager, answer);
+    boolean takesPart = isAlreadyMember(manager, answer);
     ReplaceManagerResponse.Builder response =
         ReplaceManagerResponse.newBuilder().setManager(manager.name()).setTakesPart(takesPart);
     if (takesPart) {
       return response.build();
     }
-    letAnotherLeadWithout(manager);
-    return response.setAddress(begin(manager, address)).build();
+    transferLeadershipIfLeaving(manager);
+    return response.setAddress(beginAdding(manager, address)).build();
   }
 
   /** Removes a manager, and returns when that is committed. */
@@ -109,22 +111,22 @@ public final class GroupChanges {
     LogStatus status = membership.log().status();
     Optional<LogStatus.Member> member =
         Names.isName(request.getManager())
-            ? find(new ManagerId(request.getManager()))
+            ? findMember(new ManagerId(request.getManager()))
             : Optional.empty();
     if (member.isPresent()) {
       ManagerId manager = member.get().id();
-      RemovalCheck.obstacle(status, settings.id(), manager)
+      RemovalCheck.findObstacle(status, settings.id(), manager)
           .ifPresent(why -> {
-            throw refusal(Reason.NOT_READY, why);
+            throw buildRefusal(Reason.NOT_READY, why);
           });
-      letAnotherLeadWithout(manager);
+      transferLeadershipIfLeaving(manager);
       GroupChangeResult result =
           await(
-              membership.log().remove(manager),
+              membership.log().removeMember(manager),
               REMOVAL_SECONDS,
               why -> new GroupChangeResult.Failed(why));
       if (result instanceof GroupChangeResult.Failed(String reason)) {
-        throw refusal(
+        throw buildRefusal(
             Reason.OUTCOME_UNKNOWN,
             "the removal of %s is not confirmed yet: %s; repeat the command"
                 .formatted(manager, reason));
@@ -132,22 +134,23 @@ public final class GroupChanges {
       LOGGER.info("{} was removed from the group", manager);
     } else if (!status.hasCommittedMembers()) {
       // An earlier request may have begun this removal, and the group can still take it back.
-      throw refusal(
+      throw buildRefusal(
           Reason.OUTCOME_UNKNOWN, "a change of the group is not confirmed yet; repeat the command");
     }
     return RemoveManagerResponse.newBuilder()
         .setRemoved(member.isPresent())
-        .addAllManagers(names(membership.log().status()))
+        .addAllManagers(listMemberNames(membership.log().status()))
         .build();
   }
 
-  private static Address parse(String address) {
+  private static Address parseAddress(String address) {
     return Address.parse(address)
         .orElseThrow(() ->
-            refusal(Reason.BAD_MESSAGE, "'%s' is not of the form HOST:PORT".formatted(address)));
+            buildRefusal(
+                Reason.BAD_MESSAGE, "'%s' is not of the form HOST:PORT".formatted(address)));
   }
 
-  private PingResponse ask(Address address, String description) {
+  private PingResponse ping(Address address, String description) {
     if (address.equals(settings.self().api())) {
       return PingResponse.newBuilder()
           .setManager(settings.id().name())
@@ -155,9 +158,9 @@ public final class GroupChanges {
           .build();
     }
     return peers
-        .await(address)
+        .awaitPing(address)
         .orElseThrow(() ->
-            refusal(
+            buildRefusal(
                 Reason.NOT_READY,
                 ("%s does not answer at %s: start it first, with an empty directory"
                         + " (manager.data_dir) if its own is lost")
@@ -166,28 +169,30 @@ public final class GroupChanges {
 
   private static ManagerId nameOf(PingResponse answer) {
     if (!Names.isName(answer.getManager())) {
-      throw refusal(Reason.BAD_NAME, "the new manager has no valid name (manager.id)");
+      throw buildRefusal(Reason.BAD_NAME, "the new manager has no valid name (manager.id)");
     }
     return new ManagerId(answer.getManager());
   }
 
-  private Optional<LogStatus.Member> find(ManagerId manager) {
+  private Optional<LogStatus.Member> findMember(ManagerId manager) {
     return membership.log().status().members().stream()
         .filter(m -> m.id().equals(manager))
         .findFirst();
   }
 
-  private LogStatus.Member known(String name) {
-    return (Names.isName(name) ? find(new ManagerId(name)) : Optional.<LogStatus.Member>empty())
+  private LogStatus.Member requireMember(String name) {
+    return (Names.isName(name)
+            ? findMember(new ManagerId(name))
+            : Optional.<LogStatus.Member>empty())
         .orElseThrow(() ->
-            refusal(
+            buildRefusal(
                 Reason.BAD_NAME,
                 ("the group has no manager '%s'; its managers are %s. To add a new one: primacy"
                         + " managers add HOST:PORT")
-                    .formatted(name, names(membership.log().status()))));
+                    .formatted(name, listMemberNames(membership.log().status()))));
   }
 
-  private static List<String> names(LogStatus status) {
+  private static List<String> listMemberNames(LogStatus status) {
     return status.members().stream().map(m -> m.id().name()).sorted().toList();
   }
 
@@ -196,9 +201,9 @@ public final class GroupChanges {
    *
    * @throws StatusRuntimeException if it takes part in another one
    */
-  private boolean takesPart(ManagerId manager, PingResponse answer) {
+  private boolean isAlreadyMember(ManagerId manager, PingResponse answer) {
     if (answer.getWaits().isEmpty() && !answer.getGroup().equals(membership.group().toString())) {
-      throw refusal(
+      throw buildRefusal(
           Reason.NOT_READY,
           ("%s takes part in another group. To bring it into this one, stop it, empty its"
                   + " manager.data_dir, list a manager of this group in its manager.peers, and start"
@@ -209,18 +214,18 @@ public final class GroupChanges {
   }
 
   /** Returns the address under which the group will know the manager. */
-  private String begin(ManagerId manager, Address address) {
+  private String beginAdding(ManagerId manager, Address address) {
     JoinResponse joined =
-        peers.join(
+        peers.requestJoin(
             address,
             JoinRequest.newBuilder()
                 .setGroup(membership.group().toString())
-                .setIncarnation(freshIncarnation())
+                .setIncarnation(generateIncarnation())
                 .build());
     Member newcomer =
         new Member(manager, joined.getIncarnation(), joined.getAddress(), joined.getApi());
     LOGGER.info("manager {} is being added to the group", newcomer.id());
-    var _ = membership.log().add(newcomer).thenAccept(change -> say(newcomer, change));
+    var _ = membership.log().addMember(newcomer).thenAccept(change -> logResult(newcomer, change));
     return newcomer.api();
   }
 
@@ -229,21 +234,21 @@ public final class GroupChanges {
    *
    * @throws StatusRuntimeException after that, so that the request is sent to the new leader
    */
-  private void letAnotherLeadWithout(ManagerId leaving) {
+  private void transferLeadershipIfLeaving(ManagerId leaving) {
     if (!leaving.equals(settings.id())) {
       return;
     }
     ManagerId next =
-        RemovalCheck.successor(membership.log().status(), leaving)
+        RemovalCheck.chooseSuccessor(membership.log().status(), leaving)
             .orElseThrow(() ->
-                refusal(
+                buildRefusal(
                     Reason.NOT_READY,
                     ("%s is the leader, and no other manager can take over. Start another one, or"
                             + " add one first: primacy managers add HOST:PORT")
                         .formatted(leaving)));
     GroupChangeResult result =
         await(
-            membership.log().handOver(next),
+            membership.log().transferLeadership(next),
             PROOF_SECONDS,
             why -> new GroupChangeResult.Failed(why));
     LOGGER.info(
@@ -251,14 +256,14 @@ public final class GroupChanges {
         leaving,
         next,
         result instanceof GroupChangeResult.Failed(String why) ? ", which has failed: " + why : "");
-    throw ReplicatedClusters.notLeading(Optional.of(next));
+    throw ReplicatedClusters.buildNotLeaderRefusal(Optional.of(next));
   }
 
   /**
    * Returns a new incarnation number. It comes from the index of a new log entry, so no two
    * incarnations share a number.
    */
-  private long freshIncarnation() {
+  private long generateIncarnation() {
     SubmissionResult<SubmissionResult.Proof> proof =
         await(
             membership.log().confirmLeadership(),
@@ -267,7 +272,7 @@ public final class GroupChanges {
     if (proof instanceof SubmissionResult.Applied<SubmissionResult.Proof> applied) {
       return applied.index() + 1; // + 1, because number 1 belongs to the first members
     }
-    throw refusal(
+    throw buildRefusal(
         Reason.NO_LEADER,
         "this manager could not confirm that it leads, and changed nothing; repeat the command");
   }
@@ -276,18 +281,18 @@ public final class GroupChanges {
     try {
       return stage.toCompletableFuture().get(seconds, TimeUnit.SECONDS);
     } catch (ExecutionException | TimeoutException e) {
-      return unknown.apply(FailureText.of(e));
+      return unknown.apply(FailureText.describe(e));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return unknown.apply("interrupted");
     }
   }
 
-  private static StatusRuntimeException refusal(Reason reason, String message) {
+  private static StatusRuntimeException buildRefusal(Reason reason, String message) {
     return Refusal.of(reason, message).toException();
   }
 
-  private static void say(Member newcomer, GroupChangeResult change) {
+  private static void logResult(Member newcomer, GroupChangeResult change) {
     switch (change) {
       case GroupChangeResult.Done _ ->
           LOGGER.info("manager {} is a member of the group now", newcomer.id());

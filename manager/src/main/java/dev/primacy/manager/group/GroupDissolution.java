@@ -46,16 +46,16 @@ final class GroupDissolution {
    * @throws StatusRuntimeException if the group may not be lost, or if the managers could not form
    *     a new one, with what to do instead
    */
-  LeaveGroupResponse members(boolean member) {
+  LeaveGroupResponse listRemainingMembers(boolean member) {
     SortedMap<ManagerId, Optional<PingResponse>> answers = peers.ping();
     int all = answers.size() + 1;
     answers.keySet().removeIf(manager -> lost.contains(manager.name()));
     answers.forEach((manager, answer) -> {
       if (answer.isEmpty() || isElsewhere(manager, answers)) {
-        throw silent(manager);
+        throw buildSilentManagerRefusal(manager);
       }
       if (answer.get().hasLeader()) {
-        throw stillHasLeader(new ManagerId(answer.get().getLeader()));
+        throw buildLeaderExistsRefusal(new ManagerId(answer.get().getLeader()));
       }
     });
     List<String> members = new ArrayList<>();
@@ -87,7 +87,7 @@ final class GroupDissolution {
    */
   private boolean isElsewhere(
       ManagerId manager, SortedMap<ManagerId, Optional<PingResponse>> answers) {
-    String answered = peers.others().find(manager).map(Address::toString).orElse("");
+    String answered = peers.others().findAddress(manager).map(Address::toString).orElse("");
     return answers.values().stream()
         .flatMap(Optional::stream)
         .flatMap(response -> response.getAddressesList().stream())
@@ -122,7 +122,7 @@ final class GroupDissolution {
     }
   }
 
-  private static StatusRuntimeException silent(ManagerId manager) {
+  private static StatusRuntimeException buildSilentManagerRefusal(ManagerId manager) {
     return Refusal.of(
             Reason.NOT_READY,
             ("%s does not answer, but it may still have the log. Start it, with an empty directory"
@@ -132,7 +132,7 @@ final class GroupDissolution {
         .toException();
   }
 
-  static StatusRuntimeException stillHasLeader(ManagerId leader) {
+  static StatusRuntimeException buildLeaderExistsRefusal(ManagerId leader) {
     return Refusal.of(
             Reason.NOT_READY,
             "%s is the leader, so the group works and is not dissolved. To add a lost manager: primacy"
@@ -145,6 +145,6 @@ final class GroupDissolution {
   void askOthersToLeave() {
     peers.others().addresses().keySet().stream()
         .filter(manager -> !lost.contains(manager.name()))
-        .forEach(peers::leave);
+        .forEach(peers::requestLeave);
   }
 }

@@ -28,14 +28,14 @@ final class GroupEvents {
    * Takes the result of one check: the Raft status, and for each other manager whether a connection
    * to it is open.
    */
-  void see(LogStatus status, Map<ManagerId, Boolean> connected) {
+  void logChanges(LogStatus status, Map<ManagerId, Boolean> connected) {
     others.keySet().retainAll(connected.keySet());
     connected.forEach((id, isConnected) -> {
       boolean answers =
           isConnected
               && status.members().stream()
                   .noneMatch(m -> m.id().equals(id) && m.silentMillis().orElse(0) > SILENT_MILLIS);
-      if (others.computeIfAbsent(id, _ -> new Presence()).changesTo(answers)) {
+      if (others.computeIfAbsent(id, _ -> new Presence()).confirmChange(answers)) {
         log.accept(
             new LogLine(
                 !answers,
@@ -46,7 +46,7 @@ final class GroupEvents {
                         : " does not answer; a failover needs a majority of the managers")));
       }
     });
-    if (anyLeader.changesTo(status.leader().isPresent()) && status.leader().isEmpty()) {
+    if (anyLeader.confirmChange(status.leader().isPresent()) && status.leader().isEmpty()) {
       toldLeader = Optional.empty();
       log.accept(
           new LogLine(true, "this manager knows no leader; without one, there is no failover"));
@@ -61,7 +61,7 @@ final class GroupEvents {
     private boolean isPresent = true;
     private int against;
 
-    boolean changesTo(boolean found) {
+    boolean confirmChange(boolean found) {
       against = found == isPresent ? 0 : against + 1;
       if (against < CHECKS) {
         return false;

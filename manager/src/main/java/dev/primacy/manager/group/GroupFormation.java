@@ -43,7 +43,7 @@ final class GroupFormation {
   }
 
   /** Returns the managers that wait to form a new group. */
-  synchronized Set<String> waiting() {
+  synchronized Set<String> listWaitingManagers() {
     return new TreeSet<>(founders.keySet());
   }
 
@@ -52,14 +52,15 @@ final class GroupFormation {
    *
    * @param by its process instance; 0 if it does not wait for that
    */
-  synchronized void heard(String manager, long by) {
+  synchronized void recordWaitingManager(String manager, long by) {
     if (by != 0 && configured.contains(manager) && !manager.equals(self.name())) {
       founders.put(manager, by);
     }
   }
 
   /** Returns the process instances that form a new group now; empty if it is not yet possible. */
-  synchronized Optional<List<Long>> together(SortedMap<ManagerId, Optional<PingResponse>> answers) {
+  synchronized Optional<List<Long>> findFounders(
+      SortedMap<ManagerId, Optional<PingResponse>> answers) {
     List<PingResponse> responses = answers.values().stream().flatMap(Optional::stream).toList();
     boolean groupExists = responses.stream().anyMatch(answer -> !answer.getGroup().isEmpty());
     if (!groupExists && founders.size() == configured.size() && areAgreed(responses)) {

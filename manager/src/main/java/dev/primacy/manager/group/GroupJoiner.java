@@ -36,54 +36,55 @@ public final class GroupJoiner {
    * @param onIteration called several times a second while it waits
    * @throws IOException if a port or the directory cannot be used, with the reason and the fix
    */
-  public static JoinedGroup await(
+  public static JoinedGroup awaitMembership(
       ManagerSettings settings, PeerManagers peers, Runnable onIteration) throws IOException {
-    return new GroupJoiner(settings, peers, onIteration).await();
+    return new GroupJoiner(settings, peers, onIteration).awaitMembership();
   }
 
-  private JoinedGroup await() throws IOException {
+  private JoinedGroup awaitMembership() throws IOException {
     Files.createDirectories(settings.dataDir());
     if (RaftDirectory.isMarkedToLeave(settings.dataDir())) {
       var _ = RaftDirectory.setAside(settings.dataDir());
     }
     if (RaftDirectory.isUnused(settings.dataDir())) {
-      return withoutGroup(Optional.empty()).await();
+      return createManagerWithoutGroup(Optional.empty()).awaitMembership();
     }
     String address = settings.self().raft().toString();
     return switch (RaftDirectory.recover(settings.dataDir(), settings.id(), address)) {
       case OpenResult.Ready(RaftDirectory directory) -> resume(directory);
-      case OpenResult.Lost(String reason) -> withoutGroup(Optional.of(reason)).await();
+      case OpenResult.Lost(String reason) ->
+          createManagerWithoutGroup(Optional.of(reason)).awaitMembership();
       case OpenResult.Refused(String reason, String fix) ->
           throw new IOException(reason + "; " + fix);
     };
   }
 
-  private ManagerWithoutGroup withoutGroup(Optional<String> unusable) {
+  private ManagerWithoutGroup createManagerWithoutGroup(Optional<String> unusable) {
     return new ManagerWithoutGroup(settings, peers, unusable, onIteration);
   }
 
   private JoinedGroup resume(RaftDirectory directory) throws IOException {
-    Optional<String> outdated = moved(directory.self());
+    Optional<String> outdated = describeAddressChange(directory.self());
     if (outdated.isPresent()) {
       directory.close();
-      return withoutGroup(outdated).await();
+      return createManagerWithoutGroup(outdated).awaitMembership();
     }
     JoinedGroup member = open(settings, directory, List.of());
     // The log may know members that the configuration does not list.
-    peers.follow(member);
-    outdated = StaleMembership.reason(member.self(), member.group(), peers.ping());
+    peers.useGroupMembers(member);
+    outdated = StaleMembership.findReason(member.self(), member.group(), peers.ping());
     if (outdated.isPresent()) {
       member.log().close();
-      return withoutGroup(outdated).await();
+      return createManagerWithoutGroup(outdated).awaitMembership();
     }
     // A manager that was stopped while it was being added may not be a member yet.
-    return member.log().status().counts(member.self().id(), member.self().incarnation())
+    return member.log().status().isMember(member.self().id(), member.self().incarnation())
         ? member
-        : withoutGroup(Optional.empty()).await(member);
+        : createManagerWithoutGroup(Optional.empty()).awaitJoinCompleted(member);
   }
 
   /** The group's members and agents would look for this manager at its old address. */
-  private Optional<String> moved(Member self) {
+  private Optional<String> describeAddressChange(Member self) {
     String api = settings.self().api().toString();
     return self.api().isEmpty() || self.api().equals(api)
         ? Optional.empty()
@@ -92,17 +93,19 @@ public final class GroupJoiner {
                 .formatted(self.id(), self.api(), api));
   }
 
-  static JoinedGroup found(ManagerSettings settings, List<Long> founders) throws IOException {
+  static JoinedGroup bootstrapGroup(ManagerSettings settings, List<Long> founders)
+      throws IOException {
     List<Member> members =
         settings.peers().stream()
-            .map(p -> Member.first(p.id(), p.raft().toString(), p.api().toString()))
+            .map(p -> Member.forBootstrap(p.id(), p.raft().toString(), p.api().toString()))
             .toList();
     // All founders know the first manager's process instance, and no other group was formed with
     // it.
     long founding = founders.getFirst();
     return open(
         settings,
-        require(RaftDirectory.bootstrap(settings.dataDir(), settings.id(), members, founding)),
+        requireOpened(
+            RaftDirectory.bootstrap(settings.dataDir(), settings.id(), members, founding)),
         founders);
   }
 
@@ -119,7 +122,7 @@ public final class GroupJoiner {
         founders);
   }
 
-  static RaftDirectory require(OpenResult opening) throws IOException {
+  static RaftDirectory requireOpened(OpenResult opening) throws IOException {
     return switch (opening) {
       case OpenResult.Ready(RaftDirectory directory) -> directory;
       case OpenResult.Lost(String reason) -> throw new IOException(reason);

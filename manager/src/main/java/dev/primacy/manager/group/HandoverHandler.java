@@ -19,7 +19,7 @@ public record HandoverHandler(Function<SwitchoverRequest, SwitchoverResponse> sw
 
   public HandOverResponse handle(HandOverRequest request) {
     String agent = request.getCluster() + "/" + request.getNode();
-    CallerCheck.caller()
+    CallerCheck.currentCaller()
         .filter(caller -> !caller.name().equals(agent))
         .ifPresent(caller -> {
           throw Refusal.of(

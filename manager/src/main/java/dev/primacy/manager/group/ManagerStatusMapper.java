@@ -23,22 +23,25 @@ public final class ManagerStatusMapper {
   private ManagerStatusMapper() {}
 
   /** Returns the managers and their certificates, as a member of the Raft group sees them. */
-  public static StatusResponse.Builder of(
+  public static StatusResponse.Builder buildStatus(
       ManagerSettings settings, LogStatus log, PeerManagers peers) {
     SortedMap<ManagerId, Optional<PingResponse>> answers = peers.ping();
     StatusResponse.Builder status = StatusResponse.newBuilder();
-    settings.tls().map(ConnectionSecurity::status).ifPresent(status::addCertificates);
+    settings
+        .tls()
+        .map(ConnectionSecurity::readCertificateStatus)
+        .ifPresent(status::addCertificates);
     answers.values().stream()
         .flatMap(Optional::stream)
         .filter(PingResponse::hasCertificate)
         .forEach(answer -> status.addCertificates(answer.getCertificate()));
     return status.addAllManagers(
-        all(
+        buildAll(
             settings,
             peers,
             answers,
             self ->
-                self.setRole(role(log.role() == LogStatus.Role.LEADER))
+                self.setRole(toRole(log.role() == LogStatus.Role.LEADER))
                     .setApplied(log.applied())
                     .build()));
   }
@@ -48,48 +51,51 @@ public final class ManagerStatusMapper {
    *
    * @param why the reason that it does not take part
    */
-  static List<ManagerStatus> ofWaiting(ManagerSettings settings, String why, PeerManagers peers) {
-    return all(
+  static List<ManagerStatus> buildStatusWithoutGroup(
+      ManagerSettings settings, String why, PeerManagers peers) {
+    return buildAll(
         settings,
         peers,
         peers.ping(),
         self -> self.setRole(ManagerRole.MANAGER_ROLE_WAITING).setWaits(why).build());
   }
 
-  private static List<ManagerStatus> all(
+  private static List<ManagerStatus> buildAll(
       ManagerSettings settings,
       PeerManagers peers,
       SortedMap<ManagerId, Optional<PingResponse>> answers,
       Function<ManagerStatus.Builder, ManagerStatus> self) {
     SortedMap<ManagerId, ManagerStatus> all = new TreeMap<>();
-    answers.forEach((id, answer) -> all.put(id, other(base(id, peers.others().find(id)), answer)));
+    answers.forEach((id, answer) ->
+        all.put(id, buildPeerStatus(newStatusBuilder(id, peers.others().findAddress(id)), answer)));
     all.put(
         settings.id(),
         self.apply(
-            base(settings.id(), Optional.of(settings.self().api()))
+            newStatusBuilder(settings.id(), Optional.of(settings.self().api()))
                 .setVersion(BuildVersion.TEXT)
                 .setZone(settings.zone())));
     return List.copyOf(all.values());
   }
 
-  private static ManagerStatus other(ManagerStatus.Builder base, Optional<PingResponse> answer) {
+  private static ManagerStatus buildPeerStatus(
+      ManagerStatus.Builder base, Optional<PingResponse> answer) {
     return answer
         .map(a -> {
           ManagerStatus.Builder status = base.setVersion(a.getVersion()).setZone(a.getZone());
           return a.getWaits().isEmpty()
-              ? status.setRole(role(a.getLeading())).setApplied(a.getApplied()).build()
+              ? status.setRole(toRole(a.getLeading())).setApplied(a.getApplied()).build()
               : status.setRole(ManagerRole.MANAGER_ROLE_WAITING).setWaits(a.getWaits()).build();
         })
         .orElseGet(() -> base.setRole(ManagerRole.MANAGER_ROLE_UNREACHABLE).build());
   }
 
-  private static ManagerStatus.Builder base(ManagerId id, Optional<Address> address) {
+  private static ManagerStatus.Builder newStatusBuilder(ManagerId id, Optional<Address> address) {
     return ManagerStatus.newBuilder()
         .setId(id.name())
         .setAddress(address.map(Address::toString).orElse(""));
   }
 
-  private static ManagerRole role(boolean leads) {
+  private static ManagerRole toRole(boolean leads) {
     return leads ? ManagerRole.MANAGER_ROLE_LEADER : ManagerRole.MANAGER_ROLE_FOLLOWER;
   }
 }

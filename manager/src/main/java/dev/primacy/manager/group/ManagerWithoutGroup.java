@@ -56,7 +56,7 @@ import org.slf4j.LoggerFactory;
  */
 final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBase {
 
-  private static final long PAUSE_NANOS = 100_000_000;
+  private static final long INTERVAL_NANOS = 100_000_000;
   private static final long CLOSING_SECONDS = 5;
 
   private static final Logger LOGGER = LoggerFactory.getLogger(ManagerWithoutGroup.class);
@@ -94,23 +94,23 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
   }
 
   /** Waits until the group that has begun to add this manager has finished. */
-  JoinedGroup await(JoinedGroup begun) throws IOException {
+  JoinedGroup awaitJoinCompleted(JoinedGroup begun) throws IOException {
     synchronized (this) {
       joining = begun;
     }
-    return await();
+    return awaitMembership();
   }
 
   /** Waits without a time limit until this manager belongs to a group, and logs the reason. */
-  JoinedGroup await() throws IOException {
+  JoinedGroup awaitMembership() throws IOException {
     ManagerSettings.Peer own = settings.self();
     Server server =
-        PortOpener.on(
+        PortOpener.open(
             own.api(),
             "api",
             () ->
                 // Without a group, there is no history.
-                ApiPort.server(settings, _ -> {}, (_, _) -> {})
+                ApiPort.createServerBuilder(settings, _ -> {}, (_, _) -> {})
                     .addService(this)
                     .addService(new Operators())
                     .addService(new Agents())
@@ -124,10 +124,12 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
       close(server);
     }
     if (together.isPresent()) {
-      return GroupJoiner.found(settings, together.get());
+      return GroupJoiner.bootstrapGroup(settings, together.get());
     }
-    Optional<JoinedGroup> joined = joined();
-    return joined.isPresent() ? joined.get() : GroupJoiner.await(settings, peers, onIteration);
+    Optional<JoinedGroup> joined = joinedGroup();
+    return joined.isPresent()
+        ? joined.get()
+        : GroupJoiner.awaitMembership(settings, peers, onIteration);
   }
 
   /**
@@ -148,7 +150,7 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
    */
   private Optional<List<Long>> awaitGroup() throws IOException {
     while (true) {
-      Optional<JoinedGroup> joined = joined();
+      Optional<JoinedGroup> joined = joinedGroup();
       if (joined.filter(JoinedGroup::isComplete).isPresent()) {
         return Optional.empty();
       }
@@ -157,28 +159,28 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
             "the Raft log failed while this manager was being added to its group;"
                 + " start the manager again");
       }
-      boolean mayFound = mayFound();
+      boolean mayFound = mayBootstrapGroup();
       if (mayFound && !RaftDirectory.isUnused(settings.dataDir())) {
         LOGGER.info("{} has files now: its volume was mounted late", settings.dataDir());
         return Optional.empty();
       }
       SortedMap<ManagerId, Optional<PingResponse>> answers = peers.ping(mayFound ? instance : 0);
-      Optional<List<Long>> together = mayFound ? founding.together(answers) : Optional.empty();
+      Optional<List<Long>> together = mayFound ? founding.findFounders(answers) : Optional.empty();
       if (together.isPresent()) {
         return together;
       }
       leaveIfLeftOut(answers);
       logState(answers);
       onIteration.run();
-      LockSupport.parkNanos(PAUSE_NANOS);
+      LockSupport.parkNanos(INTERVAL_NANOS);
     }
   }
 
-  private synchronized boolean mayFound() {
+  private synchronized boolean mayBootstrapGroup() {
     return unusable.isEmpty() && joining == null;
   }
 
-  private synchronized Optional<JoinedGroup> joined() {
+  private synchronized Optional<JoinedGroup> joinedGroup() {
     return Optional.ofNullable(joining);
   }
 
@@ -186,7 +188,7 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
   private synchronized void leaveIfLeftOut(SortedMap<ManagerId, Optional<PingResponse>> answers) {
     JoinedGroup attempt = joining;
     if (attempt != null && attempt.isLeftOut()) {
-      unusable = StaleMembership.reason(attempt.self(), attempt.group(), answers);
+      unusable = StaleMembership.findReason(attempt.self(), attempt.group(), answers);
       if (unusable.isPresent()) {
         attempt.log().close();
         joining = null;
@@ -198,7 +200,7 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
     return !peer.getGroup().isEmpty();
   }
 
-  private static boolean isLed(SortedMap<ManagerId, Optional<PingResponse>> answers) {
+  private static boolean hasLeader(SortedMap<ManagerId, Optional<PingResponse>> answers) {
     return answers.values().stream().anyMatch(a -> a.filter(PingResponse::hasLeader).isPresent());
   }
 
@@ -214,13 +216,16 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
             ? "this manager is being added to the group of " + String.join(" and ", members)
             : members.isEmpty() && unusable.isEmpty()
                 ? "no failover until all %d managers run and form a new group; running: %s"
-                    .formatted(settings.peers().size(), LogLine.listOf(founding.waiting()))
+                    .formatted(
+                        settings.peers().size(),
+                        LogLine.joinWithAnd(founding.listWaitingManagers()))
                 : "this manager takes no part in the group of %s: %s. %s"
                     .formatted(
                         members.isEmpty() ? "the other managers" : String.join(" and ", members),
-                        why(),
-                        isLed(answers)
-                            ? "The others continue. To add this manager: " + howToAdd(answers)
+                        explainMissingGroup(),
+                        hasLeader(answers)
+                            ? "The others continue. To add this manager: "
+                                + formatAddCommand(answers)
                             : "No manager leads, so there is no failover; the databases"
                                 + " continue. To see why: primacy managers");
     if (!lastLogged.equals(now)) {
@@ -230,7 +235,7 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
   }
 
   /** Returns the command that adds this manager to the group. */
-  private String howToAdd(SortedMap<ManagerId, Optional<PingResponse>> answers) {
+  private String formatAddCommand(SortedMap<ManagerId, Optional<PingResponse>> answers) {
     String self = settings.id().name();
     String address = settings.self().api().toString();
     List<ManagerAddress> members =
@@ -247,7 +252,7 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
         : "primacy managers replace %s --at %s".formatted(self, address);
   }
 
-  private synchronized String why() {
+  private synchronized String explainMissingGroup() {
     return joining != null
         ? "it is being added to its group"
         : unusable.orElse(settings.dataDir() + " is empty");
@@ -255,13 +260,13 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
 
   @Override
   public void ping(PingRequest request, StreamObserver<PingResponse> answer) {
-    founding.heard(request.getFrom(), request.getInstance());
+    founding.recordWaitingManager(request.getFrom(), request.getInstance());
     answer.onNext(
         PingResponse.newBuilder()
             .setManager(settings.id().name())
             .setVersion(BuildVersion.TEXT)
             .setZone(settings.zone())
-            .setWaits(why())
+            .setWaits(explainMissingGroup())
             .addAllFounding(founding.configured())
             .build());
     answer.onCompleted();
@@ -300,7 +305,7 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
       joining =
           GroupJoiner.open(
               settings,
-              GroupJoiner.require(RaftDirectory.join(settings.dataDir(), self, group)),
+              GroupJoiner.requireOpened(RaftDirectory.join(settings.dataDir(), self, group)),
               List.of());
     }
     if (!joining.group().equals(group)) {
@@ -316,13 +321,13 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
     RequestRouter.answer(
         answer,
         () -> {
-          leave();
+          setOldGroupAside();
           return LeaveResponse.getDefaultInstance();
         });
   }
 
   /** Sets the files of a former group aside, because they would prevent a new group. */
-  private synchronized void leave() {
+  private synchronized void setOldGroupAside() {
     try {
       if (joining != null) {
         joining.log().close();
@@ -354,10 +359,10 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
           () -> {
             GroupDissolution end =
                 new GroupDissolution(settings, peers, request.getLostManagersList());
-            LeaveGroupResponse members = end.members(false);
+            LeaveGroupResponse members = end.listRemainingMembers(false);
             if (!request.getDryRun()) {
               end.askOthersToLeave();
-              leave();
+              setOldGroupAside();
             }
             return members;
           });
@@ -373,7 +378,9 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
               StatusResponse.newBuilder()
                   .setAnsweredBy(settings.id().name())
                   .setInsecureNetwork(settings.isExposed())
-                  .addAllManagers(ManagerStatusMapper.ofWaiting(settings, why(), peers))
+                  .addAllManagers(
+                      ManagerStatusMapper.buildStatusWithoutGroup(
+                          settings, explainMissingGroup(), peers))
                   .build(),
               WallClock.millis()));
       answer.onCompleted();
@@ -386,7 +393,8 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
     public StreamObserver<AgentMessage> connect(StreamObserver<ManagerMessage> answers) {
       answers.onError(
           Refusal.of(
-                  Refusal.Reason.NO_LEADER, settings.id() + " takes no part in a group: " + why())
+                  Refusal.Reason.NO_LEADER,
+                  settings.id() + " takes no part in a group: " + explainMissingGroup())
               .toException());
       return new Ignored<>();
     }

@@ -27,7 +27,7 @@ public final class MembershipWatch implements AutoCloseable {
       new GroupEvents(
           line -> LOGGER.atLevel(line.isWarning() ? Level.WARN : Level.INFO).log(line.text()));
   private final Consumer<String> outdated;
-  private final BackgroundTask task = BackgroundTask.named("membership");
+  private final BackgroundTask task = BackgroundTask.create("membership");
 
   /**
    * @param outdated receives the reason when this manager is no longer a member
@@ -43,18 +43,18 @@ public final class MembershipWatch implements AutoCloseable {
   }
 
   private void check() {
-    peers.follow(membership);
+    peers.useGroupMembers(membership);
     peers.keepConnected();
     LogStatus status = membership.log().status();
-    events.see(status, peers.connected());
+    events.logChanges(status, peers.readConnectionStates());
     if (status.leader().isEmpty()) {
-      outdated().ifPresent(outdated);
+      detectStaleMembership().ifPresent(outdated);
     }
   }
 
   /** Returns why this manager is no longer a member, as most other managers say. */
-  public Optional<String> outdated() {
-    return StaleMembership.reason(membership.self(), membership.group(), peers.ping());
+  public Optional<String> detectStaleMembership() {
+    return StaleMembership.findReason(membership.self(), membership.group(), peers.ping());
   }
 
   @Override

@@ -86,7 +86,7 @@ public final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase
     if (log.hasCommittedMembers()) {
       log.members().forEach(m -> response.addMembers(m.id() + "." + m.incarnation()));
     }
-    tls.map(ConnectionSecurity::status).ifPresent(response::setCertificate);
+    tls.map(ConnectionSecurity::readCertificateStatus).ifPresent(response::setCertificate);
     response.addAllAddresses(OtherManagers.toMessages(log));
     log.leader().map(ManagerId::name).ifPresent(response::setLeader);
     answer.onNext(response.build());
@@ -95,7 +95,7 @@ public final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase
 
   @Override
   public void forward(ForwardRequest request, StreamObserver<ForwardResponse> answer) {
-    RequestRouter.answer(answer, () -> router.forwarded(request, tls));
+    RequestRouter.answer(answer, () -> router.handleForwarded(request, tls));
   }
 
   @Override
@@ -121,7 +121,7 @@ public final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase
       public void onNext(ShareProbesRequest shared) {
         if (Names.isName(shared.getObserver())) {
           ManagerId observer = new ManagerId(shared.getObserver());
-          shared.getProbesList().forEach(probe -> take(observer, probe));
+          shared.getProbesList().forEach(probe -> acceptSharedProbe(observer, probe));
         }
       }
 
@@ -136,7 +136,7 @@ public final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase
     };
   }
 
-  private void take(ManagerId observer, dev.primacy.api.v1.Probe shared) {
+  private void acceptSharedProbe(ManagerId observer, dev.primacy.api.v1.Probe shared) {
     Optional<ProbeResult.Answer> answer = ApiEnums.PROBE_ANSWER.find(shared.getAnswer());
     if (answer.isPresent() && Names.isName(shared.getCluster()) && Names.isName(shared.getNode())) {
       MonoTime at = new MonoTime(System.nanoTime()).minusMillis(shared.getAgeMillis());

@@ -20,7 +20,7 @@ final class RemovalCheck {
    *
    * @param status the group as its leader sees it
    */
-  static Optional<String> obstacle(LogStatus status, ManagerId leader, ManagerId leaving) {
+  static Optional<String> findObstacle(LogStatus status, ManagerId leader, ManagerId leaving) {
     List<LogStatus.Member> rest =
         status.members().stream().filter(m -> !m.id().equals(leaving)).toList();
     if (rest.isEmpty()) {
@@ -28,7 +28,7 @@ final class RemovalCheck {
           leaving + " is the only manager. Add another one first: primacy managers add HOST:PORT");
     }
     List<LogStatus.Member> down =
-        rest.stream().filter(m -> !m.id().equals(leader) && !answers(m)).toList();
+        rest.stream().filter(m -> !m.id().equals(leader) && !isResponsive(m)).toList();
     return (rest.size() - down.size()) * 2 > rest.size()
         ? Optional.empty()
         : Optional.of(
@@ -41,14 +41,14 @@ final class RemovalCheck {
   }
 
   /** Returns the member that should lead if the leader leaves: the one with the longest log. */
-  static Optional<ManagerId> successor(LogStatus status, ManagerId leaving) {
+  static Optional<ManagerId> chooseSuccessor(LogStatus status, ManagerId leaving) {
     return status.members().stream()
-        .filter(m -> !m.id().equals(leaving) && answers(m))
+        .filter(m -> !m.id().equals(leaving) && isResponsive(m))
         .max(Comparator.comparingLong(m -> m.matched().orElse(-1)))
         .map(LogStatus.Member::id);
   }
 
-  private static boolean answers(LogStatus.Member member) {
+  private static boolean isResponsive(LogStatus.Member member) {
     return member.silentMillis().orElse(Long.MAX_VALUE) < SILENT_MILLIS;
   }
 }

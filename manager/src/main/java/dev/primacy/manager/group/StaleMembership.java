@@ -24,7 +24,7 @@ final class StaleMembership {
    *
    * @param peers the answers of all other managers
    */
-  static Optional<String> reason(
+  static Optional<String> findReason(
       Member self, UUID group, SortedMap<ManagerId, Optional<PingResponse>> peers) {
     int managers = peers.size() + 1;
     List<ManagerId> elsewhere = new ArrayList<>();
@@ -41,7 +41,8 @@ final class StaleMembership {
       }
     });
     if (elsewhere.size() * 2 > managers) {
-      return Optional.of("%s belong to a group that was formed later".formatted(words(elsewhere)));
+      return Optional.of(
+          "%s belong to a group that was formed later".formatted(joinNames(elsewhere)));
     }
     if (without.size() * 2 <= managers) {
       return Optional.empty();
@@ -57,7 +58,7 @@ final class StaleMembership {
             : self.id() + " was removed from the group");
   }
 
-  private static String words(List<ManagerId> managers) {
+  private static String joinNames(List<ManagerId> managers) {
     return String.join(" and ", managers.stream().map(ManagerId::name).toList());
   }
 }

@@ -63,13 +63,13 @@ final class ClusterGauges {
     ClusterView view = snapshot.view();
     ClusterState state = view.state();
     String cluster = state.id().name();
-    Epoch confirmed = state.confirmed().map(PrimaryEpoch::epoch).orElse(Epoch.NONE);
+    Epoch confirmed = state.lastConfirmedEpoch().map(PrimaryEpoch::epoch).orElse(Epoch.NONE);
     Verdict verdict = DisplayedNode.verdictOnPrimary(view);
     page.set(CLUSTER_EPOCH, confirmed.number(), cluster);
     page.set(CLUSTER_BEGUN_EPOCH, state.epoch().number(), cluster);
     ClusterTopology.Phase phase = ClusterTopology.Phase.of(state.operation());
-    page.set(CLUSTER_PHASE, true, cluster, ApiEnums.label(phase));
-    page.set(CLUSTER_VERDICT, true, cluster, ApiEnums.label(verdict));
+    page.set(CLUSTER_PHASE, true, cluster, ApiEnums.toMetricLabel(phase));
+    page.set(CLUSTER_VERDICT, true, cluster, ApiEnums.toMetricLabel(verdict));
     if (state.isObserved()) {
       addObserved(page, view);
       return;
@@ -85,12 +85,13 @@ final class ClusterGauges {
     }
     snapshot
         .waiting()
-        .ifPresent(reason -> page.set(CLUSTER_WAITING, true, cluster, ApiEnums.label(reason)));
+        .ifPresent(
+            reason -> page.set(CLUSTER_WAITING, true, cluster, ApiEnums.toMetricLabel(reason)));
     Optional<FailoverReadiness> readiness = FailoverReadiness.of(view);
-    readiness.ifPresent(ready -> page.set(CLUSTER_FAILOVER_POSSIBLE, ready.possible(), cluster));
+    readiness.ifPresent(ready -> page.set(CLUSTER_FAILOVER_POSSIBLE, ready.isPossible(), cluster));
     readiness
         .flatMap(FailoverReadiness::takeover)
-        .flatMap(new WriteGapEstimate(view, details)::of)
+        .flatMap(new WriteGapEstimate(view, details)::estimate)
         .ifPresent(gap -> {
           double seconds = gap.getUnknown() ? Double.POSITIVE_INFINITY : gap.getMillis() / MILLIS;
           page.set(CLUSTER_EXPECTED_WRITE_GAP, seconds, cluster);
@@ -98,12 +99,13 @@ final class ClusterGauges {
         });
     page.set(CLUSTER_FAILOVERS_LEFT, Math.max(0, state.failoversLeft()), cluster);
     page.set(CLUSTER_POLICY_REQUIRED, state.policy().required(), cluster);
-    if (state.confirmed().isPresent()) {
+    if (state.lastConfirmedEpoch().isPresent()) {
       addDurability(page, view, state.primaryEpochs().getLast());
     }
     addLastConfirmed(page, state);
     addPauses(page, state);
-    VerificationResults.status(view, details).ifPresent(backup -> addBackup(page, backup, cluster));
+    VerificationResults.buildStatus(view, details)
+        .ifPresent(backup -> addBackup(page, backup, cluster));
   }
 
   /**
@@ -112,12 +114,12 @@ final class ClusterGauges {
    */
   private static void addObserved(GaugeReadings page, ClusterView view) {
     List<NodeId> nodes = view.state().nodes().ids();
-    boolean isUp = !view.nodesRunningAsPrimary().isEmpty();
+    boolean isUp = !view.listNodesRunningAsPrimary().isEmpty();
     if (isUp
         || (!nodes.isEmpty()
             && nodes.stream()
                 .allMatch(id ->
-                    view.report(id)
+                    view.findFreshReport(id)
                         .filter(r -> !(r.server() instanceof ObservedServer.Unresponsive))
                         .isPresent()))) {
       page.set(CLUSTER_PRIMARY_UP, isUp, view.state().id().name());
@@ -148,20 +150,20 @@ final class ClusterGauges {
     int required = primaryEpoch.rules().stream().mapToInt(r -> r.rule().required()).min().orElse(0);
     page.set(CLUSTER_RULE_REQUIRED, required, cluster);
     page.set(CLUSTER_DEGRADED, required < view.state().policy().required(), cluster);
-    DurabilityRule active = activeRule(primaryEpoch);
+    DurabilityRule active = findActiveRule(primaryEpoch);
     page.set(CLUSTER_SYNC_STANDBYS, active.syncStandbys().size(), cluster);
     view.runningPrimary()
         .ifPresent(primary ->
             page.set(
                 CLUSTER_SYNC_STANDBYS_STREAMING,
                 active.syncStandbys().stream()
-                    .flatMap(a -> primary.walsender(a.applicationName()).stream())
+                    .flatMap(a -> primary.findWalsender(a.applicationName()).stream())
                     .filter(w -> w.streaming())
                     .count(),
                 cluster));
   }
 
-  static DurabilityRule activeRule(PrimaryEpoch primaryEpoch) {
+  static DurabilityRule findActiveRule(PrimaryEpoch primaryEpoch) {
     return primaryEpoch.rules().stream()
         .filter(r -> r.stage() == LoggedDurabilityRule.Stage.ACTIVE)
         .reduce((_, later) -> later)
@@ -173,14 +175,14 @@ final class ClusterGauges {
     SortedMap<String, Long> last = new TreeMap<>();
     for (OperationRecord record : state.history()) {
       if (record.outcome() == OperationRecord.Outcome.CONFIRMED) {
-        last.put(kind(record), record.confirmedAtMillis());
+        last.put(toKindLabel(record), record.confirmedAtMillis());
       }
     }
     last.forEach(
         (kind, at) -> page.set(CLUSTER_LAST_CONFIRMED, at / MILLIS, state.id().name(), kind));
   }
 
-  private static String kind(OperationRecord record) {
+  private static String toKindLabel(OperationRecord record) {
     if (record.planned().isPresent()) {
       return "switchover";
     }

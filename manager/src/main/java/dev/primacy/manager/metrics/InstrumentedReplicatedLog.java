@@ -29,27 +29,27 @@ public final class InstrumentedReplicatedLog<E, S, R> implements ReplicatedLog<E
     this.metrics = metrics;
     // Creates the metrics now, because a new leader's first entry must not wait for that.
     List.of(APPLIED, NOT_LEADING, REFUSED, UNKNOWN)
-        .forEach(answer -> metrics.expect(ManagerMetric.RAFT_COMMIT, answer));
+        .forEach(answer -> metrics.registerHistogram(ManagerMetric.RAFT_COMMIT, answer));
   }
 
   @Override
   public CompletionStage<SubmissionResult<R>> submit(E command, long term) {
     long since = System.nanoTime();
-    return log.submit(command, term).whenComplete((answer, _) -> note(answer, since));
+    return log.submit(command, term).whenComplete((answer, _) -> recordCommitTime(answer, since));
   }
 
   @Override
   public CompletionStage<SubmissionResult<SubmissionResult.Proof>> confirmLeadership() {
     long since = System.nanoTime();
-    return log.confirmLeadership().whenComplete((answer, _) -> note(answer, since));
+    return log.confirmLeadership().whenComplete((answer, _) -> recordCommitTime(answer, since));
   }
 
-  private void note(SubmissionResult<?> answer, long since) {
-    metrics.time(
-        ManagerMetric.RAFT_COMMIT, Duration.ofNanos(System.nanoTime() - since), word(answer));
+  private void recordCommitTime(SubmissionResult<?> answer, long since) {
+    metrics.recordDuration(
+        ManagerMetric.RAFT_COMMIT, Duration.ofNanos(System.nanoTime() - since), toLabel(answer));
   }
 
-  private static String word(SubmissionResult<?> answer) {
+  private static String toLabel(SubmissionResult<?> answer) {
     return switch (answer) {
       case SubmissionResult.Applied<?> _ -> APPLIED;
       case SubmissionResult.NotLeading<?> _ -> NOT_LEADING;
@@ -59,18 +59,18 @@ public final class InstrumentedReplicatedLog<E, S, R> implements ReplicatedLog<E
   }
 
   @Override
-  public CompletionStage<GroupChangeResult> handOver(ManagerId to) {
-    return log.handOver(to);
+  public CompletionStage<GroupChangeResult> transferLeadership(ManagerId to) {
+    return log.transferLeadership(to);
   }
 
   @Override
-  public CompletionStage<GroupChangeResult> add(Member newcomer) {
-    return log.add(newcomer);
+  public CompletionStage<GroupChangeResult> addMember(Member newcomer) {
+    return log.addMember(newcomer);
   }
 
   @Override
-  public CompletionStage<GroupChangeResult> remove(ManagerId manager) {
-    return log.remove(manager);
+  public CompletionStage<GroupChangeResult> removeMember(ManagerId manager) {
+    return log.removeMember(manager);
   }
 
   @Override

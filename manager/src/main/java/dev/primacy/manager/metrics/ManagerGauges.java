@@ -60,7 +60,7 @@ public final class ManagerGauges implements Consumer<GaugeReadings> {
   }
 
   private static void addGauges(GaugeReadings page, LogStatus status) {
-    page.set(ManagerMetric.ROLE, true, ApiEnums.label(status.role()));
+    page.set(ManagerMetric.ROLE, true, ApiEnums.toMetricLabel(status.role()));
     page.set(ManagerMetric.RAFT_TERM, status.term());
     page.set(ManagerMetric.RAFT_COMMITTED, status.committed());
     page.set(ManagerMetric.RAFT_APPLIED, status.applied());

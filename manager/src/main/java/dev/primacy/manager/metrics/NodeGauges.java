@@ -28,7 +28,7 @@ final class NodeGauges {
     String cluster = view.state().id().name();
     for (NodeId node : view.state().nodes().ids()) {
       NodeObservations observations = view.observations(node);
-      boolean heard = observations.fresh(now, view.times().silent()).isPresent();
+      boolean heard = observations.findFreshReport(now, view.times().silent()).isPresent();
       page.set(ManagerMetric.NODE_HEARD, heard, cluster, node.name());
       observations
           .report()
@@ -46,7 +46,7 @@ final class NodeGauges {
     String cluster = view.state().id().name();
     Optional<PrimaryEpoch> primaryEpoch =
         view.state()
-            .confirmed()
+            .lastConfirmedEpoch()
             .filter(_ -> !view.state().isObserved())
             .map(_ -> view.state().primaryEpochs().getLast());
     view.state()
@@ -63,14 +63,15 @@ final class NodeGauges {
               shown.role().name().toLowerCase(Locale.ROOT),
               shown.state().name().toLowerCase(Locale.ROOT));
           boolean acknowledges =
-              primaryEpoch.filter(r -> ClusterGauges.activeRule(r).names(id)).isPresent();
+              primaryEpoch.filter(r -> ClusterGauges.findActiveRule(r).includes(id)).isPresent();
           page.set(ManagerMetric.NODE_SYNC_STANDBY, acknowledges, cluster, name);
           page.set(ManagerMetric.NODE_REBUILD, node.rebuild().isPresent(), cluster, name);
 
           shown
               .lag()
               .ifPresent(lag ->
-                  addLag(page, lag, NodeStatusMapper.lagTimes(view, lag, details), cluster, name));
+                  addLag(
+                      page, lag, NodeStatusMapper.findLagTimes(view, lag, details), cluster, name));
         });
   }
 

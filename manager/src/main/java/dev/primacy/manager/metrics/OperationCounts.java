@@ -66,34 +66,38 @@ public final class OperationCounts {
 
   private void count(String cluster, OperationRecord record) {
     EpochCause cause = record.cause();
-    String verdict = ApiEnums.label(cause.verdict());
-    String fence = record.choice().map(c -> fence(c, cause)).orElse("none");
-    metrics.count(
-        ManagerMetric.OPERATIONS, cluster, verdict, fence, ApiEnums.label(record.outcome()));
+    String verdict = ApiEnums.toMetricLabel(cause.verdict());
+    String fence = record.choice().map(c -> toFenceLabel(c, cause)).orElse("none");
+    metrics.increment(
+        ManagerMetric.OPERATIONS,
+        cluster,
+        verdict,
+        fence,
+        ApiEnums.toMetricLabel(record.outcome()));
     List<PhaseTime> marks = record.phaseTimes();
     if (record.outcome() != Outcome.CONFIRMED || marks.isEmpty()) {
       return;
     }
-    metrics.time(
+    metrics.recordDuration(
         ManagerMetric.OPERATION, Duration.ofMillis(marks.getLast().millis()), cluster, verdict);
     for (int i = 1; i < marks.size(); i++) {
-      metrics.time(
+      metrics.recordDuration(
           ManagerMetric.OPERATION_PHASE,
           Duration.ofMillis(marks.get(i).millis() - marks.get(i - 1).millis()),
           cluster,
-          ApiEnums.label(marks.get(i).phase()));
+          ApiEnums.toMetricLabel(marks.get(i).phase()));
     }
   }
 
-  private static String fence(PrimaryChoice choice, EpochCause cause) {
+  private static String toFenceLabel(PrimaryChoice choice, EpochCause cause) {
     return choice.fences().stream()
         .filter(fence -> fence.primary().equals(cause.node()))
         .reduce((_, later) -> later)
-        .map(OperationCounts::word)
+        .map(OperationCounts::toLabel)
         .orElse("none");
   }
 
-  private static String word(FencingEvidence fence) {
+  private static String toLabel(FencingEvidence fence) {
     return switch (fence) {
       case FencingEvidence.QuorumDetached _ -> "quorum_detached";
       case FencingEvidence.AgentConfirmed _ -> "agent_confirmed";

@@ -32,13 +32,13 @@ record ChecksByNodes(List<String> problems, List<String> notes) {
     if (next.postgres().equals(state.configuration().postgres())) {
       return new ChecksByNodes(List.of(), List.of());
     }
-    Set<NodeId> connected = agents.connected(state.id());
+    Set<NodeId> connected = agents.listConnectedNodes(state.id());
     List<NodeId> asked =
         state.nodes().ids().stream()
-            .filter(node -> connected.contains(node) && view.lateReport(node).isPresent())
+            .filter(node -> connected.contains(node) && view.findReportEvenIfLate(node).isPresent())
             .toList();
     List<Optional<ConfigurationChecked>> found =
-        agents.configurations().check(state.id(), asked, next);
+        agents.configurations().requestCheck(state.id(), asked, next);
     SortedMap<NodeId, ConfigurationChecked> answers = new TreeMap<>();
     asked.forEach(
         node -> found.get(asked.indexOf(node)).ifPresent(answer -> answers.put(node, answer)));
@@ -47,9 +47,9 @@ record ChecksByNodes(List<String> problems, List<String> notes) {
           List.of("no node has checked the change in time; repeat the command"), List.of());
     }
 
-    List<String> notes = new ArrayList<>(byText(answers, a -> a.getOverriddenList().stream()));
+    List<String> notes = new ArrayList<>(groupByText(answers, a -> a.getOverriddenList().stream()));
     notes.addAll(
-        byText(
+        groupByText(
             answers,
             a ->
                 Stream.of(String.join(", ", a.getNeedsRestartList()))
@@ -69,11 +69,11 @@ record ChecksByNodes(List<String> problems, List<String> notes) {
       notes.add(
           "there is no node yet whose PostgreSQL could check this; each one does when it joins");
     }
-    return new ChecksByNodes(byText(answers, a -> a.getProblemsList().stream()), notes);
+    return new ChecksByNodes(groupByText(answers, a -> a.getProblemsList().stream()), notes);
   }
 
   /** Returns each text once, with all nodes that have said it. */
-  private static List<String> byText(
+  private static List<String> groupByText(
       SortedMap<NodeId, ConfigurationChecked> answers,
       Function<ConfigurationChecked, Stream<String>> texts) {
     Map<String, StringJoiner> nodes = new LinkedHashMap<>();

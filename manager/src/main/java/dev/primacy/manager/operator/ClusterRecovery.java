@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
 final class ClusterRecovery {
 
   private static final long TIMEOUT_NANOS = 5_000_000_000L;
-  private static final long PAUSE_NANOS = 50_000_000;
+  private static final long INTERVAL_NANOS = 50_000_000;
 
   private static final Logger LOGGER = LoggerFactory.getLogger(ClusterRecovery.class);
 
@@ -65,39 +65,39 @@ final class ClusterRecovery {
   }
 
   RecoverClusterResponse handle(RecoverClusterRequest request) {
-    ClusterId cluster = cluster(request.getCluster());
-    List<ClusterRecoverySource> now = sources(cluster, _ -> true);
+    ClusterId cluster = parseClusterId(request.getCluster());
+    List<ClusterRecoverySource> now = collectSources(cluster, _ -> true);
     if (isObeyed(cluster, now)) {
       return RecoverClusterResponse.newBuilder()
           .setCluster(cluster.name())
           .setRecovered(true)
           .build();
     }
-    RecoveryPlan plan = plan(cluster, now);
-    List<NodeId> gone = gone(request, plan);
+    RecoveryPlan plan = buildPlan(cluster, now);
+    List<NodeId> gone = resolveGoneNodes(request, plan);
     if (request.getDryRun() || !plan.isPossible(gone)) {
-      return answer(plan, false);
+      return buildResponse(plan, false);
     }
     RecoveryGeneration generation = RecoveryPlan.nextGeneration(now, draws.nextLong());
-    List<ClusterRecoverySource> promisedSources = promised(cluster, now, generation);
-    RecoveryPlan last = plan(cluster, promisedSources);
+    List<ClusterRecoverySource> promisedSources = awaitGenerationPromises(cluster, now, generation);
+    RecoveryPlan last = buildPlan(cluster, promisedSources);
     if (!last.isPossible(gone)) {
-      return answer(last, false);
+      return buildResponse(last, false);
     }
-    RecoverCluster change = last.entry(gone, generation);
+    RecoverCluster change = last.buildLogEntry(gone, generation);
     LOGGER
         .atWarn()
         .addKeyValue("cluster", cluster)
         .log(
             "the record of epoch {} is recovered from {} at the request of {}; missing nodes: {}",
             last.record().epoch(),
-            LogLine.listOf(last.heard()),
+            LogLine.joinWithAnd(last.heard()),
             request.getRequestedBy(),
-            LogLine.listOf(last.missing()));
-    return answer(last, clusters.commit(change).result() == AllClusters.Outcome.DONE);
+            LogLine.joinWithAnd(last.missing()));
+    return buildResponse(last, clusters.commit(change).result() == AllClusters.Outcome.DONE);
   }
 
-  private static ClusterId cluster(String name) {
+  private static ClusterId parseClusterId(String name) {
     if (!Names.isName(name)) {
       throw Refusal.of(Reason.BAD_NAME, "'%s' is not a valid cluster name".formatted(name))
           .toException();
@@ -105,7 +105,7 @@ final class ClusterRecovery {
     return new ClusterId(name);
   }
 
-  private static RecoveryPlan plan(ClusterId cluster, List<ClusterRecoverySource> sources) {
+  private static RecoveryPlan buildPlan(ClusterId cluster, List<ClusterRecoverySource> sources) {
     return RecoveryPlan.of(sources)
         .orElseThrow(() ->
             Refusal.of(
@@ -115,7 +115,7 @@ final class ClusterRecovery {
                 .toException());
   }
 
-  private static List<NodeId> gone(RecoverClusterRequest request, RecoveryPlan plan) {
+  private static List<NodeId> resolveGoneNodes(RecoverClusterRequest request, RecoveryPlan plan) {
     List<NodeId> gone = new ArrayList<>();
     for (String name : request.getGoneList()) {
       Optional<NodeId> node =
@@ -140,24 +140,25 @@ final class ClusterRecovery {
     return known.isPresent() && sources.stream().noneMatch(t -> t.report().isBeyond(known.get()));
   }
 
-  private List<ClusterRecoverySource> sources(ClusterId cluster, Predicate<AgentReport> wanted) {
-    SortedMap<NodeId, AgentReport> heard = agents.heard(cluster);
+  private List<ClusterRecoverySource> collectSources(
+      ClusterId cluster, Predicate<AgentReport> wanted) {
+    SortedMap<NodeId, AgentReport> heard = agents.collectLastReports(cluster);
     heard.values().removeIf(report -> !report.memory().enrolled() || !wanted.test(report));
     List<NodeId> nodes = List.copyOf(heard.keySet());
-    List<Optional<RecordCopy>> records = agents.records(cluster, nodes);
+    List<Optional<RecordCopy>> records = agents.fetchRecordCopies(cluster, nodes);
     List<ClusterRecoverySource> sources = new ArrayList<>();
     for (int i = 0; i < nodes.size(); i++) {
       AgentReport report = Objects.requireNonNull(heard.get(nodes.get(i)));
       records
           .get(i)
-          .flatMap(copy -> read(report.node(), copy))
+          .flatMap(copy -> parseRecordCopy(report.node(), copy))
           .ifPresent(kept ->
               sources.add(new ClusterRecoverySource(report, kept.record(), kept.orderedAt())));
     }
     return sources;
   }
 
-  private static Optional<ClusterRecordText.Kept> read(NodeId node, RecordCopy copy) {
+  private static Optional<ClusterRecordText.Kept> parseRecordCopy(NodeId node, RecordCopy copy) {
     try {
       return copy.isPresent() ? Optional.of(ClusterRecordText.read(copy.text())) : Optional.empty();
     } catch (UnreadableException e) {
@@ -173,12 +174,12 @@ final class ClusterRecovery {
    * Waits until the agents have promised the generation, and returns the records that they keep
    * afterwards. Nothing else changes for them.
    */
-  private List<ClusterRecoverySource> promised(
+  private List<ClusterRecoverySource> awaitGenerationPromises(
       ClusterId cluster, List<ClusterRecoverySource> asked, RecoveryGeneration generation) {
     long deadline = System.nanoTime() + TIMEOUT_NANOS;
     Predicate<AgentReport> hasPromised = r -> r.memory().accepted().generation().equals(generation);
     while (deadline - System.nanoTime() > 0) {
-      SortedMap<NodeId, AgentReport> heard = agents.heard(cluster);
+      SortedMap<NodeId, AgentReport> heard = agents.collectLastReports(cluster);
       boolean all =
           asked.stream()
               .map(ClusterRecoverySource::node)
@@ -189,14 +190,14 @@ final class ClusterRecovery {
       }
       heard.values().stream()
           .filter(hasPromised.negate())
-          .forEach(
-              report -> agents.send(cluster, report.node(), Order.generationPromise(generation)));
-      LockSupport.parkNanos(PAUSE_NANOS);
+          .forEach(report ->
+              agents.send(cluster, report.node(), Order.forGenerationPromise(generation)));
+      LockSupport.parkNanos(INTERVAL_NANOS);
     }
-    return sources(cluster, hasPromised);
+    return collectSources(cluster, hasPromised);
   }
 
-  private static RecoverClusterResponse answer(RecoveryPlan plan, boolean recovered) {
+  private static RecoverClusterResponse buildResponse(RecoveryPlan plan, boolean recovered) {
     ClusterState record = plan.record();
     return RecoverClusterResponse.newBuilder()
         .setCluster(record.id().name())
@@ -204,7 +205,8 @@ final class ClusterRecovery {
             record.primaryEpochs().isEmpty()
                 ? ""
                 : record.primaryEpochs().getLast().primary().name())
-        .setEpoch(record.confirmed().map(PrimaryEpoch::epoch).map(e -> e.number()).orElse(0L))
+        .setEpoch(
+            record.lastConfirmedEpoch().map(PrimaryEpoch::epoch).map(e -> e.number()).orElse(0L))
         .addAllHeard(plan.heard().stream().map(NodeId::name).toList())
         .addAllMissing(plan.missing().stream().map(NodeId::name).toList())
         .setDoubt(

@@ -63,7 +63,7 @@ public final class ClusterSummaries {
         .max()
         .ifPresent(summary::setLagBytes);
     if (!found.isEmpty()) {
-      summary.setFirstProblem(oneLine(Diagnostics.describe(found.getFirst())));
+      summary.setFirstProblem(shortenToOneLine(Diagnostics.describe(found.getFirst())));
     }
     return summary.build();
   }
@@ -76,7 +76,7 @@ public final class ClusterSummaries {
     return cluster.getFailoverBudget().getPrimaryUp() ? Optional.of(true) : Optional.empty();
   }
 
-  private static String oneLine(String problem) {
+  private static String shortenToOneLine(String problem) {
     String line = problem.replaceAll("\\s+", " ");
     return line.length() <= LONGEST_PROBLEM ? line : line.substring(0, LONGEST_PROBLEM) + "...";
   }

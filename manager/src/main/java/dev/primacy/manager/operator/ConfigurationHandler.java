@@ -45,7 +45,7 @@ final class ConfigurationHandler {
     return GetConfigurationResponse.newBuilder()
         .setVersion(current.version())
         .addAllSettings(
-            ConfigurationMapper.writeSettings(new ConfigurationDocument(current).settings()))
+            ConfigurationMapper.writeSettings(new ConfigurationDocument(current).listSettings()))
         .build();
   }
 
@@ -79,7 +79,7 @@ final class ConfigurationHandler {
           answer,
           edit.mergeProblems(problems, ChecksByNodes.of(view, rest, agents).problems()));
     }
-    ClusterConfiguration next = valid(result);
+    ClusterConfiguration next = requireValid(result);
     if (next.equals(current)) {
       return answer.setSummary("nothing to change").build();
     }
@@ -95,19 +95,19 @@ final class ConfigurationHandler {
     var diff = new ConfigurationDiff(current, next);
     answer
         .setChanged(true)
-        .addAllDiff(diff.lines())
-        .addAllNotes(PolicyChangePreflight.notes(view, next.policy()))
-        .addAllWarnings(diff.warnings(state.nodes().size() - 1));
+        .addAllDiff(diff.formatLines())
+        .addAllNotes(PolicyChangePreflight.describeConsequences(view, next.policy()))
+        .addAllWarnings(diff.listWarnings(state.nodes().size() - 1));
     var command = new ReplicatedCommand.ChangeConfiguration(next.policy(), next.postgres());
     if (request.getDryRun()) {
       clusters.check(state, command);
-      return answer.setSummary("only checked: " + diff.summary()).build();
+      return answer.setSummary("only checked: " + diff.summarize()).build();
     }
-    clusters.change(state, command);
+    clusters.applyCommand(state, command);
     clusters.awaitNewerThan(state);
     return answer
         .setVersion(next.version())
-        .setSummary("version " + next.version() + ": " + diff.summary())
+        .setSummary("version " + next.version() + ": " + diff.summarize())
         .build();
   }
 
@@ -117,7 +117,7 @@ final class ConfigurationHandler {
       ChangeConfigurationResponse.Builder answer,
       List<String> problems) {
     if (!request.getDryRun()) {
-      throw refusal(Refusal.Reason.BAD_MESSAGE, problems);
+      throw buildRefusal(Refusal.Reason.BAD_MESSAGE, problems);
     }
     return answer.addAllProblems(problems).setSummary("the change has mistakes").build();
   }
@@ -131,15 +131,15 @@ final class ConfigurationHandler {
             replayHeld.add(node);
           }
         });
-    Optional<String> obstacle = PolicyChangePreflight.obstacle(view, next, replayHeld);
+    Optional<String> obstacle = PolicyChangePreflight.findObstacle(view, next, replayHeld);
     if (obstacle.isPresent()) {
-      throw refusal(ReplicatedClusters.lackOfStandbys(view), List.of(obstacle.get()));
+      throw buildRefusal(ReplicatedClusters.classifyLackOfStandbys(view), List.of(obstacle.get()));
     }
   }
 
   private static void requireVersion(ChangeConfigurationRequest request, long current) {
     if (request.hasIfVersion() && request.getIfVersion() != current) {
-      throw refusal(
+      throw buildRefusal(
           Refusal.Reason.STALE,
           List.of(
               ("your change is based on version %d, but %s has version %d now. See who changed"
@@ -148,15 +148,15 @@ final class ConfigurationHandler {
     }
   }
 
-  static ClusterConfiguration valid(ConfigurationEdit.Result result) {
+  static ClusterConfiguration requireValid(ConfigurationEdit.Result result) {
     return switch (result) {
       case ConfigurationEdit.Result.Valid(var configuration) -> configuration;
       case ConfigurationEdit.Result.Invalid(var problems, _) ->
-          throw refusal(Refusal.Reason.BAD_MESSAGE, problems);
+          throw buildRefusal(Refusal.Reason.BAD_MESSAGE, problems);
     };
   }
 
-  private static StatusRuntimeException refusal(Refusal.Reason reason, List<String> problems) {
+  private static StatusRuntimeException buildRefusal(Refusal.Reason reason, List<String> problems) {
     String separator = problems.size() == 1 ? " " : "\n  ";
     return Refusal.of(reason, "nothing was changed:" + separator + String.join(separator, problems))
         .toException();

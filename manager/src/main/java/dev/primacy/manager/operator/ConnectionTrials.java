@@ -27,7 +27,7 @@ final class ConnectionTrials {
 
   /** Asks the agent of {@code standby} to try to connect to {@code node}. */
   interface Agents {
-    void ask(ClusterId cluster, NodeId standby, NodeId node, Address address);
+    void requestProbe(ClusterId cluster, NodeId standby, NodeId node, Address address);
   }
 
   private final ReplicatedClusters clusters;
@@ -39,19 +39,19 @@ final class ConnectionTrials {
   }
 
   /** Returns when all agents that the managers hear have tried, or after a short time. */
-  void of(ClusterId cluster, NodeId target) {
+  void run(ClusterId cluster, NodeId target) {
     ClusterView view = clusters.view(cluster.name());
     MonoTime begun = view.now();
     List<NodeId> others =
         view.state().nodes().ids().stream()
-            .filter(node -> !node.equals(target) && view.report(node).isPresent())
+            .filter(node -> !node.equals(target) && view.findFreshReport(node).isPresent())
             .toList();
     view.state()
         .nodes()
         .find(target)
         .flatMap(node -> Address.parse(node.settings().replicationAddress()))
         .ifPresent(address -> {
-          others.forEach(node -> agents.ask(cluster, node, target, address));
+          others.forEach(node -> agents.requestProbe(cluster, node, target, address));
           await(cluster, target, others, begun);
         });
   }

@@ -28,9 +28,9 @@ record CreateClusterHandler(ReplicatedClusters clusters, AgentStreams agents) {
                   .formatted(request.getCluster(), Names.GRAMMAR))
           .toException();
     }
-    ClusterConfiguration first = configuration(request);
+    ClusterConfiguration first = buildConfiguration(request);
     ClusterId id = new ClusterId(request.getCluster());
-    if (agents.lost().containsKey(id)) {
+    if (agents.listLostClusters().containsKey(id)) {
       throw Refusal.of(
               Reason.NAME_TAKEN,
               "the name '%s' belongs to a cluster whose record these managers lost; to recover"
@@ -44,7 +44,7 @@ record CreateClusterHandler(ReplicatedClusters clusters, AgentStreams agents) {
               Reason.NAME_TAKEN, "there is already a cluster '" + id + "'; choose another name")
           .toException();
     }
-    String changes = new ConfigurationDiff(ClusterConfiguration.DEFAULT, first).summary();
+    String changes = new ConfigurationDiff(ClusterConfiguration.DEFAULT, first).summarize();
     return CreateClusterResponse.newBuilder()
         .setCluster(id.name())
         .setRevision(applied.index())
@@ -53,12 +53,12 @@ record CreateClusterHandler(ReplicatedClusters clusters, AgentStreams agents) {
         .build();
   }
 
-  private static ClusterConfiguration configuration(CreateClusterRequest request) {
+  private static ClusterConfiguration buildConfiguration(CreateClusterRequest request) {
     var edit =
         new ConfigurationEdit(
             ConfigurationMapper.readSettings(request.getSettingsList()), List.of(), true);
     ClusterConfiguration edited =
-        ConfigurationHandler.valid(edit.applyTo(ClusterConfiguration.DEFAULT, false));
+        ConfigurationHandler.requireValid(edit.applyTo(ClusterConfiguration.DEFAULT, false));
     return new ClusterConfiguration(1, edited.policy(), edited.postgres());
   }
 }

@@ -52,8 +52,8 @@ final class DeleteClusterHandler {
     ClusterState state = clusters.view(request.getCluster()).state();
     var question = ConnectedAgentsRequest.newBuilder().setCluster(request.getCluster()).build();
     var answers = peers.askEach(OperatorServiceGrpc.getConnectedAgentsMethod(), question);
-    answers.put(self, Optional.of(connectedAgents(question)));
-    Optional<String> obstacle = obstacle(answers);
+    answers.put(self, Optional.of(listConnectedAgents(question)));
+    Optional<String> obstacle = findObstacle(answers);
     if (obstacle.isPresent()) {
       boolean isEarly =
           answers.values().stream()
@@ -73,18 +73,18 @@ final class DeleteClusterHandler {
         .build();
   }
 
-  ConnectedAgentsResponse connectedAgents(ConnectedAgentsRequest request) {
+  ConnectedAgentsResponse listConnectedAgents(ConnectedAgentsRequest request) {
     var answer = ConnectedAgentsResponse.newBuilder();
     answer.setComplete(System.nanoTime() - startedAt > TIME_TO_CONNECT.toNanos());
     if (Names.isName(request.getCluster())) {
       agents
-          .connected(new ClusterId(request.getCluster()))
+          .listConnectedNodes(new ClusterId(request.getCluster()))
           .forEach(node -> answer.addNodes(node.name()));
     }
     return answer.build();
   }
 
-  static Optional<String> obstacle(
+  static Optional<String> findObstacle(
       SortedMap<ManagerId, Optional<ConnectedAgentsResponse>> answers) {
     SortedSet<String> nodes = new TreeSet<>();
     answers.values().forEach(answer -> answer.ifPresent(a -> nodes.addAll(a.getNodesList())));

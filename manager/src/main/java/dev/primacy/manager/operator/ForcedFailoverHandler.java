@@ -29,18 +29,18 @@ record ForcedFailoverHandler(ReplicatedClusters clusters) {
 
   FailoverResponse handle(FailoverRequest request) {
 
-    ClusterView view = clusters.managed(request.getCluster());
+    ClusterView view = clusters.requireManagedView(request.getCluster());
     ClusterState state = view.state();
-    NodeId confirmed = ReplicatedClusters.primary(state);
-    NodeId to = ReplicatedClusters.node(state, request.getTo());
+    NodeId confirmed = ReplicatedClusters.requirePrimary(state);
+    NodeId to = ReplicatedClusters.requireNode(state, request.getTo());
     ReplicatedClusters.requireNoPause(state, to);
     if (to.equals(confirmed) && state.operation() instanceof Operation.Steady) {
       return FailoverResponse.newBuilder().setFrom(to.name()).setTo(to.name()).build();
     }
     ForcedFailoverPreflight plan = ForcedFailoverPreflight.of(view, to);
-    Optional<Long> underWay = underWay(state, to, request);
+    Optional<Long> underWay = findRunningFailover(state, to, request);
     if (underWay.isPresent() || !isEnough(plan, request)) {
-      return answer(plan, view, underWay.orElse(0L));
+      return buildResponse(plan, view, underWay.orElse(0L));
     }
     EpochCause cause =
         new EpochCause(plan.from(), view.judgement().verdict(), view.judgement().evidence());
@@ -48,9 +48,9 @@ record ForcedFailoverHandler(ReplicatedClusters clusters) {
         new ReplicatedCommand.BeginForcedFailover(toCommand(view, plan, request), cause);
     if (request.getDryRun()) {
       clusters.check(state, command);
-      return answer(plan, view, 0);
+      return buildResponse(plan, view, 0);
     }
-    return answer(plan, view, clusters.change(state, command));
+    return buildResponse(plan, view, clusters.applyCommand(state, command));
   }
 
   /** Whether the operator has attested and accepted everything that the managers cannot prove. */
@@ -59,7 +59,7 @@ record ForcedFailoverHandler(ReplicatedClusters clusters) {
         request.hasAcceptDataLoss() ? Optional.of(request.getAcceptDataLoss()) : Optional.empty();
     return plan.isPossible()
         && new OperatorStatement(request.getPrimaryIsDown(), accepted)
-            .suffice(
+            .isSufficient(
                 plan.fencing() == ForcedFailoverPreflight.Fencing.PROVABLE,
                 plan.losesNothing(),
                 plan.lacks());
@@ -84,7 +84,8 @@ record ForcedFailoverHandler(ReplicatedClusters clusters) {
    * Returns the number of the forced failover in progress, if the request is a repetition of it. A
    * request that attests or accepts more counts as a new one.
    */
-  private static Optional<Long> underWay(ClusterState state, NodeId to, FailoverRequest request) {
+  private static Optional<Long> findRunningFailover(
+      ClusterState state, NodeId to, FailoverRequest request) {
     boolean isUnderWay =
         switch (state.operation()) {
           case Operation.ChoosingPrimary _, Operation.Promoting _ -> true;
@@ -113,7 +114,8 @@ record ForcedFailoverHandler(ReplicatedClusters clusters) {
     return now <= before && (requested.fromIsDown() || !request.getPrimaryIsDown());
   }
 
-  static FailoverResponse answer(ForcedFailoverPreflight plan, ClusterView view, long operation) {
+  static FailoverResponse buildResponse(
+      ForcedFailoverPreflight plan, ClusterView view, long operation) {
     FailoverResponse.Builder builder =
         FailoverResponse.newBuilder()
             .setOperation(operation)
@@ -121,10 +123,10 @@ record ForcedFailoverHandler(ReplicatedClusters clusters) {
             .setUnseenBytes(view.unseenBytes().orElse(view.hostFences().unseenBytes().orElse(0)))
             .setFrom(plan.from().name())
             .setTo(plan.to().name())
-            .addAllFindings(plan.findings().stream().map(ForcedFailoverHandler::finding).toList())
+            .addAllFindings(plan.findings().stream().map(ForcedFailoverHandler::toMessage).toList())
             .setFencing(ApiEnums.FENCING.write(plan.fencing()))
-            .addAllGaps(plan.gaps().stream().map(ForcedFailoverHandler::gap).toList());
-    plan.allowedLoss(view).map(OperationMapper::write).ifPresent(builder::setAllowedLoss);
+            .addAllGaps(plan.gaps().stream().map(ForcedFailoverHandler::toMessage).toList());
+    plan.findAllowedLoss(view).map(OperationMapper::write).ifPresent(builder::setAllowedLoss);
     plan.lacks().ifPresent(builder::setLacksBytes);
     plan.held().map(ValueMapper::write).ifPresent(builder::setHeld);
     plan.seen().map(ValueMapper::write).ifPresent(builder::setSeen);
@@ -132,7 +134,7 @@ record ForcedFailoverHandler(ReplicatedClusters clusters) {
     return builder.build();
   }
 
-  private static FailoverFinding finding(ForcedFailoverPreflight.Finding finding) {
+  private static FailoverFinding toMessage(ForcedFailoverPreflight.Finding finding) {
     return FailoverFinding.newBuilder()
         .setCheck(ApiEnums.FAILOVER_CHECK.write(finding.check()))
         .setPassed(finding.passed())
@@ -140,7 +142,7 @@ record ForcedFailoverHandler(ReplicatedClusters clusters) {
         .build();
   }
 
-  private static UnprovenRule gap(ForcedFailoverPreflight.Gap gap) {
+  private static UnprovenRule toMessage(ForcedFailoverPreflight.Gap gap) {
     return UnprovenRule.newBuilder()
         .setEpoch(gap.epoch())
         .setNumber(gap.number())

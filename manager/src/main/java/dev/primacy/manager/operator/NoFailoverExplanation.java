@@ -24,13 +24,13 @@ final class NoFailoverExplanation {
    * Returns empty if the primary has not failed, if everything can be proven, or if no standby is
    * left.
    */
-  static Optional<FailoverResponse> of(ClusterView view) {
+  static Optional<FailoverResponse> explain(ClusterView view) {
     return isLost(view)
-        ? best(view)
+        ? findBestStandby(view)
             .map(node -> ForcedFailoverPreflight.of(view, node))
             .filter(
                 p -> !p.losesNothing() || p.fencing() != ForcedFailoverPreflight.Fencing.PROVABLE)
-            .map(plan -> ForcedFailoverHandler.answer(plan, view, 0))
+            .map(plan -> ForcedFailoverHandler.buildResponse(plan, view, 0))
         : Optional.empty();
   }
 
@@ -45,19 +45,21 @@ final class NoFailoverExplanation {
           false;
       case Operation.ChoosingPrimary _ -> true;
       case Operation.Steady _, Operation.PreparingSwitchover _, Operation.Promoting _ ->
-          NoActionReason.againstFailover(view.judgement().verdict()).isEmpty();
+          NoActionReason.forVerdict(view.judgement().verdict()).isEmpty();
     };
   }
 
-  private static Optional<NodeId> best(ClusterView view) {
+  private static Optional<NodeId> findBestStandby(ClusterView view) {
     Comparator<NodeId> order =
-        Comparator.comparing((NodeId id) -> end(view, id).orElseThrow())
+        Comparator.comparing((NodeId id) -> findWalEnd(view, id).orElseThrow())
             .thenComparing(Comparator.<NodeId>naturalOrder().reversed());
-    return view.state().nodes().ids().stream().filter(id -> end(view, id).isPresent()).max(order);
+    return view.state().nodes().ids().stream()
+        .filter(id -> findWalEnd(view, id).isPresent())
+        .max(order);
   }
 
-  private static Optional<Position> end(ClusterView view, NodeId id) {
-    return view.report(id)
+  private static Optional<Position> findWalEnd(ClusterView view, NodeId id) {
+    return view.findFreshReport(id)
         .map(AgentReport::server)
         .flatMap(
             s -> s instanceof ObservedServer.Standby b ? Optional.of(b.end()) : Optional.empty());

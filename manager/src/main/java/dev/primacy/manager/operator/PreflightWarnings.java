@@ -52,7 +52,7 @@ final class PreflightWarnings {
   /**
    * Returns the running primary, and then each running standby that may be promoted; or no node.
    */
-  static List<NodeId> toInspect(ClusterView view) {
+  static List<NodeId> listNodesToInspect(ClusterView view) {
     return view.runningPrimary().isEmpty()
         ? List.of()
         : Stream.concat(
@@ -62,7 +62,7 @@ final class PreflightWarnings {
             .toList();
   }
 
-  static List<Diagnostic> ofSwitchover(Inspected primary, Inspected target) {
+  static List<Diagnostic> collectForSwitchover(Inspected primary, Inspected target) {
     PreflightWarnings all = new PreflightWarnings();
     all.addIfSilent(primary);
     all.addIfSilent(target);
@@ -96,7 +96,7 @@ final class PreflightWarnings {
         .toList();
   }
 
-  static List<Diagnostic> ofFailover(
+  static List<Diagnostic> collectForFailover(
       ClusterView view, Inspected primary, List<Inspected> standbys) {
     PreflightWarnings all = new PreflightWarnings();
     all.addIfSilent(primary);
@@ -124,8 +124,8 @@ final class PreflightWarnings {
           "%d transactions are older than %s (the oldest: %s) and will be cancelled"
               .formatted(
                   found.getLongTransactions(),
-                  words(ActivityInspector.LONG_TRANSACTION),
-                  words(Duration.ofMillis(found.getOldestTransactionMillis()))),
+                  formatAge(ActivityInspector.LONG_TRANSACTION),
+                  formatAge(Duration.ofMillis(found.getOldestTransactionMillis()))),
           "");
     }
     if (found.getPreparedTransactions() > 0) {
@@ -174,7 +174,7 @@ final class PreflightWarnings {
     }
   }
 
-  private static String words(Duration age) {
+  private static String formatAge(Duration age) {
     long seconds = age.toSeconds();
     return seconds < 120
         ? seconds + " s"
@@ -218,7 +218,7 @@ final class PreflightWarnings {
           everywhere ? MISSING_EVERYWHERE : MISSING_ON_HOST,
           node.node(),
           "%s lacks %s; applications that need this fail there"
-              .formatted(node.node(), some(missing)),
+              .formatted(node.node(), formatFirstFew(missing)),
           "install it on that host");
     }
     if (inventory(node).getIncomplete()) {
@@ -253,14 +253,14 @@ final class PreflightWarnings {
           SETTINGS_DIFFER,
           standby.node(),
           "%s lacks client rules (hba) of the primary %s, so it may refuse its clients: %s"
-              .formatted(standby.node(), primary.node(), some(rules)),
+              .formatted(standby.node(), primary.node(), formatFirstFew(rules)),
           "give both hosts the same rules");
     }
   }
 
   private void addRisks(ClusterView view, PrimaryEpoch primaryEpoch) {
     for (NodeId id : view.state().nodes().ids()) {
-      if (primaryEpoch.newestRule().rule().names(id)
+      if (primaryEpoch.newestRule().rule().includes(id)
           && !view.state().nodes().find(id).orElseThrow().settings().acknowledge()) {
         add(
             WRITES_AT_RISK,
@@ -296,7 +296,7 @@ final class PreflightWarnings {
         && !unable.isEmpty()
         && state.nodes().size() - 1 - unable.size() <= required
         && state.policy().asyncFallback() instanceof AsyncFallbackPolicy.BySize
-        && state.fallbackAfter().isEmpty()) {
+        && state.asyncFallbackDelay().isEmpty()) {
       add(
           WRITES_AT_RISK,
           "%s cannot acknowledge commits, so writes stop while a synchronous standby is down: synchronous.fallback=auto means never in this cluster"
@@ -307,7 +307,7 @@ final class PreflightWarnings {
   }
 
   private static boolean isExcluded(ClusterView view, NodeId id) {
-    return !view.state().nodes().mayBePromoted(id) || view.state().pauses().names(id);
+    return !view.state().nodes().mayBePromoted(id) || view.state().pauses().isNodePaused(id);
   }
 
   private static ServerInventory inventory(Inspected node) {
@@ -316,7 +316,7 @@ final class PreflightWarnings {
         .orElse(ServerInventory.getDefaultInstance());
   }
 
-  private static String some(List<String> all) {
+  private static String formatFirstFew(List<String> all) {
     return all.size() <= MAX_NAMED
         ? String.join(", ", all)
         : "%s and %d more"

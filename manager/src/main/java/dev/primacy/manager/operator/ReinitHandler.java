@@ -20,23 +20,25 @@ record ReinitHandler(ReplicatedClusters clusters) {
 
   ReinitNodeResponse handle(ReinitNodeRequest request) {
 
-    ClusterView view = clusters.managed(request.getCluster());
+    ClusterView view = clusters.requireManagedView(request.getCluster());
     ClusterState state = view.state();
-    NodeId node = ReplicatedClusters.node(state, request.getNode());
+    NodeId node = ReplicatedClusters.requireNode(state, request.getNode());
     ReplicatedClusters.requireNoPause(state, node);
-    if (state.nodes().find(node).flatMap(Node::rebuild).isPresent() && !givesWay(view, node)) {
+    if (state.nodes().find(node).flatMap(Node::rebuild).isPresent()
+        && !mayReplaceRunningRebuild(view, node)) {
       return ReinitNodeResponse.newBuilder().setUnderWay(true).build();
     }
-    Optional<ReinitPreflight.Obstacle> obstacle = ReinitPreflight.of(view, node);
+    Optional<ReinitPreflight.Obstacle> obstacle = ReinitPreflight.findObstacle(view, node);
     if (obstacle.isPresent()) {
       throw Refusal.of(
               isEarly(obstacle.get(), state) ? Refusal.Reason.TOO_EARLY : Refusal.Reason.NOT_READY,
-              words(obstacle.get(), node))
+              describe(obstacle.get(), node))
           .toException();
     }
-    clusters.change(
+    clusters.applyCommand(
         state,
-        new OrderRebuild(node, RebuildReason.REQUESTED, TimelineNumbers.unlogged(view, node)));
+        new OrderRebuild(
+            node, RebuildReason.REQUESTED, TimelineNumbers.findHighestUnlogged(view, node)));
     return ReinitNodeResponse.getDefaultInstance();
   }
 
@@ -44,10 +46,10 @@ record ReinitHandler(ReplicatedClusters clusters) {
    * A catch-up may wait long for the archive, and a failed rewind for disk space. A new order ends
    * both.
    */
-  private static boolean givesWay(ClusterView view, NodeId node) {
+  private static boolean mayReplaceRunningRebuild(ClusterView view, NodeId node) {
     RebuildReason reason =
         view.state().nodes().find(node).flatMap(Node::rebuild).orElseThrow().reason();
-    return view.report(node)
+    return view.findFreshReport(node)
         .filter(report ->
             reason == RebuildReason.WAL_REMOVED
                 ? report.server().equals(ObservedServer.Unresponsive.replayingArchive())
@@ -64,7 +66,7 @@ record ReinitHandler(ReplicatedClusters clusters) {
     };
   }
 
-  private static String words(ReinitPreflight.Obstacle obstacle, NodeId node) {
+  private static String describe(ReinitPreflight.Obstacle obstacle, NodeId node) {
     String text =
         switch (obstacle) {
           case IS_PRIMARY ->

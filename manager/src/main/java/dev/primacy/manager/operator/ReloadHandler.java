@@ -16,19 +16,19 @@ import java.util.Optional;
 record ReloadHandler(ReplicatedClusters clusters, AgentStreams agents) {
 
   ReloadResponse handle(ReloadRequest request) {
-    ClusterState state = clusters.managed(request.getCluster()).state();
+    ClusterState state = clusters.requireManagedView(request.getCluster()).state();
     ReplicatedClusters.requireNoPause(state);
     List<NodeId> nodes =
         request.getNode().isEmpty()
             ? state.nodes().ids()
-            : List.of(ReplicatedClusters.node(state, request.getNode()));
+            : List.of(ReplicatedClusters.requireNode(state, request.getNode()));
     List<NodeId> asked =
         nodes.stream()
-            .filter(node -> agents.connected(state.id()).contains(node))
-            .filter(node -> !state.pauses().names(node))
+            .filter(node -> agents.listConnectedNodes(state.id()).contains(node))
+            .filter(node -> !state.pauses().isNodePaused(node))
             .toList();
 
-    List<Optional<NodeReload>> answers = agents.configurations().reload(state.id(), asked);
+    List<Optional<NodeReload>> answers = agents.configurations().requestReload(state.id(), asked);
     ReloadResponse.Builder response = ReloadResponse.newBuilder();
     for (NodeId node : nodes) {
       Optional<NodeReload> answer =
@@ -39,7 +39,7 @@ record ReloadHandler(ReplicatedClusters clusters, AgentStreams agents) {
               .orElseGet(() ->
                   NodeReload.newBuilder()
                       .setProblem(
-                          state.pauses().names(node)
+                          state.pauses().isNodePaused(node)
                               ? "it is paused; to reload it by hand: select pg_reload_conf()"
                               : "its agent does not answer"))
               .setNode(node.name()));

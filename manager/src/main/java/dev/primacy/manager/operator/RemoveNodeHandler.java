@@ -17,8 +17,8 @@ record RemoveNodeHandler(ReplicatedClusters clusters) {
 
     ClusterView view = clusters.view(request.getCluster());
     ClusterState state = view.state();
-    NodeId node = ReplicatedClusters.node(state, request.getNode());
-    Optional<String> obstacle = obstacle(view, node);
+    NodeId node = ReplicatedClusters.requireNode(state, request.getNode());
+    Optional<String> obstacle = findObstacle(view, node);
     if (obstacle.isPresent()) {
       // The managers need a moment to notice that an agent and its server were stopped.
       boolean isEarly =
@@ -30,17 +30,17 @@ record RemoveNodeHandler(ReplicatedClusters clusters) {
               node + " was not removed: " + obstacle.get())
           .toException();
     }
-    clusters.change(state, new ReplicatedCommand.RemoveNode(node));
+    clusters.applyCommand(state, new ReplicatedCommand.RemoveNode(node));
     RemoveNodeResponse.Builder answer = RemoveNodeResponse.newBuilder();
     state
         .policy()
-        .fallbackAfter(state.nodes().without(node).joinedStandbys())
+        .asyncFallbackDelay(state.nodes().without(node).countJoinedStandbys())
         .filter(_ -> state.policy().required() > 0 && !state.isObserved())
         .ifPresent(wait -> answer.setAsyncFallbackMillis(wait.toMillis()));
     return answer.build();
   }
 
-  private static Optional<String> obstacle(ClusterView view, NodeId node) {
+  private static Optional<String> findObstacle(ClusterView view, NodeId node) {
     if (view.state().primary().filter(node::equals).isPresent()) {
       return Optional.of("it is the primary. First make another node primary: primacy switchover");
     }
@@ -49,7 +49,7 @@ record RemoveNodeHandler(ReplicatedClusters clusters) {
           "an adoption is under way, or subscribers still get it as the primary. First: primacy adopt --discard "
               + node);
     }
-    if (view.report(node).isPresent()) {
+    if (view.findFreshReport(node).isPresent()) {
       return Optional.of(
           "its agent runs, and would add it again. On its host: systemctl disable --now primacy-agent");
     }

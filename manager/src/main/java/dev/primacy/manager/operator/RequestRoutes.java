@@ -43,9 +43,9 @@ import dev.primacy.manager.agents.AgentStreams;
 import dev.primacy.manager.agents.PoolerStreams;
 import dev.primacy.manager.config.ManagerSettings;
 import dev.primacy.manager.control.ReplicatedClusters;
+import dev.primacy.manager.group.DissolveGroupHandler;
 import dev.primacy.manager.group.GroupChanges;
 import dev.primacy.manager.group.HandoverHandler;
-import dev.primacy.manager.group.LeaveGroupHandler;
 import dev.primacy.manager.pause.PauseHandler;
 import dev.primacy.manager.pause.ResumeHandler;
 import dev.primacy.manager.peers.JoinedGroup;
@@ -66,7 +66,7 @@ public record RequestRoutes(
     AgentStreams agents,
     PoolerStreams poolers,
     StatusQueries queries,
-    LeaveGroupHandler leaveGroup,
+    DissolveGroupHandler leaveGroup,
     RevocationHandler revocations) {
 
   /** Adds all handlers to the router, and returns the services that it then serves. */
@@ -79,19 +79,23 @@ public record RequestRoutes(
             RecoveryServiceGrpc.getServiceDescriptor(),
             CertificateServiceGrpc.getServiceDescriptor(),
             AuditServiceGrpc.getServiceDescriptor())
-        .map(router::service)
+        .map(router::bindService)
         .toList();
   }
 
   private void addForClusters(RequestRouter router) {
     var switchover =
         new SwitchoverHandler(
-            clusters, agents.inspections()::of, agents::details, agents::ask, poolers::warnings);
+            clusters,
+            agents.inspections()::queryNodes,
+            agents::details,
+            agents::requestPeerProbe,
+            poolers::listSwitchoverWarnings);
     var deletion = new DeleteClusterHandler(settings.id(), clusters, agents, peers);
     var handover = new HandoverHandler(request -> router.call(getSwitchoverMethod(), request));
-    router.add(getStatusMethod(), queries::status);
+    router.add(getStatusMethod(), queries::buildStatus);
     router.add(getExplainMethod(), queries::explain);
-    router.add(getHistoryMethod(), request -> queries.history(request.getCluster()));
+    router.add(getHistoryMethod(), request -> queries.buildHistory(request.getCluster()));
     router.add(getCreateClusterMethod(), new CreateClusterHandler(clusters, agents)::handle);
     var configuration = new ConfigurationHandler(clusters, agents);
     router.add(getGetConfigurationMethod(), configuration::get);
@@ -99,7 +103,7 @@ public record RequestRoutes(
     router.add(getAdoptMethod(), new AdoptHandler(clusters, agents)::handle);
     router.add(getReleaseMethod(), new ReleaseHandler(clusters)::handle);
     router.add(getDeleteClusterMethod(), deletion::handle);
-    router.add(getConnectedAgentsMethod(), deletion::connectedAgents);
+    router.add(getConnectedAgentsMethod(), deletion::listConnectedAgents);
     router.add(getSwitchoverMethod(), switchover::handle);
     router.add(getHandOverMethod(), handover::handle);
     router.add(getFailoverMethod(), new ForcedFailoverHandler(clusters)::handle);

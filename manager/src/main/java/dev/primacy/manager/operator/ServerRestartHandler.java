@@ -20,11 +20,11 @@ import dev.primacy.manager.control.ReplicatedClusters;
 record ServerRestartHandler(ReplicatedClusters clusters, AgentStreams agents) {
 
   RestartServerResponse handle(RestartServerRequest request) {
-    ClusterView view = clusters.managed(request.getCluster());
+    ClusterView view = clusters.requireManagedView(request.getCluster());
     ClusterState state = view.state();
-    NodeId node = ReplicatedClusters.node(state, request.getNode());
+    NodeId node = ReplicatedClusters.requireNode(state, request.getNode());
     if (view.state().isObserved(node)) {
-      throw Refusal.onlyObserved(node.name(), request.getCluster()).toException();
+      throw Refusal.forObservedCluster(node.name(), request.getCluster()).toException();
     }
     ReplicatedClusters.requireNoPause(state, node);
     if (!(state.operation() instanceof Operation.Steady)) {
@@ -35,34 +35,34 @@ record ServerRestartHandler(ReplicatedClusters clusters, AgentStreams agents) {
     if (state.primary().filter(node::equals).isPresent()) {
       return restartPrimary(view, node, request);
     }
-    agents.restart(state.id(), node, request.getIncarnation());
+    agents.requestRestart(state.id(), node, request.getIncarnation());
     return RestartServerResponse.getDefaultInstance();
   }
 
   private RestartServerResponse restartPrimary(
       ClusterView view, NodeId node, RestartServerRequest request) {
     RestartServerResponse.Builder answer = RestartServerResponse.newBuilder();
-    if (view.report(node)
+    if (view.findFreshReport(node)
         .filter(r -> r.facts().incarnation() == request.getIncarnation())
         .isEmpty()) {
       return answer.build(); // a repeated request must not restart it twice
     }
     if (!request.getInPlace()) {
-      throw notReady(
+      throw buildNotReadyRefusal(
           "%s has become the primary, and was not restarted; repeat the command".formatted(node));
     }
-    for (SwitchoverPreflight.Finding finding : SwitchoverPreflight.of(view, node)) {
+    for (SwitchoverPreflight.Finding finding : SwitchoverPreflight.check(view, node)) {
       if (finding.passed()) {
         continue;
       }
       if (SwitchoverPreflight.needsOperator(view, node, finding.check())) {
-        throw notReady("%s was not restarted: %s".formatted(node, finding.found()));
+        throw buildNotReadyRefusal("%s was not restarted: %s".formatted(node, finding.found()));
       }
       answer.addObstacles(finding.found());
     }
     if (answer.getObstaclesCount() == 0) {
       answer.setOperation(
-          clusters.change(
+          clusters.applyCommand(
               view.state(),
               new ReplicatedCommand.PrepareSwitchover(
                   new Switchover(node, node, request.getRequestedBy()))));
@@ -70,7 +70,7 @@ record ServerRestartHandler(ReplicatedClusters clusters, AgentStreams agents) {
     return answer.build();
   }
 
-  private static RuntimeException notReady(String message) {
+  private static RuntimeException buildNotReadyRefusal(String message) {
     return Refusal.of(Refusal.Reason.NOT_READY, message).toException();
   }
 }

@@ -54,14 +54,14 @@ public record StatusQueries(
     PoolerStreams poolers,
     FenceTests fenceTests) {
 
-  StatusResponse status(StatusRequest request) {
+  StatusResponse buildStatus(StatusRequest request) {
     if (request.getManagersOnly()) {
-      return Diagnostics.addTo(managers().build(), WallClock.millis());
+      return Diagnostics.addTo(buildManagerStatus().build(), WallClock.millis());
     }
     StatusResponse status =
         request.getInspect()
-            ? inspect(request.getCluster(), CallerCheck.limits())
-            : status(request.getCluster(), CallerCheck.limits());
+            ? inspect(request.getCluster(), CallerCheck.currentLimits())
+            : buildStatus(request.getCluster(), CallerCheck.currentLimits());
     return request.getSummarize() ? ClusterSummaries.summarize(status) : status;
   }
 
@@ -69,36 +69,37 @@ public record StatusQueries(
    * Returns the state of the managers and of one cluster. If the name is empty, it has all clusters
    * within the limits.
    */
-  public StatusResponse status(String cluster, CertificateLimits limits) {
+  public StatusResponse buildStatus(String cluster, CertificateLimits limits) {
     return Diagnostics.addTo(collectFacts(cluster, limits).build(), WallClock.millis());
   }
 
   private StatusResponse.Builder collectFacts(String cluster, CertificateLimits limits) {
-    StatusResponse.Builder response = managers();
-    for (Snapshot snapshot : shown(cluster, limits)) {
+    StatusResponse.Builder response = buildManagerStatus();
+    for (Snapshot snapshot : listVisibleSnapshots(cluster, limits)) {
       ClusterId id = snapshot.view().state().id();
       ClusterStatus.Builder shown =
-          ClusterStatusMapper.of(snapshot.view(), snapshot.waiting(), agents.details(id))
+          ClusterStatusMapper.write(snapshot.view(), snapshot.waiting(), agents.details(id))
               .toBuilder()
-              .addAllPoolers(poolers.status(id))
-              .addAllDiagnostics(FenceFindings.ofSettings(snapshot.view(), agents.details(id)))
-              .addAllDiagnostics(agents.refused(snapshot.view().state()));
-      new AdoptionProgress(snapshot.view()).status().ifPresent(shown::setAdoption);
+              .addAllPoolers(poolers.listStatuses(id))
+              .addAllDiagnostics(
+                  FenceFindings.deriveFromSettings(snapshot.view(), agents.details(id)))
+              .addAllDiagnostics(agents.listRefusedAgents(snapshot.view().state()));
+      new AdoptionProgress(snapshot.view()).buildStatus().ifPresent(shown::setAdoption);
       snapshot.fault().ifPresent(shown::setControllerFault);
       response.addClusters(shown);
-      response.addAllCertificates(agents.certificates(id));
+      response.addAllCertificates(agents.listCertificates(id));
     }
-    lost()
+    listLostClusters()
         .forEach((id, nodes) -> {
-          if (cluster.isEmpty() ? limits.reaches(id.name()) : id.name().equals(cluster)) {
-            response.addLost(ClusterStatusMapper.lost(id, nodes));
+          if (cluster.isEmpty() ? limits.allowsCluster(id.name()) : id.name().equals(cluster)) {
+            response.addLost(ClusterStatusMapper.writeLostCluster(id, nodes));
           }
         });
     return response;
   }
 
-  private StatusResponse.Builder managers() {
-    return ManagerStatusMapper.of(settings, log.status(), peers)
+  private StatusResponse.Builder buildManagerStatus() {
+    return ManagerStatusMapper.buildStatus(settings, log.status(), peers)
         .setAnsweredBy(settings.id().name())
         .setInsecureNetwork(settings.isExposed());
   }
@@ -107,10 +108,10 @@ public record StatusQueries(
    * The request of a certificate for a single cluster always names it. Such a caller sees the
    * managers even if they lack that cluster.
    */
-  private List<Snapshot> shown(String cluster, CertificateLimits limits) {
+  private List<Snapshot> listVisibleSnapshots(String cluster, CertificateLimits limits) {
     return cluster.isEmpty() || limits.clusters().size() == 1
         ? clusters.snapshots().values().stream()
-            .filter(each -> limits.reaches(each.view().state().id().name()))
+            .filter(each -> limits.allowsCluster(each.view().state().id().name()))
             .toList()
         : List.of(clusters.snapshot(cluster));
   }
@@ -122,31 +123,31 @@ public record StatusQueries(
       var found =
           response.getClustersList().stream()
               .map(each -> clusters.snapshot(each.getName()).view())
-              .map(view -> CompletableFuture.supplyAsync(() -> warnings(view), threads))
+              .map(view -> CompletableFuture.supplyAsync(() -> collectWarnings(view), threads))
               .toList();
-      var tests = fenceTests.onAllManagers(cluster, limits);
+      var tests = fenceTests.runOnAllManagers(cluster, limits);
       for (int i = 0; i < found.size(); i++) {
         ClusterStatus.Builder each = response.getClustersBuilder(i);
         ClusterView view = clusters.snapshot(each.getName()).view();
         each.addAllDiagnostics(found.get(i).join())
-            .addAllZoneLosses(ZoneLosses.of(view, response.getManagersList()))
-            .addAllDiagnostics(FenceFindings.ofTests(view, tests));
+            .addAllZoneLosses(ZoneLosses.assess(view, response.getManagersList()))
+            .addAllDiagnostics(FenceFindings.deriveFromTests(view, tests));
       }
     }
     return Diagnostics.addTo(response.build(), WallClock.millis());
   }
 
-  private List<Diagnostic> warnings(ClusterView view) {
-    List<NodeId> nodes = PreflightWarnings.toInspect(view);
+  private List<Diagnostic> collectWarnings(ClusterView view) {
+    List<NodeId> nodes = PreflightWarnings.listNodesToInspect(view);
     if (nodes.isEmpty() || view.state().isObserved()) {
       return List.of();
     }
-    var found = agents.inspections().of(view.state().id(), nodes);
+    var found = agents.inspections().queryNodes(view.state().id(), nodes);
     List<Inspected> all =
         IntStream.range(0, nodes.size())
             .mapToObj(i -> new Inspected(nodes.get(i), found.get(i)))
             .toList();
-    return PreflightWarnings.ofFailover(view, all.getFirst(), all.subList(1, all.size()));
+    return PreflightWarnings.collectForFailover(view, all.getFirst(), all.subList(1, all.size()));
   }
 
   ExplainResponse explain(ExplainRequest request) {
@@ -156,18 +157,18 @@ public record StatusQueries(
         ExplainResponse.newBuilder()
             .setCluster(request.getCluster())
             .setVerdict(ApiEnums.VERDICT.write(DisplayedNode.verdictOnPrimary(view)))
-            .setFailoverBudget(ClusterStatusMapper.failoverBudget(view));
+            .setFailoverBudget(ClusterStatusMapper.writeFailoverBudget(view));
     snapshot.waiting().map(ApiEnums.NO_ACTION_REASON::write).ifPresent(response::setWaiting);
     view.judgement().evidence().stream().map(OperationMapper::write).forEach(response::addEvidence);
-    response.addAllFences(FenceFindings.ofState(view, agents.details(view.state().id())));
-    NoFailoverExplanation.of(view).ifPresent(response::setBestLeft);
+    response.addAllFences(FenceFindings.deriveFromState(view, agents.details(view.state().id())));
+    NoFailoverExplanation.explain(view).ifPresent(response::setBestLeft);
 
-    operation(snapshot, request).map(OperationMapper::write).ifPresent(response::setOperation);
+    findOperation(snapshot, request).map(OperationMapper::write).ifPresent(response::setOperation);
     return response.build();
   }
 
   /** The requests that named a cluster are shown even if there is no such cluster now. */
-  public HistoryResponse history(String cluster) {
+  public HistoryResponse buildHistory(String cluster) {
     HistoryResponse.Builder response = HistoryResponse.newBuilder().setCluster(cluster);
     boolean hasOnlyRequests =
         Names.isName(cluster)
@@ -190,19 +191,20 @@ public record StatusQueries(
    * Returns the clusters whose agents follow a record that these managers do not have, with the
    * nodes that say so.
    */
-  private SortedMap<ClusterId, SortedSet<NodeId>> lost() {
-    SortedMap<ClusterId, SortedSet<NodeId>> lost = new TreeMap<>(agents.lost());
+  private SortedMap<ClusterId, SortedSet<NodeId>> listLostClusters() {
+    SortedMap<ClusterId, SortedSet<NodeId>> lost = new TreeMap<>(agents.listLostClusters());
     clusters
         .snapshots()
         .forEach((id, snapshot) -> {
           if (snapshot.view().isSuperseded()) {
-            lost.put(id, new TreeSet<>(agents.heard(id).keySet()));
+            lost.put(id, new TreeSet<>(agents.collectLastReports(id).keySet()));
           }
         });
     return lost;
   }
 
-  private static Optional<OperationRecord> operation(Snapshot snapshot, ExplainRequest request) {
+  private static Optional<OperationRecord> findOperation(
+      Snapshot snapshot, ExplainRequest request) {
     List<OperationRecord> history = snapshot.view().state().history();
     if (request.getOperation() == 0) {
       return history.isEmpty() ? Optional.empty() : Optional.of(history.getLast());

@@ -53,7 +53,7 @@ final class SwitchoverHandler {
    * switchover would interrupt. The results are in the order of the nodes.
    */
   interface Inquiry {
-    List<Optional<ServerActivity>> of(ClusterId cluster, List<NodeId> nodes);
+    List<Optional<ServerActivity>> queryActivity(ClusterId cluster, List<NodeId> nodes);
   }
 
   private final ReplicatedClusters clusters;
@@ -77,50 +77,54 @@ final class SwitchoverHandler {
 
   SwitchoverResponse handle(SwitchoverRequest request) {
 
-    ClusterView view = clusters.managed(request.getCluster());
+    ClusterView view = clusters.requireManagedView(request.getCluster());
     ClusterState state = view.state();
     ClusterId cluster = state.id();
     ReplicatedClusters.requireNoPause(state);
-    NodeId from = ReplicatedClusters.primary(state);
+    NodeId from = ReplicatedClusters.requirePrimary(state);
     if (!request.getFrom().isEmpty() && !request.getFrom().equals(from.name())) {
-      return answer(from, from, List.of(), 0).build();
+      return buildResponse(from, from, List.of(), 0).build();
     }
-    Optional<NodeId> next = next(state).filter(node -> !node.equals(from));
+    Optional<NodeId> next = findRunningSwitchoverTarget(state).filter(node -> !node.equals(from));
     NodeId to =
         request.getTo().isEmpty()
-            ? next.orElseGet(() -> best(view, from))
-            : ReplicatedClusters.node(state, request.getTo());
+            ? next.orElseGet(() -> chooseBestTarget(view, from))
+            : ReplicatedClusters.requireNode(state, request.getTo());
     if (next.filter(to::equals).isPresent()) {
-      return answer(from, to, List.of(), state.history().getLast().id()).build();
+      return buildResponse(from, to, List.of(), state.history().getLast().id()).build();
     }
     if (to.equals(from)) {
-      return answer(from, to, List.of(), 0).build();
+      return buildResponse(from, to, List.of(), 0).build();
     }
-    trials.of(cluster, to);
+    trials.run(cluster, to);
     Switchover wanted = new Switchover(from, to, request.getRequestedBy());
     ReplicatedCommand command = new ReplicatedCommand.PrepareSwitchover(wanted);
     List<SwitchoverFinding> findings =
-        check(clusters.view(request.getCluster()), wanted, request.getLoseSlots());
+        runChecks(clusters.view(request.getCluster()), wanted, request.getLoseSlots());
     boolean clear = findings.stream().allMatch(SwitchoverFinding::getPassed);
     if (request.getDryRun()) {
       SwitchoverResponse.Builder plan =
-          answer(from, to, findings, 0).addAllWarnings(warnings(cluster, from, to));
+          buildResponse(from, to, findings, 0).addAllWarnings(collectWarnings(cluster, from, to));
       if (clear) {
         clusters.check(state, command);
         new WriteGapEstimate(view, details.apply(cluster))
-            .of(ExpectedTakeover.ofSwitchover(view, to))
+            .estimate(ExpectedTakeover.ofSwitchover(view, to))
             .ifPresentOrElse(plan::setWriteGap, () -> plan.addWarnings(NOBODY_LEFT));
       }
       return plan.addAllWarnings(
-              poolerWarnings.apply(cluster).stream().filter(w -> !preventsPause(w)).toList())
+              poolerWarnings.apply(cluster).stream()
+                  .filter(w -> !preventsHoldingClients(w))
+                  .toList())
           .build();
     }
-    return answer(from, to, findings, clear ? clusters.change(state, command) : 0).build();
+    return buildResponse(from, to, findings, clear ? clusters.applyCommand(state, command) : 0)
+        .build();
   }
 
   /** Makes all checks of a request, whether it is a dry run or not. */
-  private List<SwitchoverFinding> check(ClusterView view, Switchover wanted, boolean loseSlots) {
-    List<SwitchoverPreflight.Finding> findings = new ArrayList<>(preflight(view, wanted.to()));
+  private List<SwitchoverFinding> runChecks(
+      ClusterView view, Switchover wanted, boolean loseSlots) {
+    List<SwitchoverPreflight.Finding> findings = new ArrayList<>(runPreflight(view, wanted.to()));
     if (view.state().operation() instanceof Operation.PreparingSwitchover) {
       // The preflight passes then, because that switchover repeats it.
       findings.removeIf(f -> f.check() == Check.NOTHING_ELSE_UNDER_WAY);
@@ -129,17 +133,17 @@ final class SwitchoverHandler {
               Check.NOTHING_ELSE_UNDER_WAY, false, "another switchover is under way"));
     }
     if (!loseSlots) {
-      SwitchoverPreflight.ofSlots(view, wanted.to()).ifPresent(findings::add);
+      SwitchoverPreflight.checkLogicalSlots(view, wanted.to()).ifPresent(findings::add);
     }
     poolerWarnings.apply(view.state().id()).stream()
-        .filter(w -> preventsPause(w) && !wanted.isForShutdown())
+        .filter(w -> preventsHoldingClients(w) && !wanted.isForShutdown())
         .forEach(w ->
             findings.add(
                 new SwitchoverPreflight.Finding(Check.POOLERS_CAN_PAUSE, false, w.getMessage())));
-    return findings.stream().map(f -> finding(f, needsOperator(view, wanted.to(), f))).toList();
+    return findings.stream().map(f -> toMessage(f, needsOperator(view, wanted.to(), f))).toList();
   }
 
-  private static boolean preventsPause(Diagnostic warning) {
+  private static boolean preventsHoldingClients(Diagnostic warning) {
     return POOLER_CANNOT_PAUSE.matches(warning);
   }
 
@@ -159,12 +163,12 @@ final class SwitchoverHandler {
    * Returns the best standby that passes all checks. If none does, returns the first one that may
    * become ready, to show why.
    */
-  private NodeId best(ClusterView view, NodeId from) {
+  private NodeId chooseBestTarget(ClusterView view, NodeId from) {
     List<NodeId> standbys =
         view.state().nodes().ids().stream().filter(id -> !id.equals(from)).toList();
     return standbys.stream()
-        .filter(id -> preflight(view, id).stream().allMatch(SwitchoverPreflight.Finding::passed))
-        .min(SwitchoverPreflight.bestTargetFirst(view))
+        .filter(id -> runPreflight(view, id).stream().allMatch(SwitchoverPreflight.Finding::passed))
+        .min(SwitchoverPreflight.buildTargetComparator(view))
         .or(() -> standbys.stream().min(Comparator.comparing(id -> isExcluded(view, id))))
         .orElseThrow(() ->
             Refusal.of(
@@ -175,7 +179,7 @@ final class SwitchoverHandler {
   }
 
   /** Adds a failed check if a running node would refuse the target's certificate. */
-  private List<SwitchoverPreflight.Finding> preflight(ClusterView view, NodeId to) {
+  private List<SwitchoverPreflight.Finding> runPreflight(ClusterView view, NodeId to) {
     Stream<SwitchoverPreflight.Finding> refusal =
         details.apply(view.state().id()).entrySet().stream()
             .filter(node ->
@@ -189,15 +193,15 @@ final class SwitchoverHandler {
             .map(f ->
                 new SwitchoverPreflight.Finding(
                     SwitchoverPreflight.Check.TARGET_REACHED, false, f.getCause()));
-    return Stream.concat(SwitchoverPreflight.of(view, to).stream(), refusal).toList();
+    return Stream.concat(SwitchoverPreflight.check(view, to).stream(), refusal).toList();
   }
 
   private boolean isExcluded(ClusterView view, NodeId id) {
-    return preflight(view, id).stream().anyMatch(f -> needsOperator(view, id, f));
+    return runPreflight(view, id).stream().anyMatch(f -> needsOperator(view, id, f));
   }
 
   /** Returns the node to which a switchover in progress moves the primary. */
-  private static Optional<NodeId> next(ClusterState state) {
+  private static Optional<NodeId> findRunningSwitchoverTarget(ClusterState state) {
     return switch (state.operation()) {
       case Operation.PreparingSwitchover preparing -> Optional.of(preparing.request().to());
       case Operation.StoppingPrimary stopping -> Optional.of(stopping.request().to());
@@ -212,7 +216,7 @@ final class SwitchoverHandler {
     };
   }
 
-  private static SwitchoverResponse.Builder answer(
+  private static SwitchoverResponse.Builder buildResponse(
       NodeId from, NodeId to, List<SwitchoverFinding> findings, long operation) {
     return SwitchoverResponse.newBuilder()
         .setOperation(operation)
@@ -221,7 +225,7 @@ final class SwitchoverHandler {
         .addAllFindings(findings);
   }
 
-  private static SwitchoverFinding finding(
+  private static SwitchoverFinding toMessage(
       SwitchoverPreflight.Finding finding, boolean needsOperator) {
     return SwitchoverFinding.newBuilder()
         .setCheck(ApiEnums.SWITCHOVER_CHECK.write(finding.check()))
@@ -235,11 +239,11 @@ final class SwitchoverHandler {
    * Returns warnings about other activity on both servers. Only a dry run asks for them, because a
    * request does not wait for answers of agents.
    */
-  private List<Diagnostic> warnings(ClusterId cluster, NodeId from, NodeId to) {
-    List<Optional<ServerActivity>> found = inquiry.of(cluster, List.of(from, to));
+  private List<Diagnostic> collectWarnings(ClusterId cluster, NodeId from, NodeId to) {
+    List<Optional<ServerActivity>> found = inquiry.queryActivity(cluster, List.of(from, to));
     List<Diagnostic> all =
         new ArrayList<>(
-            PreflightWarnings.ofSwitchover(
+            PreflightWarnings.collectForSwitchover(
                 new Inspected(from, found.getFirst()), new Inspected(to, found.getLast())));
     all.addAll(PreflightWarnings.findLosses(cluster, from, to, details.apply(cluster)));
     return all;

@@ -40,10 +40,11 @@ record VerificationHandler(ReplicatedClusters clusters, AgentStreams agents) {
 
   /** Holds the lock until the agent reports the run, so that the next request sees it. */
   synchronized VerifyBackupResponse start(VerifyBackupRequest request) {
-    ClusterView view = clusters.managed(request.getCluster());
+    ClusterView view = clusters.requireManagedView(request.getCluster());
     ClusterState state = view.state();
-    Optional<NodeId> wanted = ReplicatedClusters.optionalNode(state, request.getNode());
-    Optional<Verification> running = VerificationResults.running(view, agents.details(state.id()));
+    Optional<NodeId> wanted = ReplicatedClusters.resolveOptionalNode(state, request.getNode());
+    Optional<Verification> running =
+        VerificationResults.findRunning(view, agents.details(state.id()));
     if (running.isPresent()
         && wanted.isPresent()
         && !running.get().getNode().equals(request.getNode())) {
@@ -65,25 +66,25 @@ record VerificationHandler(ReplicatedClusters clusters, AgentStreams agents) {
     ClusterState state = view.state();
     requireCommands(state);
     ReplicatedClusters.requireNoPause(state);
-    if (state.confirmed().isEmpty()) {
-      throw tooEarly(state.id() + " has no primary yet; see why: primacy status");
+    if (state.lastConfirmedEpoch().isEmpty()) {
+      throw buildTooEarlyRefusal(state.id() + " has no primary yet; see why: primacy status");
     }
-    NodeId node = wanted.orElseGet(() -> choose(view));
+    NodeId node = wanted.orElseGet(() -> chooseNode(view));
     ReplicatedClusters.requireNoPause(state, node);
-    if (!agents.heard(state.id()).containsKey(node)) {
-      throw tooEarly(
+    if (!agents.collectLastReports(state.id()).containsKey(node)) {
+      throw buildTooEarlyRefusal(
           "the agent of %s does not answer; name another node with --node".formatted(node));
     }
     // The clock may go back, and the agents with the newest results may be down.
-    long highest = known(view).mapToLong(Verification::getId).max().orElse(0);
+    long highest = listKnownRuns(view).mapToLong(Verification::getId).max().orElse(0);
     Verification run =
         Verification.newBuilder()
             .setId(Math.max(WallClock.millis(), highest + 1))
             .setNode(node.name())
             .setSystemId(state.systemId().orElse(0L))
             .build();
-    agents.verify(state.id(), run);
-    Deadline deadline = Deadline.in(ANSWER);
+    agents.requestVerification(state.id(), run);
+    Deadline deadline = Deadline.after(ANSWER);
     while (find(view, run.getId()).isEmpty() && !deadline.hasPassed()) {
       LockSupport.parkNanos(INTERVAL.toNanos());
     }
@@ -104,23 +105,23 @@ record VerificationHandler(ReplicatedClusters clusters, AgentStreams agents) {
   }
 
   /** A restore keeps a disk busy, so it prefers a standby for which no commit waits. */
-  private static NodeId choose(ClusterView view) {
+  private static NodeId chooseNode(ClusterView view) {
     ClusterState state = view.state();
     return state.nodes().ids().stream()
         .filter(id ->
             state.nodes().size() == 1
                 || DisplayedNode.of(view, id).state() == DisplayedNode.State.STREAMING)
-        .filter(id -> !state.pauses().names(id))
+        .filter(id -> !state.pauses().isNodePaused(id))
         .min(
             Comparator.comparing(
                 id -> state.nodes().find(id).orElseThrow().settings().acknowledge()))
         .orElseThrow(() ->
-            tooEarly(
+            buildTooEarlyRefusal(
                 "no standby of %s streams; to restore on another host, such as the primary's, add --node NODE"
                     .formatted(state.id())));
   }
 
-  private static StatusRuntimeException tooEarly(String why) {
+  private static StatusRuntimeException buildTooEarlyRefusal(String why) {
     return Refusal.of(Refusal.Reason.TOO_EARLY, why).toException();
   }
 
@@ -133,25 +134,25 @@ record VerificationHandler(ReplicatedClusters clusters, AgentStreams agents) {
   CancelVerificationResponse cancel(CancelVerificationRequest request) {
     ClusterView view = clusters.view(request.getCluster());
     CancelVerificationResponse.Builder response = CancelVerificationResponse.newBuilder();
-    known(view)
+    listKnownRuns(view)
         .filter(run -> run.getPhase() == VERIFICATION_PHASE_RUNNING)
         .filter(run -> request.getId() == 0 || request.getId() == run.getId())
         .forEach(run -> {
-          agents.cancel(view.state().id(), run);
+          agents.cancelVerification(view.state().id(), run);
           response.setId(run.getId()).setNode(run.getNode());
         });
     return response.build();
   }
 
   private Optional<Verification> find(ClusterView view, long id) {
-    return known(view).filter(run -> run.getId() == id).findFirst();
+    return listKnownRuns(view).filter(run -> run.getId() == id).findFirst();
   }
 
-  private Stream<Verification> known(ClusterView view) {
+  private Stream<Verification> listKnownRuns(ClusterView view) {
     Map<NodeId, ServerDetails> details = agents.details(view.state().id());
-    Verifications results = VerificationResults.of(view.state(), details);
+    Verifications results = VerificationResults.collect(view.state(), details);
     return Stream.concat(
-            VerificationResults.ofAgents(view, details),
+            VerificationResults.listLatestRuns(view, details),
             Stream.of(results.getLastSuccess(), results.getLastFailure()))
         .filter(run -> run.getId() != 0);
   }

@@ -11,7 +11,7 @@ import java.util.List;
 final class ZoneLosses {
   private ZoneLosses() {}
 
-  static List<dev.primacy.api.v1.ZoneLoss> of(ClusterView view, List<ManagerStatus> managers) {
+  static List<dev.primacy.api.v1.ZoneLoss> assess(ClusterView view, List<ManagerStatus> managers) {
     List<String> zones =
         managers.stream()
             .filter(m ->

@@ -30,7 +30,7 @@ public final class PauseExpiry implements AutoCloseable {
   private final ReplicatedClusters clusters;
   private final Supplier<LogStatus> group;
   private final Consumer<RequestRecord> history;
-  private final BackgroundTask task = BackgroundTask.named("pause-expiry");
+  private final BackgroundTask task = BackgroundTask.create("pause-expiry");
   // For each cluster and node, the last pause that was logged as overdue.
   private final Map<String, Pause> warned = new TreeMap<>();
 
@@ -43,17 +43,17 @@ public final class PauseExpiry implements AutoCloseable {
 
   /** Starts the regular checks. A bug ends the process through {@code fatal}. */
   public void start(Consumer<String> fatal) {
-    task.repeat(Duration.ofSeconds(1), Duration.ofSeconds(1), () -> check(fatal));
+    task.repeat(Duration.ofSeconds(1), Duration.ofSeconds(1), () -> checkForExpiredPauses(fatal));
   }
 
-  private void check(Consumer<String> fatal) {
+  private void checkForExpiredPauses(Consumer<String> fatal) {
     try {
       for (var snapshot : clusters.snapshots().values()) {
         ClusterState state = snapshot.view().state();
         PauseMapper.write(state.pauses()).stream()
             .filter(pause -> pause.hasUntilMillis() && pause.getUntilMillis() <= WallClock.millis())
             .filter(_ -> group.get().role() == LogStatus.Role.LEADER)
-            .forEach(pause -> end(state, pause));
+            .forEach(pause -> resumeExpired(state, pause));
       }
     } catch (StatusRuntimeException | ReplicatedClusters.ChangedMeanwhileException e) {
       LOGGER.debug("a pause was not ended; the next check tries again", e);
@@ -63,14 +63,16 @@ public final class PauseExpiry implements AutoCloseable {
     }
   }
 
-  private void end(ClusterState state, Pause pause) {
+  private void resumeExpired(ClusterState state, Pause pause) {
     ResumeHandler handler = new ResumeHandler(clusters);
     ResumeRequest request =
         ResumeRequest.newBuilder().setCluster(state.id().name()).setNode(pause.getNode()).build();
     String subject = state.id() + (pause.getNode().isEmpty() ? "" : "/" + pause.getNode());
     // Checked first, because each request writes to the Raft log.
     Optional<ResumeFinding> obstacle =
-        ResumeText.of(handler.preflight(request)).stream().filter(f -> !f.getPassed()).findFirst();
+        ResumeText.describeNodes(handler.runPreflight(request)).stream()
+            .filter(f -> !f.getPassed())
+            .findFirst();
     if (obstacle.isPresent()) {
       if (!pause.equals(warned.put(subject, pause))) {
         LOGGER.warn(

@@ -24,34 +24,34 @@ public record PauseHandler(ReplicatedClusters clusters) {
   private static final int LONGEST_TEXT = 200;
 
   public PauseResponse handle(PauseRequest request) {
-    ClusterView view = clusters.managed(request.getCluster());
+    ClusterView view = clusters.requireManagedView(request.getCluster());
     ClusterState state = view.state();
-    Optional<NodeId> node = ReplicatedClusters.optionalNode(state, request.getNode());
-    Optional<Pauses.Pause> before = state.pauses().of(node);
-    Pauses.Pause pause = pause(request, before);
+    Optional<NodeId> node = ReplicatedClusters.resolveOptionalNode(state, request.getNode());
+    Optional<Pauses.Pause> before = state.pauses().find(node);
+    Pauses.Pause pause = buildPause(request, before);
     PauseResponse.Builder answer =
         PauseResponse.newBuilder().setPause(PauseMapper.write(node, pause));
     if (before.isEmpty()) {
       requireNoOperation(state, request.getNow() && node.isEmpty());
       node.ifPresent(id ->
           answer.setLowersDurability(
-              check(view, id, request.getDryRun()) == NodePausePreflight.DURABILITY_FALLS));
+              runPreflight(view, id, request.getDryRun()) == NodePausePreflight.DURABILITY_FALLS));
     }
     if (!request.getDryRun()) {
-      clusters.change(state, new ReplicatedCommand.BeginPause(node, pause));
+      clusters.applyCommand(state, new ReplicatedCommand.BeginPause(node, pause));
     }
     return answer.build();
   }
 
-  private static Pauses.Pause pause(PauseRequest request, Optional<Pauses.Pause> before) {
+  private static Pauses.Pause buildPause(PauseRequest request, Optional<Pauses.Pause> before) {
     long length = request.getForMillis();
     if (length < 0 || length > LONGEST.toMillis()) {
-      throw refusal(
+      throw buildRefusal(
           Refusal.Reason.BAD_MESSAGE,
           "--for takes at most a year; leave it out for a pause without an end");
     }
     if (Math.max(request.getReason().length(), request.getRequestedBy().length()) > LONGEST_TEXT) {
-      throw refusal(
+      throw buildRefusal(
           Refusal.Reason.BAD_MESSAGE,
           "the reason may have at most %d characters".formatted(LONGEST_TEXT));
     }
@@ -67,36 +67,38 @@ public record PauseHandler(ReplicatedClusters clusters) {
 
   private static void requireNoOperation(ClusterState state, boolean interrupts) {
     if (!state.hasHadPrimary()) {
-      throw notReady(state.id() + " has no database yet; to see why: primacy status");
+      throw buildNotReadyRefusal(state.id() + " has no database yet; to see why: primacy status");
     }
     if (!interrupts && !(state.operation() instanceof Operation.Steady)) {
-      throw notReady(
+      throw buildNotReadyRefusal(
           "a failover or switchover is under way. If it is stuck, you can halt it, but then there may be no primary: primacy pause %s --now"
               .formatted(state.id()));
     }
   }
 
-  private static NodePausePreflight check(ClusterView view, NodeId node, boolean mayBePrimary) {
+  private static NodePausePreflight runPreflight(
+      ClusterView view, NodeId node, boolean mayBePrimary) {
     ClusterState state = view.state();
     ReplicatedClusters.requireNoPause(state);
     NodePausePreflight result = NodePausePreflight.of(view, node);
     if (result == NodePausePreflight.WRITES_STOP) {
-      throw refusal(
-          ReplicatedClusters.lackOfStandbys(view),
+      throw buildRefusal(
+          ReplicatedClusters.classifyLackOfStandbys(view),
           "without %s, writes would stop, because too few other standbys stream. First start, resume or add one, or change synchronous.standbys or synchronous.fallback; see: primacy status %s"
               .formatted(node, state.id()));
     }
     if (!mayBePrimary && state.primary().filter(node::equals).isPresent()) {
-      throw notReady("%s is the primary; first: primacy switchover %s".formatted(node, state.id()));
+      throw buildNotReadyRefusal(
+          "%s is the primary; first: primacy switchover %s".formatted(node, state.id()));
     }
     return result;
   }
 
-  private static RuntimeException notReady(String why) {
-    return refusal(Refusal.Reason.NOT_READY, why);
+  private static RuntimeException buildNotReadyRefusal(String why) {
+    return buildRefusal(Refusal.Reason.NOT_READY, why);
   }
 
-  private static RuntimeException refusal(Refusal.Reason reason, String why) {
+  private static RuntimeException buildRefusal(Refusal.Reason reason, String why) {
     return Refusal.of(reason, "nothing was paused: " + why).toException();
   }
 }

@@ -24,15 +24,15 @@ public record ResumeHandler(ReplicatedClusters clusters) {
   private static final Duration INTERVAL = Duration.ofMillis(20);
 
   public ResumeResponse handle(ResumeRequest request) {
-    ClusterState state = clusters.managed(request.getCluster()).state();
-    Optional<NodeId> node = preflight(request).node();
+    ClusterState state = clusters.requireManagedView(request.getCluster()).state();
+    Optional<NodeId> node = runPreflight(request).node();
     if (node.isPresent() && !request.getPrimary().isEmpty()) {
       throw Refusal.of(
               Refusal.Reason.BAD_MESSAGE,
               "nothing was done: --primary is for the pause of a whole cluster, so leave out --node")
           .toException();
     }
-    if (node.isPresent() && state.pauses().of(node).isEmpty()) {
+    if (node.isPresent() && state.pauses().find(node).isEmpty()) {
       ReplicatedClusters.requireNoPause(state);
     }
     return handle(request, state);
@@ -40,7 +40,7 @@ public record ResumeHandler(ReplicatedClusters clusters) {
 
   /** Ends the pause as it is in {@code state}, and no later one. */
   ResumeResponse handle(ResumeRequest request, ClusterState state) {
-    Optional<NodeId> node = ReplicatedClusters.optionalNode(state, request.getNode());
+    Optional<NodeId> node = ReplicatedClusters.resolveOptionalNode(state, request.getNode());
     ResumeResponse.Builder answer =
         ResumeResponse.newBuilder()
             .setCluster(request.getCluster())
@@ -48,38 +48,42 @@ public record ResumeHandler(ReplicatedClusters clusters) {
     PauseMapper.write(state.pauses()).stream()
         .filter(other -> !other.getNode().equals(request.getNode()))
         .forEach(answer::addOtherPauses);
-    Optional<Pauses.Pause> pause = state.pauses().of(node);
+    Optional<Pauses.Pause> pause = state.pauses().find(node);
     if (pause.isEmpty()) {
       if (answer.getCounted() > 0 && !request.getDryRun()) {
-        clusters.change(state, new ReplicatedCommand.ResumeFailovers());
+        clusters.applyCommand(state, new ReplicatedCommand.ResumeFailovers());
       }
       return answer.build();
     }
     // The last reports may be older than the operator's last step. Repeating the pause gives each
     // agent a new order, which it answers with a new observation.
-    long revision = clusters.change(state, new ReplicatedCommand.BeginPause(node, pause.get()));
+    long revision =
+        clusters.applyCommand(state, new ReplicatedCommand.BeginPause(node, pause.get()));
     ResumePreflight found = awaitReports(request, revision);
     ClusterState checked = found.view().state();
-    if (!checked.pauses().of(node).equals(pause)) {
+    if (!checked.pauses().find(node).equals(pause)) {
       throw new ReplicatedClusters.ChangedMeanwhileException();
     }
-    Optional<ReplicatedCommand> command = found.command();
+    Optional<ReplicatedCommand> command = found.buildCommand();
     if (request.getDryRun()) {
       command.ifPresent(resume -> clusters.check(checked, resume));
     } else if (command.isPresent()) {
-      clusters.change(checked, command.get());
+      clusters.applyCommand(checked, command.get());
       answer.setResumed(true);
     }
-    return answer.setRefused(command.isEmpty()).addAllFindings(ResumeText.of(found)).build();
+    return answer
+        .setRefused(command.isEmpty())
+        .addAllFindings(ResumeText.describeNodes(found))
+        .build();
   }
 
   private ResumePreflight awaitReports(ResumeRequest request, long revision) {
-    Deadline deadline = Deadline.in(FOR_REPORTS);
+    Deadline deadline = Deadline.after(FOR_REPORTS);
     while (true) {
-      ResumePreflight found = preflight(request);
+      ResumePreflight found = runPreflight(request);
       boolean complete =
           found.view().state().revision() >= revision
-              && found.nodes().stream().noneMatch(id -> isAwaited(found, id));
+              && found.listAffectedNodes().stream().noneMatch(id -> isAwaited(found, id));
       if (complete || deadline.hasPassed()) {
         return found;
       }
@@ -90,19 +94,19 @@ public record ResumeHandler(ReplicatedClusters clusters) {
   private static boolean isAwaited(ResumePreflight found, NodeId id) {
     boolean isSilent =
         Set.of(Finding.AGENT_SILENT, Finding.SERVER_SILENT, Finding.OLD_PRIMARY_UNCONTROLLED)
-            .contains(found.finding(id));
-    return isSilent && (!found.passes(id) || found.view().report(id).isPresent());
+            .contains(found.checkNode(id));
+    return isSilent && (!found.passes(id) || found.view().findFreshReport(id).isPresent());
   }
 
-  ResumePreflight preflight(ResumeRequest request) {
+  ResumePreflight runPreflight(ResumeRequest request) {
     ClusterView view = clusters.view(request.getCluster());
     ClusterState state = view.state();
     return new ResumePreflight(
         view,
-        ReplicatedClusters.optionalNode(state, request.getNode()),
-        ReplicatedClusters.optionalNode(state, request.getPrimary()),
+        ReplicatedClusters.resolveOptionalNode(state, request.getNode()),
+        ReplicatedClusters.resolveOptionalNode(state, request.getPrimary()),
         request.getGiveUpList().stream()
-            .map(name -> ReplicatedClusters.node(state, name))
+            .map(name -> ReplicatedClusters.requireNode(state, name))
             .toList());
   }
 }

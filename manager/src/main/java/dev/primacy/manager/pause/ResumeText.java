@@ -12,23 +12,23 @@ import java.util.Optional;
 /** Says what was found on a node at the end of a pause, and what follows from it. */
 record ResumeText(ResumePreflight preflight, NodeId node, Finding finding) {
 
-  static List<ResumeFinding> of(ResumePreflight preflight) {
-    return preflight.nodes().stream()
-        .map(id -> new ResumeText(preflight, id, preflight.finding(id)).message())
+  static List<ResumeFinding> describeNodes(ResumePreflight preflight) {
+    return preflight.listAffectedNodes().stream()
+        .map(id -> new ResumeText(preflight, id, preflight.checkNode(id)).toMessage())
         .toList();
   }
 
-  private ResumeFinding message() {
+  private ResumeFinding toMessage() {
     boolean passed = preflight.passes(node);
     return ResumeFinding.newBuilder()
         .setNode(node.name())
         .setPassed(passed)
-        .setFound(node + " " + found())
-        .setNext(passed && !finding.isSafe() ? cost() : next())
+        .setFound(node + " " + describeFinding())
+        .setNext(passed && !finding.isSafe() ? describeCost() : describeNextStep())
         .build();
   }
 
-  private String found() {
+  private String describeFinding() {
     return switch (finding) {
       case PRIMARY_RUNS -> "runs as primary";
       case PRIMARY_WITH_OTHER_RULE -> "runs as primary, with another synchronous_standby_names";
@@ -49,7 +49,7 @@ record ResumeText(ResumePreflight preflight, NodeId node, Finding finding) {
     };
   }
 
-  private String next() {
+  private String describeNextStep() {
     return switch (finding) {
       case PRIMARY_RUNS ->
           preflight.view().state().operation() instanceof Operation.Steady
@@ -63,21 +63,22 @@ record ResumeText(ResumePreflight preflight, NodeId node, Finding finding) {
       case STANDBY_RUNS -> "it follows the primary";
       case STANDBY_STOPPED -> "it is started, and follows the primary";
       case TO_BE_REBUILT -> "it gets a copy of the primary's data";
-      case AGENT_SILENT -> "start its agent. If its host is down for good, " + giveUp();
-      case SERVER_SILENT -> "wait for it, or stop it with pg_ctl stop -m immediate. Or " + giveUp();
+      case AGENT_SILENT -> "start its agent. If its host is down for good, " + suggestGiveUp();
+      case SERVER_SILENT ->
+          "wait for it, or stop it with pg_ctl stop -m immediate. Or " + suggestGiveUp();
       case OTHER_PRIMARY ->
           preflight.wantedPrimary().isPresent()
-              ? "stop it with pg_ctl stop. Or " + keepOrGiveUp()
-              : keepOrGiveUp();
+              ? "stop it with pg_ctl stop. Or " + suggestKeepOrGiveUp()
+              : suggestKeepOrGiveUp();
       case OWN_WAL ->
-          followed()
+          findPromotedNodeToFollow()
               .map(other ->
                   "%s holds that WAL too; to keep it, add --primary %s. Or %s"
-                      .formatted(other, other, giveUp()))
-              .orElseGet(this::keepOrGiveUp);
+                      .formatted(other, other, suggestGiveUp()))
+              .orElseGet(this::suggestKeepOrGiveUp);
       case WAL_END_UNKNOWN ->
-          "create standby.signal there, start it, and let it replay its WAL. Or " + giveUp();
-      case DATA_REPLACED -> "put the directory back. Or " + giveUp();
+          "create standby.signal there, start it, and let it replay its WAL. Or " + suggestGiveUp();
+      case DATA_REPLACED -> "put the directory back. Or " + suggestGiveUp();
       case FOREIGN_DATA ->
           "stop that server and move its directory away; put the old one back if you have it";
       case NOT_PROMOTED -> "start or promote it, or leave out --primary";
@@ -86,22 +87,22 @@ record ResumeText(ResumePreflight preflight, NodeId node, Finding finding) {
   }
 
   /** Returns the node that was promoted by hand, if this one can follow it without a loss. */
-  private Optional<NodeId> followed() {
-    return preflight.nodes().stream()
-        .filter(other -> preflight.finding(other) == Finding.OTHER_PRIMARY)
+  private Optional<NodeId> findPromotedNodeToFollow() {
+    return preflight.listAffectedNodes().stream()
+        .filter(other -> preflight.checkNode(other) == Finding.OTHER_PRIMARY)
         .filter(other ->
             new ResumePreflight(preflight.view(), preflight.node(), Optional.of(other), List.of())
                 .passes(node))
         .findFirst();
   }
 
-  private String keepOrGiveUp() {
+  private String suggestKeepOrGiveUp() {
     boolean mayBeKept =
         preflight.node().isEmpty()
             && preflight.wantedPrimary().isEmpty()
             && preflight
                 .view()
-                .report(node)
+                .findFreshReport(node)
                 .filter(r -> !(r.server() instanceof ObservedServer.Absent))
                 .isPresent();
     return (mayBeKept
@@ -109,16 +110,16 @@ record ResumeText(ResumePreflight preflight, NodeId node, Finding finding) {
                 .formatted(node)
             : "")
         + "save what you need from it, and "
-        + giveUp();
+        + suggestGiveUp();
   }
 
-  private String giveUp() {
+  private String suggestGiveUp() {
     return preflight.wantedPrimary().filter(node::equals).isPresent()
         ? "leave out --primary"
-        : "add --give-up %s: %s".formatted(node, cost());
+        : "add --give-up %s: %s".formatted(node, describeCost());
   }
 
-  private String cost() {
+  private String describeCost() {
     if (preflight.node().isEmpty() && preflight.view().state().isOutOfService(node)) {
       return "it stays as it is until its own pause ends, so keep clients away from it";
     }

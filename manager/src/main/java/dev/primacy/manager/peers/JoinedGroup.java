@@ -34,7 +34,7 @@ public record JoinedGroup(
     LogStatus status = log.status();
     return status.alive()
         && !status.members().isEmpty()
-        && !status.counts(self.id(), self.incarnation())
+        && !status.isMember(self.id(), self.incarnation())
         && status.membersIndex() >= self.incarnation();
   }
 
@@ -44,7 +44,7 @@ public record JoinedGroup(
    */
   public boolean isComplete() {
     LogStatus status = log.status();
-    return status.counts(self.id(), self.incarnation())
+    return status.isMember(self.id(), self.incarnation())
         && status.leader().isPresent()
         && status.applied() >= status.committed();
   }

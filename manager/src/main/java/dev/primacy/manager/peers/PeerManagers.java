@@ -69,17 +69,17 @@ public final class PeerManagers implements AutoCloseable {
     pingMillis =
         Math.clamp(
             settings.electionTimeout().toMillis() / 3, SHORTEST_PING_MILLIS, LONGEST_PING_MILLIS);
-    credentials = ConnectionSecurity.toManager(settings.tls());
-    configured = OtherManagers.configured(settings);
+    credentials = ConnectionSecurity.createChannelCredentials(settings.tls());
+    configured = OtherManagers.fromConfiguration(settings);
     others = configured;
   }
 
   /** Connects to the members of the group from now on, instead of those in the configuration. */
-  public void follow(JoinedGroup membership) {
+  public void useGroupMembers(JoinedGroup membership) {
     LogStatus status = membership.log().status();
     if (status.alive() && !status.members().isEmpty()) {
       group = membership.group().toString();
-      replace(OtherManagers.members(status, self, configured));
+      replace(OtherManagers.fromGroupMembers(status, self, configured));
     }
   }
 
@@ -106,7 +106,7 @@ public final class PeerManagers implements AutoCloseable {
   }
 
   /** Returns for each other manager whether a connection to it is open. This sends nothing. */
-  public synchronized SortedMap<ManagerId, Boolean> connected() {
+  public synchronized SortedMap<ManagerId, Boolean> readConnectionStates() {
     SortedMap<ManagerId, Boolean> open = new TreeMap<>();
     others
         .addresses()
@@ -120,7 +120,7 @@ public final class PeerManagers implements AutoCloseable {
   }
 
   /** Returns the number of all managers, including this one. */
-  public int count() {
+  public int countManagers() {
     return others.addresses().size() + 1;
   }
 
@@ -144,7 +144,7 @@ public final class PeerManagers implements AutoCloseable {
     SortedMap<ManagerId, Optional<PingResponse>> answers = ping(asked, instance);
     // An address may by now belong to another installation, with a group of its own.
     OtherManagers all =
-        asked.learning(
+        asked.withReportedMembers(
             self,
             answers.values().stream()
                 .flatMap(Optional::stream)
@@ -190,7 +190,7 @@ public final class PeerManagers implements AutoCloseable {
           ping(address, instance).filter(a -> a.getManager().equals(manager.name()));
       if (answer.isPresent()) {
         synchronized (this) {
-          others = others.answeredAt(manager, address);
+          others = others.withPreferredAddress(manager, address);
         }
         return answer;
       }
@@ -202,10 +202,10 @@ public final class PeerManagers implements AutoCloseable {
    * Asks the manager at this address for its status. It may just be starting, so this waits for a
    * few seconds. Empty if none answers.
    */
-  public Optional<PingResponse> await(Address address) {
+  public Optional<PingResponse> awaitPing(Address address) {
     try {
       return Optional.of(
-          ManagerServiceGrpc.newBlockingStub(channel(address))
+          ManagerServiceGrpc.newBlockingStub(getOrOpenChannel(address))
               .withWaitForReady()
               .withDeadlineAfter(START_MILLIS, TimeUnit.MILLISECONDS)
               .ping(PingRequest.newBuilder().setFrom(self.name()).build()));
@@ -216,7 +216,7 @@ public final class PeerManagers implements AutoCloseable {
 
   private Optional<PingResponse> ping(Address address, long instance) {
     try {
-      ManagedChannel channel = channel(address);
+      ManagedChannel channel = getOrOpenChannel(address);
       channel.resetConnectBackoff();
       return Optional.of(
           ManagerServiceGrpc.newBlockingStub(channel)
@@ -244,8 +244,8 @@ public final class PeerManagers implements AutoCloseable {
    *
    * @throws io.grpc.StatusRuntimeException if it refuses, or does not answer
    */
-  public JoinResponse join(Address newcomer, JoinRequest request) {
-    return ManagerServiceGrpc.newBlockingStub(channel(newcomer))
+  public JoinResponse requestJoin(Address newcomer, JoinRequest request) {
+    return ManagerServiceGrpc.newBlockingStub(getOrOpenChannel(newcomer))
         .withDeadlineAfter(JOIN_MILLIS, TimeUnit.MILLISECONDS)
         .join(request);
   }
@@ -255,7 +255,7 @@ public final class PeerManagers implements AutoCloseable {
    *
    * @throws io.grpc.StatusRuntimeException if it refuses, or does not answer
    */
-  public void leave(ManagerId manager) {
+  public void requestLeave(ManagerId manager) {
     var _ =
         ManagerServiceGrpc.newBlockingStub(channelOf(manager))
             .withDeadlineAfter(FORWARD_MILLIS, TimeUnit.MILLISECONDS)
@@ -272,7 +272,7 @@ public final class PeerManagers implements AutoCloseable {
         CallOptions.DEFAULT.withDeadlineAfter(SILENCE_MILLIS, TimeUnit.MILLISECONDS);
     SortedMap<ManagerId, Optional<A>> answers = new ConcurrentSkipListMap<>();
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      connected()
+      readConnectionStates()
           .forEach((manager, open) -> {
             answers.put(manager, Optional.empty());
             if (open) {
@@ -294,16 +294,16 @@ public final class PeerManagers implements AutoCloseable {
   }
 
   private ManagedChannel channelOf(ManagerId manager) {
-    return channel(
+    return getOrOpenChannel(
         others
-            .find(manager)
+            .findAddress(manager)
             .orElseThrow(() ->
                 Status.UNAVAILABLE
                     .withDescription("no address of " + manager + " is known")
                     .asRuntimeException()));
   }
 
-  private synchronized ManagedChannel channel(Address address) {
+  private synchronized ManagedChannel getOrOpenChannel(Address address) {
     return channels.computeIfAbsent(
         address,
         _ ->
@@ -318,12 +318,12 @@ public final class PeerManagers implements AutoCloseable {
    * Sends the result of a probe to all other managers. A manager that misses it relies on its own
    * probes.
    */
-  public synchronized void share(ShareProbesRequest shared) {
+  public synchronized void shareProbe(ShareProbesRequest shared) {
     openProbeStreams().forEach(stream -> stream.onNext(shared));
   }
 
   /**
-   * Opens the streams for {@link #share} that are not open. A failover must not need a new
+   * Opens the streams for {@link #shareProbe} that are not open. A failover must not need a new
    * connection, because the subscribers of a lost manager crowd the other ports at that moment.
    */
   public synchronized void keepConnected() {
@@ -334,7 +334,7 @@ public final class PeerManagers implements AutoCloseable {
 
   private List<StreamObserver<ShareProbesRequest>> openProbeStreams() {
     return others.addresses().keySet().stream()
-        .flatMap(manager -> others.find(manager).stream())
+        .flatMap(manager -> others.findAddress(manager).stream())
         .map(this::openProbeStream)
         .toList();
   }
@@ -344,7 +344,7 @@ public final class PeerManagers implements AutoCloseable {
     if (open != null) {
       return open;
     }
-    ManagedChannel channel = channel(address);
+    ManagedChannel channel = getOrOpenChannel(address);
     // A manager that was down may be needed as an observer now, not after a growing pause.
     channel.resetConnectBackoff();
     StreamObserver<ShareProbesRequest> opened =

@@ -25,7 +25,7 @@ final class RevocationCheck {
   /**
    * @param running the certificates of the cluster's agents that are connected now
    */
-  static Optional<String> ofAgent(
+  static Optional<String> findObstacleForAgent(
       CertificateId certificate, ClusterView view, List<CertificateStatus> running) {
     ClusterState state = view.state();
     Optional<NodeId> node =
@@ -35,10 +35,10 @@ final class RevocationCheck {
     if (node.isEmpty()
         || state.isObserved()
         || state.isPaused()
-        || runsWithoutIt(certificate, running)) {
+        || usesOtherCertificate(certificate, running)) {
       return Optional.empty();
     }
-    if (changesPrimary(state.operation()) && view.report(node.get()).isPresent()) {
+    if (changesPrimary(state.operation()) && view.findFreshReport(node.get()).isPresent()) {
       return Optional.of(
           "%1$s is changing its primary, and may need the agent of %2$s for that. Repeat this command afterwards; to see how far it is: primacy explain %1$s"
               .formatted(state.id(), node.get()));
@@ -64,10 +64,10 @@ final class RevocationCheck {
    * @param members the names of the managers in the group
    * @param running the certificates of the managers that answer now
    */
-  static Optional<String> ofManager(
+  static Optional<String> findObstacleForManager(
       CertificateId certificate, List<String> members, List<CertificateStatus> running) {
     String name = certificate.holder().name();
-    if (!members.contains(name) || runsWithoutIt(certificate, running)) {
+    if (!members.contains(name) || usesOtherCertificate(certificate, running)) {
       return Optional.empty();
     }
     return Optional.of(
@@ -77,7 +77,8 @@ final class RevocationCheck {
   }
 
   /** Whether the holder has started with another certificate. An older build does not tell. */
-  private static boolean runsWithoutIt(CertificateId certificate, List<CertificateStatus> running) {
+  private static boolean usesOtherCertificate(
+      CertificateId certificate, List<CertificateStatus> running) {
     return running.stream()
         .anyMatch(each ->
             each.getHolder().equals(certificate.holder().toString())

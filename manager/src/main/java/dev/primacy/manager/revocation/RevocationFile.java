@@ -51,7 +51,7 @@ public final class RevocationFile implements LogListener<AllClusters> {
   }
 
   @Override
-  public void applied(AllClusters state, long index, long term) {
+  public void onApplied(AllClusters state, long index, long term) {
     List<Revocation> all = state.revocations();
     boolean hasGrown = false;
     for (; taken < all.size(); taken++) {
@@ -77,19 +77,19 @@ public final class RevocationFile implements LogListener<AllClusters> {
       LOGGER.warn(
           "{} could not be written: {}. After a restart, this manager accepts a revoked certificate until it has applied its log; check the disk",
           file,
-          FailureText.of(e));
+          FailureText.describe(e));
     }
   }
 
   @Override
-  public void leads(long term) {}
+  public void onLeadershipGained(long term) {}
 
   @Override
-  public void follows() {}
+  public void onLeadershipLost() {}
 
   @Override
-  public void leader(Optional<ManagerId> leader) {}
+  public void onLeaderChanged(Optional<ManagerId> leader) {}
 
   @Override
-  public void failed(String reason) {}
+  public void onFailure(String reason) {}
 }

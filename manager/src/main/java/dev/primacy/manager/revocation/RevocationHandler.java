@@ -35,21 +35,21 @@ public record RevocationHandler(
 
   public RevokeCertificateResponse revoke(RevokeCertificateRequest request) {
     if (settings.tls().isEmpty()) {
-      throw refusal(
+      throw buildRefusal(
           Refusal.Reason.NOT_READY,
           "these managers use no TLS, so they accept everybody; see docs/guides/security.md");
     }
-    CertificateId certificate = named(request.getCertificate());
+    CertificateId certificate = parseCertificateId(request.getCertificate());
     // So at least one operator without limits is always left.
     if (certificate.toString().equals(request.getOwnCertificate())) {
-      throw refusal(
+      throw buildRefusal(
           Refusal.Reason.NOT_READY,
           "this is the certificate that you are using. Issue a new one (primacy cert issue %s), and revoke the old one with that"
               .formatted(certificate.holder()));
     }
-    Optional<String> obstacle = obstacle(certificate);
+    Optional<String> obstacle = findObstacle(certificate);
     if (obstacle.isPresent()) {
-      throw refusal(Refusal.Reason.NOT_READY, obstacle.get());
+      throw buildRefusal(Refusal.Reason.NOT_READY, obstacle.get());
     }
     var revocation =
         new Revocation(certificate.toString(), WallClock.millis(), request.getRequestedBy());
@@ -63,18 +63,18 @@ public record RevocationHandler(
           "%s has not seen this certificate since its start; if you have typed it, compare role, name and serial number again"
               .formatted(settings.id()));
     }
-    return answer.addNotes(whatRemains(certificate.holder().role())).build();
+    return answer.addNotes(describeRemainingAccess(certificate.holder().role())).build();
   }
 
-  private static CertificateId named(String text) {
+  private static CertificateId parseCertificateId(String text) {
     try {
       return CertificateId.parse(text);
     } catch (IllegalArgumentException e) {
-      throw refusal(Refusal.Reason.BAD_MESSAGE, String.valueOf(e.getMessage()));
+      throw buildRefusal(Refusal.Reason.BAD_MESSAGE, String.valueOf(e.getMessage()));
     }
   }
 
-  private Optional<String> obstacle(CertificateId certificate) {
+  private Optional<String> findObstacle(CertificateId certificate) {
     return switch (certificate.holder().role()) {
       case OPERATOR, CLIENT -> Optional.empty();
       case AGENT ->
@@ -83,12 +83,12 @@ public record RevocationHandler(
               .map(ClusterId::new)
               .filter(id -> log.state().find(id).isPresent())
               .flatMap(id ->
-                  RevocationCheck.ofAgent(
-                      certificate, clusters.view(id.name()), agents.certificates(id)));
+                  RevocationCheck.findObstacleForAgent(
+                      certificate, clusters.view(id.name()), agents.listCertificates(id)));
       case MANAGER -> {
-        var group = ManagerStatusMapper.of(settings, log.status(), peers);
+        var group = ManagerStatusMapper.buildStatus(settings, log.status(), peers);
         List<CertificateStatus> running = group.getCertificatesList();
-        yield RevocationCheck.ofManager(
+        yield RevocationCheck.findObstacleForManager(
             certificate,
             group.getManagersList().stream().map(each -> each.getId()).toList(),
             running);
@@ -96,7 +96,7 @@ public record RevocationHandler(
     };
   }
 
-  private static String whatRemains(CertificateRole role) {
+  private static String describeRemainingAccess(CertificateRole role) {
     return switch (role) {
       case OPERATOR, CLIENT -> "agents still show it their health and metrics";
       case AGENT ->
@@ -124,7 +124,7 @@ public record RevocationHandler(
         .build();
   }
 
-  private static StatusRuntimeException refusal(Refusal.Reason reason, String why) {
+  private static StatusRuntimeException buildRefusal(Refusal.Reason reason, String why) {
     return Refusal.of(reason, "nothing was revoked: " + why).toException();
   }
 }

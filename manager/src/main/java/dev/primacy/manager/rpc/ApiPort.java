@@ -46,34 +46,37 @@ public final class ApiPort {
 
   // Of the whole process: a manager that waits for its group has a server of its own before.
   private static final EventLoopGroup NETWORK =
-      new MultiThreadIoEventLoopGroup(THREADS, threads("api-"), NioIoHandler.newFactory());
+      new MultiThreadIoEventLoopGroup(
+          THREADS, createThreadFactory("api-"), NioIoHandler.newFactory());
   private static final Executor SUBSCRIBER_CALLS =
-      Executors.newFixedThreadPool(THREADS, threads("topology-call-"));
+      Executors.newFixedThreadPool(THREADS, createThreadFactory("topology-call-"));
 
   private ApiPort() {}
 
-  public static NettyServerBuilder server(
+  public static NettyServerBuilder createServerBuilder(
       ManagerSettings settings,
       Consumer<RequestRecord> history,
       BiConsumer<CallerIdentity, String> onCall) {
     Address address = settings.self().api();
-    return server(
+    return createServerBuilder(
         new InetSocketAddress(address.host(), address.port()), settings.tls(), history, onCall);
   }
 
-  public static NettyServerBuilder server(
+  public static NettyServerBuilder createServerBuilder(
       InetSocketAddress address, Optional<TlsFiles> tls, Consumer<RequestRecord> history) {
-    return server(address, tls, history, (_, _) -> {});
+    return createServerBuilder(address, tls, history, (_, _) -> {});
   }
 
-  private static NettyServerBuilder server(
+  private static NettyServerBuilder createServerBuilder(
       InetSocketAddress address,
       Optional<TlsFiles> tls,
       Consumer<RequestRecord> history,
       BiConsumer<CallerIdentity, String> onCall) {
     NettyServerBuilder builder =
         new ApiPortLimiter(TopologyPublisher.MAX_SUBSCRIBERS, LONGEST_SILENCE)
-            .addTo(NettyServerBuilder.forAddress(address, ConnectionSecurity.ofManager(tls)))
+            .addTo(
+                NettyServerBuilder.forAddress(
+                    address, ConnectionSecurity.createServerCredentials(tls)))
             // The same threads accept and serve. So a crowd of new callers waits in the kernel's
             // queue, and its handshakes take turns with the agents' reports.
             .bossEventLoopGroup(NETWORK)
@@ -87,7 +90,7 @@ public final class ApiPort {
             .flowControlWindow(FLOW_CONTROL_WINDOW)
             .permitKeepAliveTime(SECONDS_BETWEEN_PINGS, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true)
-            .callExecutor(ApiPort::executor)
+            .callExecutor(ApiPort::chooseExecutor)
             // gRPC runs the last interceptor first.
             .intercept(new CallerHost())
             .intercept(new RequestAudit(history))
@@ -102,7 +105,7 @@ public final class ApiPort {
    * waking another thread costs more than a report. Subscribers share a few threads of their own.
    * Null selects the server's pool.
    */
-  private static <Q, A> @Nullable Executor executor(ServerCall<Q, A> call, Metadata headers) {
+  private static <Q, A> @Nullable Executor chooseExecutor(ServerCall<Q, A> call, Metadata headers) {
     return switch (String.valueOf(call.getMethodDescriptor().getServiceName())) {
       case AgentServiceGrpc.SERVICE_NAME -> Runnable::run;
       case TopologyServiceGrpc.SERVICE_NAME -> SUBSCRIBER_CALLS;
@@ -122,7 +125,7 @@ public final class ApiPort {
     done.acquireUninterruptibly(THREADS);
   }
 
-  private static ThreadFactory threads(String prefix) {
+  private static ThreadFactory createThreadFactory(String prefix) {
     return Thread.ofPlatform().name(prefix, 0).daemon().factory();
   }
 }

@@ -47,7 +47,7 @@ final class ApiPortLimiter extends ChannelInboundHandlerAdapter {
 
   NettyServerBuilder addTo(NettyServerBuilder server) {
     return server
-        .channelFactory(this::listener)
+        .channelFactory(this::createServerChannel)
         .addTransportFilter(
             new ServerTransportFilter() {
               @Override
@@ -55,14 +55,14 @@ final class ApiPortLimiter extends ChannelInboundHandlerAdapter {
                 if (transport.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)
                         instanceof InetSocketAddress caller
                     && inHandshake.remove(caller) != null) {
-                  handshakes.closed(caller);
+                  handshakes.onClosed(caller);
                 }
                 return transport;
               }
             });
   }
 
-  private ServerChannel listener() {
+  private ServerChannel createServerChannel() {
     ServerChannel listener = new NioServerSocketChannel();
     listener.pipeline().addLast(this);
     return listener;
@@ -72,9 +72,9 @@ final class ApiPortLimiter extends ChannelInboundHandlerAdapter {
   @SuppressWarnings("FutureReturnValueIgnored") // the listeners cannot fail
   public void channelRead(ChannelHandlerContext context, Object accepted) {
     Channel connection = (Channel) accepted;
-    if (connection.remoteAddress() instanceof InetSocketAddress caller && accepts(caller)) {
+    if (connection.remoteAddress() instanceof InetSocketAddress caller && tryAccept(caller)) {
       inHandshake.put(caller, connection);
-      connection.closeFuture().addListener(_ -> closed(caller, connection));
+      connection.closeFuture().addListener(_ -> onClosed(caller, connection));
       // gRPC closes a connection only after it has sent a last frame. If the caller is frozen and
       // its socket is full, that never happens.
       connection
@@ -87,21 +87,21 @@ final class ApiPortLimiter extends ChannelInboundHandlerAdapter {
     }
   }
 
-  private boolean accepts(InetSocketAddress caller) {
-    if (inHandshake.containsKey(caller) || !handshakes.accepts(caller)) {
+  private boolean tryAccept(InetSocketAddress caller) {
+    if (inHandshake.containsKey(caller) || !handshakes.tryAccept(caller)) {
       return false;
     }
-    if (!all.accepts(caller)) {
-      handshakes.closed(caller);
+    if (!all.tryAccept(caller)) {
+      handshakes.onClosed(caller);
       return false;
     }
     return true;
   }
 
-  private void closed(InetSocketAddress caller, Channel connection) {
+  private void onClosed(InetSocketAddress caller, Channel connection) {
     if (inHandshake.remove(caller, connection)) {
-      handshakes.closed(caller);
+      handshakes.onClosed(caller);
     }
-    all.closed(caller);
+    all.onClosed(caller);
   }
 }

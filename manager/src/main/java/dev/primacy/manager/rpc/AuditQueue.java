@@ -17,7 +17,7 @@ public final class AuditQueue implements AutoCloseable {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(AuditQueue.class);
   private static final int MAX_WAITING = 100;
-  private static final Duration PAUSE = Duration.ofMillis(500);
+  private static final Duration INTERVAL = Duration.ofMillis(500);
 
   private final BlockingQueue<RequestRecord> waiting = new ArrayBlockingQueue<>(MAX_WAITING);
   private final Thread thread;
@@ -42,7 +42,7 @@ public final class AuditQueue implements AutoCloseable {
       while (true) {
         RequestRecord request = waiting.take();
         while (!isWritten(request, log)) {
-          Thread.sleep(PAUSE);
+          Thread.sleep(INTERVAL);
         }
       }
     } catch (InterruptedException e) {

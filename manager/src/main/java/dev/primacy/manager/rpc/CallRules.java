@@ -70,7 +70,7 @@ record CallRules(
     Readers readers = onlyReads ? Readers.ALWAYS : Readers.DRY_RUN;
     return new CallRules(
         Stream.of(CertificateRole.values())
-            .filter(role -> callers.contains(caller(role)))
+            .filter(role -> callers.contains(toCaller(role)))
             .collect(Collectors.toUnmodifiableSet()),
         options.getExtension(OptionsProto.onLeader),
         callers.contains(Caller.CALLER_OPERATOR) && !onlyReads,
@@ -80,7 +80,7 @@ record CallRules(
         options.getExtension(OptionsProto.forReaders) ? readers : Readers.NEVER);
   }
 
-  private static Caller caller(CertificateRole role) {
+  private static Caller toCaller(CertificateRole role) {
     return switch (role) {
       case MANAGER -> Caller.CALLER_MANAGER;
       case AGENT -> Caller.CALLER_AGENT;

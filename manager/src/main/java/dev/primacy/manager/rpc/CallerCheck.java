@@ -45,21 +45,21 @@ public final class CallerCheck implements ServerInterceptor {
   }
 
   /** Returns the caller of the current call; empty without TLS. */
-  public static Optional<CertificateHolder> caller() {
-    return identity().map(CallerIdentity::holder);
+  public static Optional<CertificateHolder> currentCaller() {
+    return currentIdentity().map(CallerIdentity::holder);
   }
 
-  static Optional<CallerIdentity> identity() {
+  static Optional<CallerIdentity> currentIdentity() {
     return Optional.ofNullable(CALLER.get());
   }
 
   /** Returns the limits of the current caller. A handler needs them only to save work. */
-  public static CertificateLimits limits() {
-    return identity().map(CallerIdentity::limits).orElse(CertificateLimits.NONE);
+  public static CertificateLimits currentLimits() {
+    return currentIdentity().map(CallerIdentity::limits).orElse(CertificateLimits.NONE);
   }
 
   /** Returns the address of the host that calls. */
-  static String host(ServerCall<?, ?> call) {
+  static String readRemoteHost(ServerCall<?, ?> call) {
     return call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)
             instanceof InetSocketAddress caller
         ? caller.getAddress().getHostAddress()
@@ -73,16 +73,17 @@ public final class CallerCheck implements ServerInterceptor {
     try {
       caller = CallerIdentity.of(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
     } catch (CertificateException e) {
-      GuardedCall.refuse(call, notAllowed("the caller is unknown: " + e.getMessage()), warnings);
+      GuardedCall.refuse(
+          call, buildNotAllowedRefusal("the caller is unknown: " + e.getMessage()), warnings);
       return new ServerCall.Listener<>() {};
     }
-    onCall.accept(caller, host(call));
+    onCall.accept(caller, readRemoteHost(call));
     CallRules rules = CallRules.of(call.getMethodDescriptor());
     Optional<Refusal> refusal =
         revoked.contains(caller.certificate())
-            ? Optional.of(GuardedCall.revoked(caller.certificate()))
-            : obstacle(caller, rules, call.getMethodDescriptor().getFullMethodName())
-                .map(CallerCheck::notAllowed);
+            ? Optional.of(GuardedCall.buildRevokedRefusal(caller.certificate()))
+            : findObstacle(caller, rules, call.getMethodDescriptor().getFullMethodName())
+                .map(CallerCheck::buildNotAllowedRefusal);
     if (refusal.isPresent()) {
       GuardedCall.refuse(call, refusal.get(), warnings);
       return new ServerCall.Listener<>() {};
@@ -94,7 +95,8 @@ public final class CallerCheck implements ServerInterceptor {
   }
 
   /** Says why the caller may send no request at all to this rpc. */
-  private static Optional<String> obstacle(CallerIdentity caller, CallRules rules, String method) {
+  private static Optional<String> findObstacle(
+      CallerIdentity caller, CallRules rules, String method) {
     CertificateHolder holder = caller.holder();
     if (!rules.allowed().contains(holder.role())) {
       return Optional.of(
@@ -104,10 +106,10 @@ public final class CallerCheck implements ServerInterceptor {
                   .formatted(holder)
               : "%s may not call %s".formatted(holder, method));
     }
-    if (!caller.limits().reachesAllClusters() && rules.scope() == CallRules.Scope.ALL_CLUSTERS) {
+    if (!caller.limits().allowsAllClusters() && rules.scope() == CallRules.Scope.ALL_CLUSTERS) {
       return Optional.of(
           "nothing was done: this request concerns all clusters, and the certificate of %s is limited to %s; ask an operator without this limit"
-              .formatted(holder, caller.limits().clustersInWords()));
+              .formatted(holder, caller.limits().describeClusters()));
     }
     if (caller.limits().isReadOnly() && rules.readers() == CallRules.Readers.NEVER) {
       return Optional.of(
@@ -117,7 +119,7 @@ public final class CallerCheck implements ServerInterceptor {
     return Optional.empty();
   }
 
-  static Refusal notAllowed(String why) {
+  static Refusal buildNotAllowedRefusal(String why) {
     return Refusal.of(Refusal.Reason.NOT_ALLOWED, why);
   }
 }

@@ -20,6 +20,6 @@ public final class CallerHost implements ServerInterceptor {
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
     return Contexts.interceptCall(
-        Context.current().withValue(HOST, CallerCheck.host(call)), call, headers, next);
+        Context.current().withValue(HOST, CallerCheck.readRemoteHost(call)), call, headers, next);
   }
 }

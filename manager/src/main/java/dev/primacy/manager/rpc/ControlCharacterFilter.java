@@ -42,7 +42,7 @@ final class ControlCharacterFilter implements ServerInterceptor {
     try {
       return hasControl(
               CodedInputStream.newInstance(message.toByteArray()), message.getDescriptorForType())
-          ? (Message) replaced(message)
+          ? (Message) replaceControlCharacters(message)
           : message;
     } catch (IOException e) {
       throw new IllegalStateException("protobuf cannot read what it has written", e);
@@ -83,13 +83,16 @@ final class ControlCharacterFilter implements ServerInterceptor {
     return false;
   }
 
-  private static Object replaced(Object value) {
+  private static Object replaceControlCharacters(Object value) {
     return switch (value) {
       case String text -> CONTROL.matcher(text).replaceAll(REPLACEMENT);
-      case List<?> list -> list.stream().map(ControlCharacterFilter::replaced).toList();
+      case List<?> list ->
+          list.stream().map(ControlCharacterFilter::replaceControlCharacters).toList();
       case Message message -> {
         Message.Builder cleaned = message.toBuilder();
-        message.getAllFields().forEach((field, sent) -> cleaned.setField(field, replaced(sent)));
+        message
+            .getAllFields()
+            .forEach((field, sent) -> cleaned.setField(field, replaceControlCharacters(sent)));
         yield cleaned.build();
       }
       default -> value;

@@ -55,10 +55,11 @@ final class GuardedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
       @SuppressWarnings("unchecked") // a message of the same type
       public void onMessage(Q message) {
         if (mayContinue()) {
-          Message request = completed((Message) message);
-          obstacle(request)
+          Message request = fillFromCertificate((Message) message);
+          findObstacle(request)
               .ifPresentOrElse(
-                  why -> refuse(CallerCheck.notAllowed(why)), () -> served.onMessage((Q) request));
+                  why -> refuse(CallerCheck.buildNotAllowedRefusal(why)),
+                  () -> served.onMessage((Q) request));
         }
       }
 
@@ -84,36 +85,43 @@ final class GuardedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
 
   private boolean mayContinue() {
     if (revoked.contains(caller.certificate())) {
-      refuse(revoked(caller.certificate()));
+      refuse(buildRevokedRefusal(caller.certificate()));
       return false;
     }
     return !isRefused;
   }
 
   /** Puts what the certificate says in place of what the request says, or leaves open. */
-  private Message completed(Message request) {
+  private Message fillFromCertificate(Message request) {
     CertificateRole role = caller.holder().role();
     Message completed = request;
     if (role == CertificateRole.OPERATOR) {
       completed =
-          with(completed, "requested_by", caller.holder().name() + " at " + CallerCheck.host(this));
-      completed = with(completed, "own_certificate", caller.certificate().toString());
+          setField(
+              completed,
+              "requested_by",
+              caller.holder().name() + " at " + CallerCheck.readRemoteHost(this));
+      completed = setField(completed, "own_certificate", caller.certificate().toString());
     }
     boolean meansOnlyCluster =
         rules.scope() == CallRules.Scope.NAMED_CLUSTER
             && limits.clusters().size() == 1
             && (role == CertificateRole.AGENT || !rules.isAudited())
-            && cluster(request).isEmpty();
-    return meansOnlyCluster ? with(completed, CLUSTER, limits.clusters().getFirst()) : completed;
+            && readClusterName(request).isEmpty();
+    return meansOnlyCluster
+        ? setField(completed, CLUSTER, limits.clusters().getFirst())
+        : completed;
   }
 
-  private Optional<String> obstacle(Message request) {
-    if (rules.scope() != CallRules.Scope.UNCHECKED && !limits.reachesAllClusters()) {
-      String named = cluster(request);
-      if (!(named.isEmpty() ? LimitedAnswers.filtersAnswerTo(request) : limits.reaches(named))) {
+  private Optional<String> findObstacle(Message request) {
+    if (rules.scope() != CallRules.Scope.UNCHECKED && !limits.allowsAllClusters()) {
+      String named = readClusterName(request);
+      if (!(named.isEmpty()
+          ? LimitedAnswers.filtersAnswerTo(request)
+          : limits.allowsCluster(named))) {
         return Optional.of(
             "nothing was done: the certificate of %s reaches only %s; for another one, use sudo or --certificates DIR"
-                .formatted(caller.holder(), limits.clustersInWords()));
+                .formatted(caller.holder(), limits.describeClusters()));
       }
     }
     if (limits.isReadOnly()
@@ -126,11 +134,11 @@ final class GuardedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
     return Optional.empty();
   }
 
-  private static String cluster(Message request) {
-    return RequestAudit.field(request, CLUSTER).orElse("").toString();
+  private static String readClusterName(Message request) {
+    return RequestAudit.readField(request, CLUSTER).orElse("").toString();
   }
 
-  private static Message with(Message request, String name, String value) {
+  private static Message setField(Message request, String name, String value) {
     FieldDescriptor field = request.getDescriptorForType().findFieldByName(name);
     return field == null ? request : request.toBuilder().setField(field, value).build();
   }
@@ -148,7 +156,7 @@ final class GuardedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
     // A single answer may report a change that was made. A refusal would deny that.
     if (getMethodDescriptor().getType().serverSendsOneMessage() ? !isRefused : mayContinue()) {
       new LimitedAnswers(limits)
-          .of((Message) answer)
+          .filter((Message) answer)
           .ifPresent(shown -> super.sendMessage((A) shown));
     }
   }
@@ -158,9 +166,10 @@ final class GuardedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
     if (!isClosed) {
       isClosed = true;
       Optional<Refusal> replaced =
-          status.isOk() || limits.reachesAllClusters()
+          status.isOk() || limits.allowsAllClusters()
               ? Optional.empty()
-              : Refusal.in(status.asRuntimeException(trailers)).map(new LimitedAnswers(limits)::of);
+              : Refusal.fromFailure(status.asRuntimeException(trailers))
+                  .map(new LimitedAnswers(limits)::filter);
       replaced.ifPresentOrElse(
           refusal -> close(delegate(), refusal), () -> super.close(status, trailers));
     }
@@ -176,7 +185,8 @@ final class GuardedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
 
   static void refuse(ServerCall<?, ?> call, Refusal refusal, Consumer<String> warnings) {
     warnings.accept(
-        "refused a call from %s: %s".formatted(CallerCheck.host(call), refusal.message()));
+        "refused a call from %s: %s"
+            .formatted(CallerCheck.readRemoteHost(call), refusal.message()));
     close(call, refusal);
   }
 
@@ -186,7 +196,7 @@ final class GuardedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
     call.close(end.getStatus(), trailers == null ? new Metadata() : trailers);
   }
 
-  static Refusal revoked(CertificateId certificate) {
-    return Refusal.of(Refusal.Reason.REVOKED, RevokedCertificates.refusal(certificate));
+  static Refusal buildRevokedRefusal(CertificateId certificate) {
+    return Refusal.of(Refusal.Reason.REVOKED, RevokedCertificates.describeRefusal(certificate));
   }
 }

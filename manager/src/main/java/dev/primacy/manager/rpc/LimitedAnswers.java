@@ -29,86 +29,91 @@ public record LimitedAnswers(CertificateLimits limits) {
   }
 
   /** Returns nothing if the whole message is about another cluster. */
-  Optional<Message> of(Message answer) {
+  Optional<Message> filter(Message answer) {
     if (limits.equals(CertificateLimits.NONE)) {
       return Optional.of(answer);
     }
     return switch (answer) {
-      case StatusResponse status -> Optional.of(of(status));
-      case HistoryResponse history -> Optional.of(of(history));
+      case StatusResponse status -> Optional.of(filter(status));
+      case HistoryResponse history -> Optional.of(filter(history));
       case GetTopologyResponse all ->
           Optional.of(
               all.toBuilder()
                   .clearClusters()
-                  .addAllClusters(reached(all.getClustersList(), each -> each.getCluster()))
+                  .addAllClusters(
+                      filterByAllowedCluster(all.getClustersList(), each -> each.getCluster()))
                   .build());
       case WatchTopologyResponse event
-          when event.hasTopology() && !limits.reaches(event.getTopology().getCluster()) ->
+          when event.hasTopology() && !limits.allowsCluster(event.getTopology().getCluster()) ->
           Optional.empty();
       case GetConfigurationResponse configuration when limits.isReadOnly() ->
-          Optional.of(withoutSecrets(configuration));
+          Optional.of(redactSecrets(configuration));
       default -> Optional.of(answer);
     };
   }
 
-  public StatusResponse of(StatusResponse status) {
+  public StatusResponse filter(StatusResponse status) {
     return status.toBuilder()
         .clearClusters()
-        .addAllClusters(reached(status.getClustersList(), each -> each.getName()))
+        .addAllClusters(filterByAllowedCluster(status.getClustersList(), each -> each.getName()))
         .clearSummaries()
-        .addAllSummaries(reached(status.getSummariesList(), each -> each.getName()))
+        .addAllSummaries(filterByAllowedCluster(status.getSummariesList(), each -> each.getName()))
         .clearDiagnostics()
         .addAllDiagnostics(
             status.getDiagnosticsList().stream()
-                .filter(each -> each.getCluster().isEmpty() || limits.reaches(each.getCluster()))
+                .filter(
+                    each -> each.getCluster().isEmpty() || limits.allowsCluster(each.getCluster()))
                 .toList())
         .clearLost()
-        .addAllLost(reached(status.getLostList(), each -> each.getName()))
+        .addAllLost(filterByAllowedCluster(status.getLostList(), each -> each.getName()))
         .clearCertificates()
         .addAllCertificates(
             status.getCertificatesList().stream()
                 .filter(each ->
-                    CertificateDiagnostics.findCluster(each).map(limits::reaches).orElse(true))
+                    CertificateDiagnostics.findCluster(each)
+                        .map(limits::allowsCluster)
+                        .orElse(true))
                 .toList())
         .build();
   }
 
   /** The requests about the managers and about certificates belong to no cluster. */
-  private HistoryResponse of(HistoryResponse history) {
+  private HistoryResponse filter(HistoryResponse history) {
     return history.toBuilder()
         .clearRequests()
-        .addAllRequests(reached(history.getRequestsList(), each -> each.getCluster()))
+        .addAllRequests(
+            filterByAllowedCluster(history.getRequestsList(), each -> each.getCluster()))
         .build();
   }
 
   /** The refusal of an unknown cluster lists the known ones. */
-  Refusal of(Refusal refusal) {
+  Refusal filter(Refusal refusal) {
     String cluster = refusal.details().get("cluster");
     if (refusal.reason() != Refusal.Reason.UNKNOWN_CLUSTER || cluster == null) {
       return refusal;
     }
-    return limits.reaches(cluster)
+    return limits.allowsCluster(cluster)
         ? Refusal.of(
                 refusal.reason(),
                 "no cluster is named '%1$s'; to create it: primacy cluster create %1$s"
                     .formatted(cluster))
-            .with("cluster", cluster)
+            .withDetail("cluster", cluster)
         : Refusal.of(refusal.reason(), "the list of clusters has changed; subscribe again");
   }
 
-  private static GetConfigurationResponse withoutSecrets(GetConfigurationResponse configuration) {
+  private static GetConfigurationResponse redactSecrets(GetConfigurationResponse configuration) {
     GetConfigurationResponse.Builder shown = configuration.toBuilder();
     for (ConfigurationSetting.Builder setting : shown.getSettingsBuilderList()) {
       List<String> values =
           setting.getValuesList().stream()
-              .map(value -> ConfigurationDiff.withoutSecret(setting.getKey(), value))
+              .map(value -> ConfigurationDiff.redactSecret(setting.getKey(), value))
               .toList();
       setting.clearValues().addAllValues(values);
     }
     return shown.build();
   }
 
-  private <T> List<T> reached(List<T> all, Function<T, String> cluster) {
-    return all.stream().filter(each -> limits.reaches(cluster.apply(each))).toList();
+  private <T> List<T> filterByAllowedCluster(List<T> all, Function<T, String> cluster) {
+    return all.stream().filter(each -> limits.allowsCluster(cluster.apply(each))).toList();
   }
 }

@@ -20,7 +20,7 @@ public final class PortOpener {
   /**
    * @param key the setting in the manager's entry of {@code manager.peers} that holds the address
    */
-  public static <T> T on(Address address, String key, Start<T> start) throws IOException {
+  public static <T> T open(Address address, String key, Start<T> start) throws IOException {
     try {
       return start.start();
     } catch (IOException e) {

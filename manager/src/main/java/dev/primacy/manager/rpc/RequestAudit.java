@@ -51,7 +51,7 @@ final class RequestAudit implements ServerInterceptor {
     return new SimpleForwardingServerCallListener<>(next.startCall(audited, headers)) {
       @Override
       public void onMessage(Q message) {
-        audited.received((Message) message);
+        audited.onRequest((Message) message);
         super.onMessage(message);
       }
 
@@ -61,7 +61,7 @@ final class RequestAudit implements ServerInterceptor {
         try {
           super.onHalfClose();
         } finally {
-          audited.ended();
+          audited.logEnd();
         }
       }
     };
@@ -82,34 +82,34 @@ final class RequestAudit implements ServerInterceptor {
     /** Without TLS, only the request itself can say who has sent it. */
     private String describeCaller(String claimed) {
       String name =
-          CallerCheck.caller()
+          CallerCheck.currentCaller()
               .map(Object::toString)
               .orElse(claimed.isEmpty() ? "an operator" : claimed);
       String serial =
-          CallerCheck.identity()
+          CallerCheck.currentIdentity()
               .map(known -> ", serial " + known.certificate().serial())
               .orElse("");
-      return brief(name + " at " + CallerCheck.host(delegate()) + serial);
+      return truncate(name + " at " + CallerCheck.readRemoteHost(delegate()) + serial);
     }
 
-    void received(Message request) {
-      record.setBy(describeCaller(field(request, "requested_by").orElse("").toString()));
+    void onRequest(Message request) {
+      record.setBy(describeCaller(readField(request, "requested_by").orElse("").toString()));
       isForHistory = !isDryRun(request);
-      record.setCluster(brief(field(request, "cluster").orElse("").toString()));
-      record.setRequest(brief(RequestText.formatRequest(request)));
-      log().log("{} requests: {}", record.getBy(), record.getRequest());
+      record.setCluster(truncate(readField(request, "cluster").orElse("").toString()));
+      record.setRequest(truncate(RequestText.formatRequest(request)));
+      newLogEvent().log("{} requests: {}", record.getBy(), record.getRequest());
     }
 
     @Override
     public void sendMessage(A answer) {
-      record.setAnswer(brief(RequestText.formatAnswer((Message) answer)));
+      record.setAnswer(truncate(RequestText.formatAnswer((Message) answer)));
       super.sendMessage(answer);
     }
 
     @Override
     public void close(Status status, Metadata trailers) {
       if (!status.isOk()) {
-        Optional<Refusal> found = Refusal.in(status.asRuntimeException(trailers));
+        Optional<Refusal> found = Refusal.fromFailure(status.asRuntimeException(trailers));
         // An early request is repeated each second, and would push all others out of the history.
         isForHistory &=
             found.filter(refusal -> refusal.reason() == Refusal.Reason.TOO_EARLY).isEmpty();
@@ -119,19 +119,19 @@ final class RequestAudit implements ServerInterceptor {
         boolean isUnknown =
             found.filter(refusal -> refusal.reason() == Refusal.Reason.UNKNOWN_CLUSTER).isPresent();
         String why = isUnknown ? "the managers know no such cluster" : status.getDescription();
-        record.setAnswer(brief((isRefused ? "refused: " : UNKNOWN) + why));
+        record.setAnswer(truncate((isRefused ? "refused: " : UNKNOWN) + why));
       }
       super.close(status, trailers);
     }
 
-    private LoggingEventBuilder log() {
+    private LoggingEventBuilder newLogEvent() {
       return LOGGER
           .atLevel(isForHistory ? Level.INFO : Level.DEBUG)
           .addKeyValue("cluster", record.getCluster());
     }
 
-    void ended() {
-      log()
+    void logEnd() {
+      newLogEvent()
           .log(
               "the answer to {} ({}) is: {}",
               record.getBy(),
@@ -144,15 +144,15 @@ final class RequestAudit implements ServerInterceptor {
   }
 
   static boolean isDryRun(Message request) {
-    return field(request, "dry_run").orElse(false).equals(true);
+    return readField(request, "dry_run").orElse(false).equals(true);
   }
 
-  static Optional<Object> field(Message message, String name) {
+  static Optional<Object> readField(Message message, String name) {
     return Optional.ofNullable(message.getDescriptorForType().findFieldByName(name))
         .map(message::getField);
   }
 
-  private static String brief(String text) {
+  private static String truncate(String text) {
     String line = text.replaceAll("\\n *", " ");
     return line.length() <= LONGEST_TEXT ? line : line.substring(0, LONGEST_TEXT) + "...";
   }

@@ -60,9 +60,9 @@ public final class RequestRouter {
   }
 
   /** Returns the service for a gRPC server. Each of its rpcs must have a handler. */
-  public BindableService service(ServiceDescriptor service) {
+  public BindableService bindService(ServiceDescriptor service) {
     ServerServiceDefinition.Builder bound = ServerServiceDefinition.builder(service);
-    service.getMethods().forEach(method -> bound.addMethod(bind(route(method))));
+    service.getMethods().forEach(method -> bound.addMethod(bind(findRoute(method))));
     return bound::build;
   }
 
@@ -74,7 +74,7 @@ public final class RequestRouter {
             (request, answer) -> answer(answer, () -> call(route.method(), request))));
   }
 
-  private Route<?, ?> route(MethodDescriptor<?, ?> method) {
+  private Route<?, ?> findRoute(MethodDescriptor<?, ?> method) {
     return Objects.requireNonNull(
         routes.get(method.getFullMethodName()),
         () -> method.getFullMethodName() + " has no handler");
@@ -83,8 +83,9 @@ public final class RequestRouter {
   /** Returns the response to a request, from this manager or from the leader. */
   public <Q extends Message, A extends Message> A call(MethodDescriptor<Q, A> method, Q request) {
     @SuppressWarnings("unchecked") // add() has stored it under this method's name
-    Route<Q, A> route = (Route<Q, A>) route(method);
-    Optional<ManagerId> leader = CallRules.of(method).onLeader() ? otherLeader() : Optional.empty();
+    Route<Q, A> route = (Route<Q, A>) findRoute(method);
+    Optional<ManagerId> leader =
+        CallRules.of(method).onLeader() ? findOtherLeader() : Optional.empty();
     return leader.isPresent() ? forward(leader.get(), method, request) : handle(route, request);
   }
 
@@ -94,11 +95,11 @@ public final class RequestRouter {
    *
    * @param tls this manager's certificate, with those that it refuses
    */
-  public ForwardResponse forwarded(ForwardRequest request, Optional<TlsFiles> tls) {
+  public ForwardResponse handleForwarded(ForwardRequest request, Optional<TlsFiles> tls) {
     if (tls.isPresent() && !request.getCaller().isEmpty()) {
       CertificateId caller = CertificateId.parse(request.getCaller());
       if (tls.get().revoked().contains(caller)) {
-        throw GuardedCall.revoked(caller).toException();
+        throw GuardedCall.buildRevokedRefusal(caller).toException();
       }
     }
     Route<?, ?> route = routes.get(request.getMethod());
@@ -121,7 +122,7 @@ public final class RequestRouter {
 
   private <Q extends Message, A extends Message> A handle(Route<Q, A> route, Q request) {
     if (CallRules.of(route.method()).onLeader() && group.get().role() != LogStatus.Role.LEADER) {
-      throw ReplicatedClusters.notLeading(otherLeader());
+      throw ReplicatedClusters.buildNotLeaderRefusal(findOtherLeader());
     }
     for (int tries = 1; ; tries++) {
       try {
@@ -144,17 +145,21 @@ public final class RequestRouter {
             .setMethod(method.getFullMethodName())
             .setRequest(request.toByteString())
             .setCaller(
-                CallerCheck.identity().map(known -> known.certificate().toString()).orElse(""))
+                CallerCheck.currentIdentity()
+                    .map(known -> known.certificate().toString())
+                    .orElse(""))
             .build();
     try {
       return method.parseResponse(peers.forward(leader, wrapped).getResponse().newInput());
     } catch (StatusRuntimeException e) {
-      throw Refusal.in(e).orElseGet(() -> unanswered(leader, request, e)).toException();
+      throw Refusal.fromFailure(e)
+          .orElseGet(() -> buildUnansweredRefusal(leader, request, e))
+          .toException();
     }
   }
 
   /** A leader that does not answer may have acted, unless the request cannot have reached it. */
-  private static Refusal unanswered(
+  private static Refusal buildUnansweredRefusal(
       ManagerId leader, Message request, StatusRuntimeException failure) {
     if (Refusal.wasNotDelivered(failure) || RequestAudit.isDryRun(request)) {
       return Refusal.of(
@@ -168,7 +173,7 @@ public final class RequestRouter {
             .formatted(leader, failure.getMessage()));
   }
 
-  private Optional<ManagerId> otherLeader() {
+  private Optional<ManagerId> findOtherLeader() {
     return group.get().leader().filter(leader -> !leader.equals(self));
   }
 

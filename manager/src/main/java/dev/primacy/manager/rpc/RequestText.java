@@ -115,10 +115,10 @@ final class RequestText {
           when restart.getOperation() == 0 && restart.getObstaclesCount() == 0 ->
           "accepted";
       default ->
-          RequestAudit.field(answer, "operation")
+          RequestAudit.readField(answer, "operation")
               .map(number ->
                   number.equals(0L) ? "nothing was begun" : "begun as operation " + number)
-              .or(() -> RequestAudit.field(answer, "summary").map(Object::toString))
+              .or(() -> RequestAudit.readField(answer, "summary").map(Object::toString))
               .orElse("accepted");
     };
   }

@@ -65,7 +65,7 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
   private final int maxSubscribers;
   private final Semaphore permits;
   // Ratis may be slow to tell its status, and the sender must not wait for it.
-  private final BackgroundTask heartbeats = BackgroundTask.named("topology");
+  private final BackgroundTask heartbeats = BackgroundTask.create("topology");
 
   /**
    * @param awaitNetwork waits until the network threads have caught up
@@ -83,24 +83,26 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
     permits = new Semaphore(maxSubscribers);
     sender = new TopologySender(offered::get, awaitNetwork);
     heartbeats.repeat(
-        Duration.ofMillis(HEARTBEAT_MILLIS), Duration.ofMillis(HEARTBEAT_MILLIS), this::beat);
+        Duration.ofMillis(HEARTBEAT_MILLIS),
+        Duration.ofMillis(HEARTBEAT_MILLIS),
+        this::sendHeartbeat);
   }
 
   /** Takes the newest state of a cluster. */
-  public void published(Snapshot snapshot) {
+  public void onSnapshot(Snapshot snapshot) {
     if (snapshot.isOutdated() || snapshot.view().isSuperseded()) {
       withdraw(snapshot.view().state().id());
     } else {
-      publish(TopologyBuilder.of(snapshot.view()));
+      publish(TopologyBuilder.build(snapshot.view()));
     }
   }
 
   /** A change of the lag alone waits for a heartbeat. */
   void publish(ClusterTopology topology) {
     ClusterTopology before = topologies.put(topology.cluster(), topology);
-    if (before == null || !before.equalsButForLag(topology)) {
+    if (before == null || !before.equalsIgnoringLag(topology)) {
       offered.updateAndGet(all -> all.with(List.of(topology)));
-      sender.changed();
+      sender.onTopologyChanged();
     }
   }
 
@@ -111,21 +113,23 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
   public void withdraw(ClusterId cluster) {
     if (topologies.remove(cluster) != null) {
       offered.updateAndGet(all -> all.without(cluster));
-      sender.disconnect(cluster, unknown(cluster.name()));
+      sender.disconnect(cluster, buildUnknownClusterRefusal(cluster.name()));
     }
   }
 
   @Override
   public void get(GetTopologyRequest request, StreamObserver<GetTopologyResponse> answer) {
     if (!request.getCluster().isEmpty() && find(request.getCluster()).isEmpty()) {
-      answer.onError(unknown(request.getCluster()));
+      answer.onError(buildUnknownClusterRefusal(request.getCluster()));
       return;
     }
     GetTopologyResponse.Builder response =
-        GetTopologyResponse.newBuilder().setRevision(revision(log.get())).setManager(self.name());
+        GetTopologyResponse.newBuilder()
+            .setRevision(computeRevision(log.get()))
+            .setManager(self.name());
     topologies.forEach((id, topology) -> {
       if (request.getCluster().isEmpty() || request.getCluster().equals(id.name())) {
-        response.addClusters(TopologyMapper.of(topology));
+        response.addClusters(TopologyMapper.write(topology));
       }
     });
     answer.onNext(response.build());
@@ -135,10 +139,10 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
   @Override
   public void watch(WatchTopologyRequest request, StreamObserver<WatchTopologyResponse> answer) {
     if (!request.getCluster().isEmpty() && find(request.getCluster()).isEmpty()) {
-      answer.onError(unknown(request.getCluster()));
+      answer.onError(buildUnknownClusterRefusal(request.getCluster()));
       return;
     }
-    TopologySubscriber feed = feed(request);
+    TopologySubscriber feed = createSubscriber(request);
     if (feed.ahead().size() > MAX_CLUSTERS_AHEAD) {
       answer.onError(
           Status.UNAVAILABLE
@@ -161,12 +165,13 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
     sender.add(
         (ServerCallStreamObserver<WatchTopologyResponse>) answer,
         feed,
-        heartbeat(status),
+        buildHeartbeat(status),
         permits::release);
     // The cluster may have been withdrawn since the check above.
     feed.only()
         .filter(cluster -> !topologies.containsKey(cluster))
-        .ifPresent(cluster -> sender.disconnect(cluster, unknown(cluster.name())));
+        .ifPresent(
+            cluster -> sender.disconnect(cluster, buildUnknownClusterRefusal(cluster.name())));
   }
 
   /**
@@ -174,13 +179,13 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
    * of a cluster are higher than all indices of the new log. A subscriber remembers them after that
    * cluster is deleted, and would take this manager for outdated if the number fell.
    */
-  private long revision(LogStatus status) {
+  private long computeRevision(LogStatus status) {
     return topologies.values().stream()
         .mapToLong(ClusterTopology::revision)
         .reduce(Math.max(status.applied(), highestDeletedRevision.getAsLong()), Math::max);
   }
 
-  public int subscribers() {
+  public int countSubscribers() {
     return maxSubscribers - permits.availablePermits();
   }
 
@@ -190,16 +195,17 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
     sender.close();
   }
 
-  private void beat() {
-    TopologyHeartbeat heartbeat = heartbeat(log.get());
+  private void sendHeartbeat() {
+    TopologyHeartbeat heartbeat = buildHeartbeat(log.get());
     offered.updateAndGet(all -> all.with(topologies.values()));
-    sender.beat(heartbeat);
+    sender.sendHeartbeat(heartbeat);
   }
 
-  private TopologyHeartbeat heartbeat(LogStatus status) {
+  private TopologyHeartbeat buildHeartbeat(LogStatus status) {
     return TopologyHeartbeat.newBuilder()
-        .addAllManagers(status.hasCommittedMembers() ? OtherManagers.addresses(status) : List.of())
-        .setRevision(revision(status))
+        .addAllManagers(
+            status.hasCommittedMembers() ? OtherManagers.listAddresses(status) : List.of())
+        .setRevision(computeRevision(status))
         .setManager(self.name())
         .setHasLeader(status.leader().isPresent())
         .build();
@@ -211,11 +217,11 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
         : Optional.empty();
   }
 
-  private RuntimeException unknown(String cluster) {
-    return UnknownClusterRefusal.named(cluster, topologies.keySet()).toException();
+  private RuntimeException buildUnknownClusterRefusal(String cluster) {
+    return UnknownClusterRefusal.build(cluster, topologies.keySet()).toException();
   }
 
-  private TopologySubscriber feed(WatchTopologyRequest request) {
+  private TopologySubscriber createSubscriber(WatchTopologyRequest request) {
     SortedMap<ClusterId, ClusterTopology.Point> seen = new TreeMap<>();
     int unknown = 0;
     for (TopologyPoint point : request.getSeenList()) {
@@ -225,7 +231,7 @@ public final class TopologyPublisher extends TopologyServiceGrpc.TopologyService
         continue;
       }
       // Otherwise the answer would tell which clusters other owners have.
-      if (!CallerCheck.limits().reaches(name)) {
+      if (!CallerCheck.currentLimits().allowsCluster(name)) {
         continue;
       }
       // A request may name thousands of clusters that do not exist.

@@ -78,19 +78,19 @@ final class TopologySender implements AutoCloseable {
     Subscriber subscriber = new Subscriber(call, position, onLeaving);
     call.setOnReadyThreshold(MAX_UNSENT_BYTES);
     call.setOnReadyHandler(subscriber::enqueue);
-    call.setOnCancelHandler(subscriber::leave);
+    call.setOnCancelHandler(subscriber::unsubscribe);
     subscribers.add(subscriber);
-    subscriber.beat(heartbeat);
+    subscriber.queueHeartbeat(heartbeat);
   }
 
   /** Notes that a topology has changed. */
-  void changed() {
+  void onTopologyChanged() {
     executeOnce(isChangeQueued, () -> subscribers.forEach(Subscriber::enqueue));
   }
 
   /** Sends each subscriber all changes, and then this heartbeat. */
-  void beat(TopologyHeartbeat heartbeat) {
-    subscribers.forEach(subscriber -> subscriber.beat(heartbeat));
+  void sendHeartbeat(TopologyHeartbeat heartbeat) {
+    subscribers.forEach(subscriber -> subscriber.queueHeartbeat(heartbeat));
   }
 
   /** Disconnects the subscribers that want this cluster. */
@@ -98,7 +98,7 @@ final class TopologySender implements AutoCloseable {
     List<Subscriber> present = List.copyOf(subscribers);
     thread.execute(() ->
         present.stream()
-            .filter(subscriber -> subscriber.position.wants(cluster))
+            .filter(subscriber -> subscriber.position.isSubscribedTo(cluster))
             .forEach(subscriber -> subscriber.disconnect(why)));
   }
 
@@ -143,7 +143,7 @@ final class TopologySender implements AutoCloseable {
       this.onLeaving = onLeaving;
     }
 
-    void beat(TopologyHeartbeat heartbeat) {
+    void queueHeartbeat(TopologyHeartbeat heartbeat) {
       unsentHeartbeat.set(heartbeat);
       enqueue();
     }
@@ -174,11 +174,11 @@ final class TopologySender implements AutoCloseable {
       // A heartbeat says that all earlier changes were sent. So it is read first, and sent last.
       TopologyHeartbeat heartbeat = unsentHeartbeat.get();
       PublishedTopologies newest = topologies.get();
-      UpdatePart part = position.next(newest);
+      UpdatePart part = position.takeNextUpdatePart(newest);
       position = part.after();
       for (ClusterTopology topology : part.topologies()) {
         sentRevision = Math.max(sentRevision, topology.revision());
-        send(WatchTopologyResponse.newBuilder().setTopology(TopologyMapper.of(topology)));
+        send(WatchTopologyResponse.newBuilder().setTopology(TopologyMapper.write(topology)));
       }
       if (!position.isUpToDate(newest)) {
         enqueue();
@@ -198,7 +198,7 @@ final class TopologySender implements AutoCloseable {
     }
 
     void disconnect(RuntimeException why) {
-      leave();
+      unsubscribe();
       try {
         call.onError(why);
       } catch (IllegalStateException _) {
@@ -207,7 +207,7 @@ final class TopologySender implements AutoCloseable {
       countMessage();
     }
 
-    void leave() {
+    void unsubscribe() {
       if (subscribers.remove(this)) {
         onLeaving.run();
       }

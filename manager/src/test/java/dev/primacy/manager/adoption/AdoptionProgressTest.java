@@ -72,7 +72,7 @@ final class AdoptionProgressTest {
     cluster.sees("b", new ObservedServer.Unusable("pg_control is cut short"));
     AdoptionPlans plans =
         new AdoptionPlans(new AdoptionPreflight(cluster.view(), List.of(node("b"))));
-    assertThat(plans.with(Map.of()).getLast().getChanges(0))
+    assertThat(plans.combineWith(Map.of()).getLast().getChanges(0))
         .contains("only after you", "cut short");
   }
 
@@ -81,7 +81,7 @@ final class AdoptionProgressTest {
     obey();
     cluster.apply(
         new AdoptionPreflight(cluster.view(), List.of(discarded))
-            .command("an operator")
+            .buildCommand("an operator")
             .orElseThrow());
   }
 
@@ -93,7 +93,7 @@ final class AdoptionProgressTest {
 
   private void obey() {
     for (NodeId id : cluster.state().nodes().ids()) {
-      Goal goal = NodeGoals.of(cluster.view(), id).orElseThrow();
+      Goal goal = NodeGoals.computeGoal(cluster.view(), id).orElseThrow();
       cluster.promised(id.name()).memory(id.name(), m -> m.goal(goal));
       if (goal instanceof Goal.Adopt adopt) {
         cluster
@@ -104,6 +104,6 @@ final class AdoptionProgressTest {
   }
 
   private AdoptionStatus status() {
-    return new AdoptionProgress(cluster.view()).status().orElseThrow();
+    return new AdoptionProgress(cluster.view()).buildStatus().orElseThrow();
   }
 }

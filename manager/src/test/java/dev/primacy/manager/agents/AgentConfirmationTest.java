@@ -68,7 +68,7 @@ final class AgentConfirmationTest {
   }
 
   private Optional<ReportsReceived> confirmation(ClusterId of) {
-    return streams.confirmation(
+    return streams.buildConfirmation(
         new AgentStreams.Key(of, new NodeId("a")), cluster.observationsByNode().report("a"), group);
   }
 

@@ -109,7 +109,7 @@ final class AgentStreamsTest {
             .until(
                 () -> {
                   agent.report(ENROLLED, FactsBuilder.facts().build());
-                  return streams.certificates(state.id());
+                  return streams.listCertificates(state.id());
                 },
                 all -> !all.isEmpty());
     assertThat(known).extracting(CertificateStatus::getHolder).containsExactly("agent orders/b");
@@ -134,7 +134,7 @@ final class AgentStreamsTest {
     for (int i = 0; i < reports.size(); i++) {
       assertThat(next()).isInstanceOf(ControllerInput.Reported.class);
     }
-    Page page = Page.read(metrics.page());
+    Page page = Page.read(metrics.renderPage());
     assertThat(page.only("primacy_primary_report_interval_seconds_count")).isEqualTo(2);
     assertThat(page.only("primacy_primary_report_interval_seconds_sum"))
         .isStrictlyBetween(0.0, 20.0);
@@ -148,7 +148,7 @@ final class AgentStreamsTest {
     ca.issue(manager, 1);
     ca.issue(a, 1);
     ChannelCredentials credentials =
-        ConnectionSecurity.toManager(Optional.of(TlsFiles.open(files, a, _ -> {})));
+        ConnectionSecurity.createChannelCredentials(Optional.of(TlsFiles.open(files, a, _ -> {})));
     try (LoopbackServer secure =
         new LoopbackServer(List.of(streams), Optional.of(TlsFiles.open(files, manager, _ -> {})))) {
       CallingAgent other = new CallingAgent(secure.port(), credentials, state.id(), "b", 1);
@@ -165,7 +165,8 @@ final class AgentStreamsTest {
   void anAgentIsAskedWhatGoesOnInItsServer() throws InterruptedException {
     agent("b", 1).report(ENROLLED, FactsBuilder.facts().build());
     assertThat(next()).isInstanceOf(ControllerInput.Connection.class);
-    assertThat(streams.inspections().of(state.id(), List.of(new NodeId("a"), new NodeId("b"))))
+    assertThat(
+            streams.inspections().queryNodes(state.id(), List.of(new NodeId("a"), new NodeId("b"))))
         .as("the agent of a has no stream here")
         .containsExactly(Optional.empty(), Optional.of(ServerActivity.getDefaultInstance()));
   }
@@ -203,7 +204,7 @@ final class AgentStreamsTest {
     assertThat(next())
         .as("a control loop that has just started may have missed it")
         .isEqualTo(new ControllerInput.Connection(new NodeId("b"), true, true));
-    assertThat(Diagnostics.describe(streams.refused(state).getFirst()))
+    assertThat(Diagnostics.describe(streams.listRefusedAgents(state).getFirst()))
         .contains("host1:5432", "host2:5432", "127.0.0.1");
   }
 
@@ -212,7 +213,7 @@ final class AgentStreamsTest {
   void aReplacedHostIsStoppedAndDisturbsNobody(boolean successorRuns) throws InterruptedException {
     var successor =
         new ReplicatedCommand.Register(
-            new NodeId("b"), NodeSettings.at("host2:5432"), false, false, 50);
+            new NodeId("b"), NodeSettings.forAddress("host2:5432"), false, false, 50);
     all = FakeLog.only(state.apply(successor, state.revision(), 51, 0));
     if (successorRuns) {
       agent("b", 2)
@@ -226,7 +227,7 @@ final class AgentStreamsTest {
 
     assertThat(old.refusal().message()).contains("was replaced", "host1:5432", "host2:5432");
     assertThat(old.orders()).extracting(Order::goal).containsExactly(new Goal.Stopped());
-    assertThat(Diagnostics.describe(streams.refused(state).getFirst()))
+    assertThat(Diagnostics.describe(streams.listRefusedAgents(state).getFirst()))
         .isEqualTo(old.refusal().message());
     assertThat(inbox).isEmpty();
   }
@@ -272,13 +273,13 @@ final class AgentStreamsTest {
     agent.report(obeying, FactsBuilder.facts().build());
 
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SOON);
-    while (streams.lost().isEmpty() && deadline - System.nanoTime() > 0) {
+    while (streams.listLostClusters().isEmpty() && deadline - System.nanoTime() > 0) {
       Thread.onSpinWait();
     }
 
-    assertThat(streams.lost().get(lost)).containsExactly(new NodeId("b"));
-    assertThat(streams.heard(lost)).containsOnlyKeys(new NodeId("b"));
-    assertThat(streams.records(lost, List.of(new NodeId("b"))))
+    assertThat(streams.listLostClusters().get(lost)).containsExactly(new NodeId("b"));
+    assertThat(streams.collectLastReports(lost)).containsOnlyKeys(new NodeId("b"));
+    assertThat(streams.fetchRecordCopies(lost, List.of(new NodeId("b"))))
         .containsExactly(Optional.of(CallingAgent.RECORD));
     assertThat(inbox).isEmpty();
   }
@@ -307,18 +308,18 @@ final class AgentStreamsTest {
     agent.report(old, FactsBuilder.facts().build());
     assertThat(next()).isInstanceOf(ControllerInput.Connection.class);
     assertThat(next()).isInstanceOf(ControllerInput.Reported.class);
-    assertThat(streams.connected(state.id())).containsExactly(new NodeId("b"));
+    assertThat(streams.listConnectedNodes(state.id())).containsExactly(new NodeId("b"));
 
     all = FakeLog.afterDeleting(state, isCreatedAgain);
-    assertThat(streams.records(state.id(), List.of(new NodeId("b"))))
+    assertThat(streams.fetchRecordCopies(state.id(), List.of(new NodeId("b"))))
         .containsExactly(Optional.empty());
     agent.report(old, FactsBuilder.facts().build());
 
     assertThat(agent.refusal().message()).contains("was deleted", "data are untouched");
     assertThat(inbox)
         .containsExactly(new ControllerInput.Connection(new NodeId("b"), false, false));
-    assertThat(streams.connected(state.id())).isEmpty();
-    assertThat(streams.lost()).isEmpty();
+    assertThat(streams.listConnectedNodes(state.id())).isEmpty();
+    assertThat(streams.listLostClusters()).isEmpty();
   }
 
   private CallingAgent agent(String node, long instance) {

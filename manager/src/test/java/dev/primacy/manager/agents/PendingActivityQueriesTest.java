@@ -26,7 +26,7 @@ final class PendingActivityQueriesTest {
     ActivityFound.Builder answer =
         ActivityFound.newBuilder().setQuestion(question.getInspect().getQuestion());
     found.ifPresent(answer::setFound);
-    inspections.answered(new AgentStreams.Key(ORDERS, by), answer.build());
+    inspections.onAnswer(new AgentStreams.Key(ORDERS, by), answer.build());
   }
 
   @Test
@@ -37,7 +37,7 @@ final class PendingActivityQueriesTest {
                 node.node(),
                 question,
                 Optional.of(node.node().equals(A) ? BACKUP : ServerActivity.getDefaultInstance())));
-    assertThat(inspections.of(ORDERS, List.of(A, B)))
+    assertThat(inspections.queryNodes(ORDERS, List.of(A, B)))
         .containsExactly(Optional.of(BACKUP), Optional.of(ServerActivity.getDefaultInstance()));
   }
 
@@ -48,7 +48,7 @@ final class PendingActivityQueriesTest {
           answer(B, question, Optional.of(ServerActivity.getDefaultInstance()));
           answer(A, question, Optional.of(BACKUP));
         });
-    assertThat(inspections.of(ORDERS, List.of(A))).containsExactly(Optional.of(BACKUP));
+    assertThat(inspections.queryNodes(ORDERS, List.of(A))).containsExactly(Optional.of(BACKUP));
   }
 
   @Test
@@ -57,13 +57,13 @@ final class PendingActivityQueriesTest {
         new PendingActivityQueries(
             (node, question) -> answer(node.node(), question, Optional.empty()));
     long began = System.nanoTime();
-    assertThat(inspections.of(ORDERS, List.of(A))).containsExactly(Optional.empty());
+    assertThat(inspections.queryNodes(ORDERS, List.of(A))).containsExactly(Optional.empty());
     assertThat(Duration.ofNanos(System.nanoTime() - began)).isLessThan(QuestionsToAgents.TIMEOUT);
   }
 
   @Test
   void aSilentNodeTimesOut() {
-    assertThat(inspections.of(ORDERS, List.of(A, B)))
+    assertThat(inspections.queryNodes(ORDERS, List.of(A, B)))
         .containsExactly(Optional.empty(), Optional.empty());
   }
 }

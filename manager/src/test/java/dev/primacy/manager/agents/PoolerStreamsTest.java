@@ -9,7 +9,7 @@ import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.id.ClusterId;
-import dev.primacy.core.view.PoolerPause;
+import dev.primacy.core.view.PoolerHold;
 import dev.primacy.manager.control.ControlLoop;
 import dev.primacy.manager.rpc.LoopbackServer;
 import io.grpc.Grpc;
@@ -49,9 +49,9 @@ final class PoolerStreamsTest {
       adapter.halfClose();
       assertThat(adapter.read(1, TimeUnit.MINUTES)).as("the end of the stream").isNull();
 
-      streams.published(snapshot);
+      streams.onSnapshot(snapshot);
       channel.shutdownNow();
     }
-    assertThat(inputs).containsExactly(new ControllerInput.PoolersChanged(new PoolerPause(0, 0)));
+    assertThat(inputs).containsExactly(new ControllerInput.PoolersChanged(new PoolerHold(0, 0)));
   }
 }

@@ -29,22 +29,22 @@ final class OtherManagersTest {
   @Test
   void theGroupSaysWhoItsMembersAreAndWhere() {
     OtherManagers members =
-        OtherManagers.members(
+        OtherManagers.fromGroupMembers(
             group(member(M1, "new1:1"), member(M2, "new2:1"), member(M4, "new4:1")),
             M1,
             configured);
     assertThat(members.addresses()).containsOnlyKeys(M2, M4);
-    assertThat(members.find(M2)).contains(new Address("new2", 1));
-    assertThat(members.find(M4)).contains(new Address("new4", 1));
+    assertThat(members.findAddress(M2)).contains(new Address("new2", 1));
+    assertThat(members.findAddress(M4)).contains(new Address("new4", 1));
   }
 
   /** An older build did not write the address into the group's configuration. */
   @Test
   void aMemberWithoutAnAddressIsLookedUpInTheConfiguration() {
     LogStatus group = group(member(M2, ""), member(M4, "new4:1"));
-    assertThat(OtherManagers.members(group, M1, configured).find(M2))
+    assertThat(OtherManagers.fromGroupMembers(group, M1, configured).findAddress(M2))
         .contains(new Address("old2", 1));
-    assertThat(OtherManagers.addresses(group)).as("clients would forget m2").isEmpty();
+    assertThat(OtherManagers.listAddresses(group)).as("clients would forget m2").isEmpty();
   }
 
   @Test
@@ -55,11 +55,11 @@ final class OtherManagersTest {
             .addAddresses(managerAddress("m2", "new2:1"))
             .addAddresses(managerAddress("m4", "new4:1"))
             .build();
-    OtherManagers learned = configured.learning(M1, List.of(answer));
+    OtherManagers learned = configured.withReportedMembers(M1, List.of(answer));
     assertThat(learned.addresses()).containsOnlyKeys(M2, M3, M4);
     assertThat(learned.addresses().get(M2))
         .containsExactly(new Address("old2", 1), new Address("new2", 1));
-    assertThat(learned.answeredAt(M2, new Address("new2", 1)).find(M2))
+    assertThat(learned.withPreferredAddress(M2, new Address("new2", 1)).findAddress(M2))
         .contains(new Address("new2", 1));
   }
 

@@ -42,7 +42,7 @@ final class ControlLoopTest {
   void aFloodOfObservationsDisplacesNoInputThatComesOnlyOnce() throws Exception {
     ClusterBuilder cluster = aCluster().withPrimary("a").withStandby("b");
     ClusterState state = cluster.state();
-    loop.applied(FakeLog.only(state), 1, 1);
+    loop.onApplied(FakeLog.only(state), 1, 1);
     ControllerInput report = new ControllerInput.Reported(cluster.observationsByNode().report("a"));
     ClusterId other = new ClusterId("other");
     for (int i = 0; i < 200_000; i++) {
@@ -69,7 +69,7 @@ final class ControlLoopTest {
     ControlLoop.Effects echo =
         (_, _) -> {
           if (toCome.decrementAndGet() > 0) {
-            busy.join().leads(1);
+            busy.join().onLeadershipGained(1);
           }
         };
     busy.complete(
@@ -81,8 +81,8 @@ final class ControlLoopTest {
             _ -> {},
             _ -> {},
             () -> {}));
-    busy.join().applied(FakeLog.only(state), 1, 1);
-    busy.join().leads(1);
+    busy.join().onApplied(FakeLog.only(state), 1, 1);
+    busy.join().onLeadershipGained(1);
     Thread thread = Thread.ofPlatform().start(busy.join());
     try {
       assertThat(toComeWhenPublished.get(30, TimeUnit.SECONDS)).isPositive();
@@ -96,7 +96,7 @@ final class ControlLoopTest {
   void leavesAHealthyClusterAloneUntilItsPrimaryIsOverdue() throws InterruptedException {
     ClusterBuilder cluster = aCluster().withPrimary("a").withStandby("b");
     ClusterState state = cluster.state();
-    loop.applied(FakeLog.only(state), 1, 1);
+    loop.onApplied(FakeLog.only(state), 1, 1);
     loop.post(state.id(), new ControllerInput.Reported(cluster.observationsByNode().report("a")));
 
     Thread thread = Thread.ofPlatform().start(loop);
@@ -131,9 +131,9 @@ final class ControlLoopTest {
             removed::complete,
             _ -> {},
             () -> {});
-    restarted.applied(FakeLog.only(state), 1, 1);
+    restarted.onApplied(FakeLog.only(state), 1, 1);
     restarted.post(state.id(), new ControllerInput.Reported(report));
-    restarted.applied(FakeLog.afterDeleting(state, isCreatedAgain), 2, 1);
+    restarted.onApplied(FakeLog.afterDeleting(state, isCreatedAgain), 2, 1);
     Thread thread = Thread.ofPlatform().start(restarted);
     try {
       assertThat(removed.get(30, TimeUnit.SECONDS)).isEqualTo(state.id());

@@ -66,18 +66,18 @@ public class FakeLog implements ReplicatedLog<Entry, AllClusters, AllClusters.Ou
   }
 
   @Override
-  public CompletionStage<GroupChangeResult> handOver(ManagerId to) {
+  public CompletionStage<GroupChangeResult> transferLeadership(ManagerId to) {
     handedTo.add(to);
     return CompletableFuture.completedStage(new GroupChangeResult.Failed("only a fake"));
   }
 
   @Override
-  public CompletionStage<GroupChangeResult> add(Member newcomer) {
+  public CompletionStage<GroupChangeResult> addMember(Member newcomer) {
     return CompletableFuture.completedStage(new GroupChangeResult.Failed("only a fake"));
   }
 
   @Override
-  public CompletionStage<GroupChangeResult> remove(ManagerId manager) {
+  public CompletionStage<GroupChangeResult> removeMember(ManagerId manager) {
     return CompletableFuture.completedStage(new GroupChangeResult.Failed("only a fake"));
   }
 

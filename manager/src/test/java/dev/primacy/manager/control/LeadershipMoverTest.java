@@ -18,7 +18,7 @@ import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.HostFences;
-import dev.primacy.core.view.PoolerPause;
+import dev.primacy.core.view.PoolerHold;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
 import java.util.List;
 import java.util.Optional;
@@ -46,30 +46,30 @@ final class LeadershipMoverTest {
   @BeforeEach
   void leads() {
     log.status = status(Role.LEADER, 5, 10, 10);
-    placement.ask();
+    placement.transferLeadershipIfNeeded();
   }
 
   @Test
   void theLeadIsHandedOverOnceAllHasBeenQuiet() {
     millis += QUIET - 1;
-    placement.ask();
+    placement.transferLeadershipIfNeeded();
     assertThat(log.handedTo).isEmpty();
 
     millis++;
-    placement.ask();
+    placement.transferLeadershipIfNeeded();
     assertThat(log.handedTo).containsExactly(new ManagerId("m2"));
   }
 
   @Test
   void anAttemptThatFailsIsNotRepeatedAtOnce() {
     millis += QUIET;
-    placement.ask();
+    placement.transferLeadershipIfNeeded();
     millis += QUIET - 1;
-    placement.ask();
+    placement.transferLeadershipIfNeeded();
     assertThat(log.handedTo).hasSize(1);
 
     millis++;
-    placement.ask();
+    placement.transferLeadershipIfNeeded();
     assertThat(log.handedTo).hasSize(2);
   }
 
@@ -77,7 +77,7 @@ final class LeadershipMoverTest {
   void aManagerThatDoesNotLeadHandsNothingOver() {
     millis += QUIET;
     log.status = status(Role.FOLLOWER, 5, 10, 10);
-    placement.ask();
+    placement.transferLeadershipIfNeeded();
 
     assertThat(log.handedTo).isEmpty();
   }
@@ -86,7 +86,7 @@ final class LeadershipMoverTest {
   void aNewTermIsAsGoodAsANewLeader() {
     millis += QUIET;
     log.status = status(Role.LEADER, 7, 10, 10);
-    placement.ask();
+    placement.transferLeadershipIfNeeded();
 
     assertThat(log.handedTo).isEmpty();
   }
@@ -95,7 +95,7 @@ final class LeadershipMoverTest {
   void notToAManagerThatIsSilent() {
     millis += QUIET;
     log.status = status(Role.LEADER, 5, 60_000, 10);
-    placement.ask();
+    placement.transferLeadershipIfNeeded();
 
     assertThat(log.handedTo).containsExactly(new ManagerId("m3"));
   }
@@ -131,10 +131,10 @@ final class LeadershipMoverTest {
   }
 
   private SortedMap<ClusterId, Snapshot> snapshots() {
-    ClusterState state = ClusterState.created(ORDERS, Policy.QUORUM, 1);
+    ClusterState state = ClusterState.create(ORDERS, Policy.QUORUM, 1);
     for (ReplicatedCommand command :
         List.of(
-            new ReplicatedCommand.Register(PG1, NodeSettings.at("10.0.0.1:5432")),
+            new ReplicatedCommand.Register(PG1, NodeSettings.forAddress("10.0.0.1:5432")),
             new ReplicatedCommand.Bootstrap(PG1),
             new ReplicatedCommand.Bootstrapped(1))) {
       state = state.apply(command, state.revision(), state.revision() + 1, 0);
@@ -159,7 +159,7 @@ final class LeadershipMoverTest {
             new TreeMap<>(),
             new TreeMap<>(),
             List.of(),
-            PoolerPause.NO_POOLERS,
+            PoolerHold.NO_POOLERS,
             Safeguards.ALL);
     SortedMap<ClusterId, Snapshot> snapshots = new TreeMap<>();
     snapshots.put(ORDERS, new Snapshot(view, Optional.empty()));

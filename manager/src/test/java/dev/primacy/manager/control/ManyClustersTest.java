@@ -191,8 +191,8 @@ final class ManyClustersTest {
       Entry create = new Entry(new Entry.Change.CreateCluster(id, orders.state().policy()), 0);
       all = all.apply(create, 1).states();
     }
-    loop.applied(all, 1, 1);
-    loop.leads(1);
+    loop.onApplied(all, 1, 1);
+    loop.onLeadershipGained(1);
     return added;
   }
 

@@ -26,7 +26,7 @@ final class SupervisedControllerTest {
 
   @BeforeEach
   void lead() {
-    controller.take(new ControllerInput.LeadershipGained(7), now);
+    controller.acceptInput(new ControllerInput.LeadershipGained(7), now);
     var _ = reportAll();
   }
 
@@ -36,7 +36,7 @@ final class SupervisedControllerTest {
     fail();
     assertThat(reportAll()).isEmpty();
 
-    now = now.plus(SupervisedController.PAUSE);
+    now = now.plus(SupervisedController.BACKOFF);
 
     assertThat(reportAll())
         .anyMatch(output ->
@@ -65,7 +65,7 @@ final class SupervisedControllerTest {
   }
 
   private void fail() {
-    controller.guard(
+    controller.runGuarded(
         () -> {
           throw new IllegalStateException("a\nbug");
         },
@@ -78,10 +78,11 @@ final class SupervisedControllerTest {
 
   private List<ControllerOutput> reportAll() {
     for (String node : List.of("a", "b", "c")) {
-      controller.take(new ControllerInput.Reported(cluster.observationsByNode().report(node)), now);
+      controller.acceptInput(
+          new ControllerInput.Reported(cluster.observationsByNode().report(node)), now);
     }
     List<ControllerOutput> outputs = new ArrayList<>();
-    controller.act(outputs::add, now);
+    controller.emitOutputs(outputs::add, now);
     return outputs;
   }
 }

@@ -172,7 +172,9 @@ final class DiagnosticsTest {
     StatusResponse all = Diagnostics.addTo(status.build(), 0);
     assertThat(all.getDiagnosticsList()).anyMatch(RECORD_LOST::matches);
     assertThat(
-            new LimitedAnswers(new CertificateLimits(List.of("orders"), false)).of(all).toString())
+            new LimitedAnswers(new CertificateLimits(List.of("orders"), false))
+                .filter(all)
+                .toString())
         .doesNotContain("wages");
   }
 

@@ -49,7 +49,7 @@ final class FenceTestsTest {
                 .toList());
     try (PeerManagers peers = new PeerManagers(settings)) {
       return new FenceTests(settings, peers)
-          .onAllManagers(cluster, limits).values().stream()
+          .runOnAllManagers(cluster, limits).values().stream()
               .flatMap(List::stream)
               .map(FenceTest::getCluster)
               .toList();

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 final class ManagersBesideHostTest {
 
-  private static final NodeSettings ON_HOST_1 = NodeSettings.at("pg1:5432");
+  private static final NodeSettings ON_HOST_1 = NodeSettings.forAddress("pg1:5432");
 
   private static ManagersBesideHost seenBy(String leader, long thirdSilentMillis) {
     return ManagersBesideHost.of(
@@ -45,7 +45,7 @@ final class ManagersBesideHostTest {
   @Test
   void theyAreNoMajorityIfAnotherCommandSwitchesOffASecondHost() {
     var members = List.of(member(1, 0), member(2, 0), member(3, 0));
-    var nodes = List.of(ON_HOST_1, NodeSettings.at("pg2:5432"));
+    var nodes = List.of(ON_HOST_1, NodeSettings.forAddress("pg2:5432"));
     assertThat(ManagersBesideHost.of(new ManagerId("m3"), members, nodes).areMajority()).isFalse();
   }
 }

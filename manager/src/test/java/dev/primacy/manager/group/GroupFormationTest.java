@@ -18,41 +18,42 @@ final class GroupFormationTest {
 
   @Test
   void allTogetherFormAGroup() {
-    founding.heard("m2", 2);
-    assertThat(founding.together(answers(waits("m1", "m2", "m3")))).isEmpty();
-    founding.heard("m3", 3);
-    assertThat(founding.together(answers(waits("m1", "m2", "m3")))).contains(List.of(1L, 2L, 3L));
+    founding.recordWaitingManager("m2", 2);
+    assertThat(founding.findFounders(answers(waits("m1", "m2", "m3")))).isEmpty();
+    founding.recordWaitingManager("m3", 3);
+    assertThat(founding.findFounders(answers(waits("m1", "m2", "m3"))))
+        .contains(List.of(1L, 2L, 3L));
   }
 
   @Test
   void aManagerThatIsNotListedDoesNotCount() {
-    founding.heard("m2", 2);
-    founding.heard("m4", 4);
-    assertThat(founding.together(answers(waits("m1", "m2", "m3")))).isEmpty();
+    founding.recordWaitingManager("m2", 2);
+    founding.recordWaitingManager("m4", 4);
+    assertThat(founding.findFounders(answers(waits("m1", "m2", "m3")))).isEmpty();
   }
 
   /** m4 is to be added to the group of m1, m2 and m3, when m1 and m2 lose their directories. */
   @Test
   void aNewManagerFormsNoGroupWithThoseThatDoNotListIt() {
     GroupFormation added = founding("m4", 4, "m1", "m2", "m4");
-    added.heard("m1", 1);
-    added.heard("m2", 2);
-    assertThat(added.together(answers(waits("m1", "m2", "m3")))).isEmpty();
+    added.recordWaitingManager("m1", 1);
+    added.recordWaitingManager("m2", 2);
+    assertThat(added.findFounders(answers(waits("m1", "m2", "m3")))).isEmpty();
   }
 
   @Test
   void nobodyFormsAGroupWhileAnotherManagerBelongsToOne() {
-    founding.heard("m2", 2);
-    founding.heard("m3", 3);
+    founding.recordWaitingManager("m2", 2);
+    founding.recordWaitingManager("m3", 3);
     PingResponse member = PingResponse.newBuilder().setGroup("a group").build();
-    assertThat(founding.together(answers(member))).isEmpty();
+    assertThat(founding.findFounders(answers(member))).isEmpty();
   }
 
   @Test
   void aLateFounderFollowsTheOthers() {
     PingResponse founder =
         PingResponse.newBuilder().setGroup("a group").addAllFounders(List.of(1L, 2L, 3L)).build();
-    assertThat(founding.together(answers(founder))).contains(List.of(1L, 2L, 3L));
+    assertThat(founding.findFounders(answers(founder))).contains(List.of(1L, 2L, 3L));
   }
 
   private static GroupFormation founding(String self, long instance, String... configured) {

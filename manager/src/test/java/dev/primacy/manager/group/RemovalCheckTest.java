@@ -40,7 +40,7 @@ final class RemovalCheckTest {
           """)
   void aMajorityOfTheOthersMustRun(String members, String leaving, String reason) {
     Optional<String> obstacle =
-        RemovalCheck.obstacle(status(members), LEADER, new ManagerId(leaving));
+        RemovalCheck.findObstacle(status(members), LEADER, new ManagerId(leaving));
     if (reason == null) {
       assertThat(obstacle).isEmpty();
     } else {
@@ -50,7 +50,7 @@ final class RemovalCheckTest {
 
   @Test
   void aLeaderThatLeavesIsFollowedByTheMemberWithTheLongestLog() {
-    assertThat(RemovalCheck.successor(status("m1 m2 m3 -m4"), LEADER))
+    assertThat(RemovalCheck.chooseSuccessor(status("m1 m2 m3 -m4"), LEADER))
         .contains(new ManagerId("m3"));
   }
 

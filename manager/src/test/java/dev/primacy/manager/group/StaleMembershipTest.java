@@ -42,7 +42,8 @@ final class StaleMembershipTest {
     SortedMap<ManagerId, Optional<PingResponse>> peers = new TreeMap<>();
     peers.put(new ManagerId("m2"), answer(second));
     peers.put(new ManagerId("m3"), answer(third));
-    assertThat(StaleMembership.reason(SELF, GROUP, peers)).isEqualTo(Optional.ofNullable(reason));
+    assertThat(StaleMembership.findReason(SELF, GROUP, peers))
+        .isEqualTo(Optional.ofNullable(reason));
   }
 
   private static Optional<PingResponse> answer(String what) {

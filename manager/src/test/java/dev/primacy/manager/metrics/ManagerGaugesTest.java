@@ -246,11 +246,11 @@ final class ManagerGaugesTest {
     Metrics metrics = Metrics.ofManager("m1");
     StatusResponse facts =
         StatusResponse.newBuilder()
-            .addClusters(ClusterStatusMapper.of(snapshot.view(), snapshot.waiting(), details))
+            .addClusters(ClusterStatusMapper.write(snapshot.view(), snapshot.waiting(), details))
             .build();
-    metrics.gauges(
+    metrics.setGaugeSource(
         new ManagerGauges(() -> status, () -> snapshots, _ -> details, () -> ViewBuilder.NOW)
             .andThen(new DiagnosticGauges(() -> status, () -> Diagnostics.addTo(facts, 0))));
-    return Page.read(metrics.page());
+    return Page.read(metrics.renderPage());
   }
 }

@@ -91,7 +91,7 @@ final class OperationCountsTest {
   }
 
   private Page page() {
-    return Page.read(metrics.page());
+    return Page.read(metrics.renderPage());
   }
 
   private double operations(String fence, String outcome) {

@@ -29,7 +29,7 @@ final class DeleteClusterHandlerTest {
   }
 
   private static String obstacle(Optional<ConnectedAgentsResponse> follower) {
-    return DeleteClusterHandler.obstacle(
+    return DeleteClusterHandler.findObstacle(
             new TreeMap<>(
                 Map.of(new ManagerId("m1"), Optional.of(NONE), new ManagerId("m2"), follower)))
         .orElse("");

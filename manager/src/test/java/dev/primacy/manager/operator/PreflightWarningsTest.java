@@ -31,7 +31,7 @@ final class PreflightWarningsTest {
   private static final ServerActivity QUIET = ServerActivity.getDefaultInstance();
 
   private static List<Diagnostic> warnings(ServerActivity primary, ServerActivity target) {
-    return PreflightWarnings.ofSwitchover(
+    return PreflightWarnings.collectForSwitchover(
         new Inspected(new NodeId("a"), Optional.of(primary)),
         new Inspected(new NodeId("b"), Optional.of(target)));
   }
@@ -144,7 +144,7 @@ final class PreflightWarningsTest {
   void aSilentNodeIsNamedAndTheOtherIsStillReported() {
     Optional<ServerActivity> found = Optional.of(burdened(0, Duration.ZERO, 0, 1));
     assertThat(
-            PreflightWarnings.ofSwitchover(
+            PreflightWarnings.collectForSwitchover(
                 new Inspected(new NodeId("a"), found),
                 new Inspected(new NodeId("b"), Optional.empty())))
         .extracting(each -> DiagnosticCode.valueOf(each.getCode().toUpperCase(Locale.ROOT)))
@@ -164,14 +164,15 @@ final class PreflightWarningsTest {
   @Test
   void aMissingLibraryCountsAgainstAHostOnlyIfAnotherHasIt() {
     Inspected lacking = node("b", "on", "all", "the library postgis");
-    assertThat(PreflightWarnings.ofSwitchover(node("a", "on", "all"), lacking))
+    assertThat(PreflightWarnings.collectForSwitchover(node("a", "on", "all"), lacking))
         .extracting(each -> DiagnosticCode.valueOf(each.getCode().toUpperCase(Locale.ROOT)))
         .containsExactly(MISSING_ON_HOST);
-    assertThat(PreflightWarnings.ofSwitchover(lacking, node("a", "on", "all")))
+    assertThat(PreflightWarnings.collectForSwitchover(lacking, node("a", "on", "all")))
         .extracting(each -> DiagnosticCode.valueOf(each.getCode().toUpperCase(Locale.ROOT)))
         .containsExactly(MISSING_ON_HOST);
     assertThat(
-            PreflightWarnings.ofSwitchover(node("a", "on", "all", "the library postgis"), lacking))
+            PreflightWarnings.collectForSwitchover(
+                node("a", "on", "all", "the library postgis"), lacking))
         .extracting(each -> DiagnosticCode.valueOf(each.getCode().toUpperCase(Locale.ROOT)))
         .containsOnly(MISSING_EVERYWHERE);
   }
@@ -179,7 +180,7 @@ final class PreflightWarningsTest {
   @Test
   void namesSettingsAndClientRulesThatDiffer() {
     assertThat(
-            PreflightWarnings.ofSwitchover(
+            PreflightWarnings.collectForSwitchover(
                 node("a", "on", "host shop"), node("b", "off", "host crm")))
         .extracting(Diagnostics::describe)
         .satisfiesExactly(
@@ -191,7 +192,7 @@ final class PreflightWarningsTest {
   void aLatePrimaryDoesNotExcuseAStandby() {
     Inspected late = new Inspected(new NodeId("a"), Optional.empty());
 
-    assertThat(PreflightWarnings.ofSwitchover(late, node("b", "on", "all", "a locale")))
+    assertThat(PreflightWarnings.collectForSwitchover(late, node("b", "on", "all", "a locale")))
         .extracting(each -> DiagnosticCode.valueOf(each.getCode().toUpperCase(Locale.ROOT)))
         .containsExactly(NOT_INSPECTED, MISSING_ON_HOST);
   }

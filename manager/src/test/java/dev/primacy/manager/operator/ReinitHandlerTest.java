@@ -64,10 +64,10 @@ final class ReinitHandlerTest {
 
   @Test
   void aLackOfStandbysIsOnlyEarlyWhileTheRuleChanges() {
-    assertThat(ReplicatedClusters.lackOfStandbys(cluster.view()))
+    assertThat(ReplicatedClusters.classifyLackOfStandbys(cluster.view()))
         .isEqualTo(Refusal.Reason.NOT_READY);
     cluster.pendingRule(1, "b");
-    assertThat(ReplicatedClusters.lackOfStandbys(cluster.view()))
+    assertThat(ReplicatedClusters.classifyLackOfStandbys(cluster.view()))
         .isEqualTo(Refusal.Reason.TOO_EARLY);
   }
 
@@ -81,7 +81,7 @@ final class ReinitHandlerTest {
     cluster.primary(p -> p.noWalsender("b_2"));
     assertThatThrownBy(() -> request("c"))
         .hasMessageContaining("too few standbys")
-        .matches(e -> Refusal.in(e).orElseThrow().reason() == Refusal.Reason.TOO_EARLY);
+        .matches(e -> Refusal.fromFailure(e).orElseThrow().reason() == Refusal.Reason.TOO_EARLY);
   }
 
   @Test

@@ -34,7 +34,7 @@ final class RevocationTest {
   }
 
   private Optional<String> obstacle(String holder, CertificateStatus... running) {
-    return RevocationCheck.ofAgent(
+    return RevocationCheck.findObstacleForAgent(
         CertificateId.parse(holder + " 01"), cluster.view(), List.of(running));
   }
 
@@ -79,12 +79,16 @@ final class RevocationTest {
   void aMemberOfTheGroupKeepsItsCertificateUntilItHasStartedWithAnother() {
     CertificateId old = CertificateId.parse("manager m1 01");
     List<String> members = List.of("m1", "m2");
-    assertThat(RevocationCheck.ofManager(old, members, List.of())).isPresent();
-    assertThat(RevocationCheck.ofManager(old, members, List.of(running("manager m1", "01", "02"))))
+    assertThat(RevocationCheck.findObstacleForManager(old, members, List.of())).isPresent();
+    assertThat(
+            RevocationCheck.findObstacleForManager(
+                old, members, List.of(running("manager m1", "01", "02"))))
         .isPresent();
-    assertThat(RevocationCheck.ofManager(old, members, List.of(running("manager m1", "02"))))
+    assertThat(
+            RevocationCheck.findObstacleForManager(
+                old, members, List.of(running("manager m1", "02"))))
         .isEmpty();
-    assertThat(RevocationCheck.ofManager(old, List.of("m2"), List.of())).isEmpty();
+    assertThat(RevocationCheck.findObstacleForManager(old, List.of("m2"), List.of())).isEmpty();
   }
 
   @Test
@@ -96,7 +100,7 @@ final class RevocationTest {
     AllClusters state = AllClusters.NONE.apply(entry, 1).states();
     assertThat(state.apply(entry, 2).states()).isEqualTo(state);
     RevokedCertificates running = new RevokedCertificates();
-    RevocationFile.load(data, running).applied(state, 1, 1);
+    RevocationFile.load(data, running).onApplied(state, 1, 1);
     assertThat(running.all()).containsExactly(stolen);
 
     Path file = data.resolve("revoked-certificates");

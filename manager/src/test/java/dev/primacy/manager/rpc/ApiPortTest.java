@@ -65,7 +65,7 @@ final class ApiPortTest {
   private static final int MORE_THAN_A_SOCKET_HOLDS = 16 << 20;
 
   private final NettyServerBuilder port =
-      ApiPort.server(new InetSocketAddress(HOST, 0), Optional.empty(), _ -> {});
+      ApiPort.createServerBuilder(new InetSocketAddress(HOST, 0), Optional.empty(), _ -> {});
   private final EventLoopGroup clientThread =
       new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
   private final List<AutoCloseable> open = new ArrayList<>();

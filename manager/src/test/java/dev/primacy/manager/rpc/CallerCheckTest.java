@@ -121,7 +121,9 @@ class CallerCheckTest {
       CHANNELS.put(
           role,
           NettyChannelBuilder.forAddress(
-                  "127.0.0.1", server.port(), ConnectionSecurity.toManager(tls(role)))
+                  "127.0.0.1",
+                  server.port(),
+                  ConnectionSecurity.createChannelCredentials(tls(role)))
               .build());
     }
   }
@@ -144,7 +146,7 @@ class CallerCheckTest {
         for (CertificateRole role : CertificateRole.values()) {
           cells.add(
               DynamicTest.dynamicTest(
-                  method.getFullMethodName() + " as " + role.word(), () -> check(method, role)));
+                  method.getFullMethodName() + " as " + role.label(), () -> check(method, role)));
         }
       }
     }
@@ -257,7 +259,7 @@ class CallerCheckTest {
   private static String table() {
     StringBuilder table = new StringBuilder("| method |");
     for (CertificateRole role : CertificateRole.values()) {
-      table.append(" ").append(role.word()).append(" |");
+      table.append(" ").append(role.label()).append(" |");
     }
     table.append(" limited to clusters | read-only |\n|").append(" --- |".repeat(7)).append("\n");
     for (BindableService service : SERVICES) {

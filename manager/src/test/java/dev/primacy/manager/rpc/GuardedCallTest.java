@@ -178,11 +178,11 @@ final class GuardedCallTest {
     var subscriber = TopologyServiceGrpc.newBlockingStub(connect(ca.issueAndOpen(OWNER)));
     for (String missing : List.of("orders", "wages")) {
       var refusal =
-          UnknownClusterRefusal.named(missing, List.of(new ClusterId("wages"))).toException();
+          UnknownClusterRefusal.build(missing, List.of(new ClusterId("wages"))).toException();
       answer =
           call -> call.close(refusal.getStatus(), Objects.requireNonNull(refusal.getTrailers()));
       Throwable end = catchThrowable(() -> subscriber.get(GetTopologyRequest.getDefaultInstance()));
-      assertThat(Refusal.in(end).orElseThrow().toString())
+      assertThat(Refusal.fromFailure(end).orElseThrow().toString())
           .contains("UNKNOWN_CLUSTER")
           .doesNotContain("wages");
     }
@@ -330,7 +330,9 @@ final class GuardedCallTest {
   private ManagedChannel connect(TlsFiles certificate) {
     channels.add(
         NettyChannelBuilder.forAddress(
-                "127.0.0.1", server.port(), ConnectionSecurity.toManager(Optional.of(certificate)))
+                "127.0.0.1",
+                server.port(),
+                ConnectionSecurity.createChannelCredentials(Optional.of(certificate)))
             .build());
     return channels.getLast();
   }

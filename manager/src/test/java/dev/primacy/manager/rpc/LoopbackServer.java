@@ -24,7 +24,7 @@ public final class LoopbackServer implements AutoCloseable {
     InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     NettyServerBuilder builder =
         tls.isPresent()
-            ? ApiPort.server(address, tls, _ -> {})
+            ? ApiPort.createServerBuilder(address, tls, _ -> {})
             : NettyServerBuilder.forAddress(address).intercept(new CallerHost());
     services.forEach(builder::addService);
     server = builder.build().start();

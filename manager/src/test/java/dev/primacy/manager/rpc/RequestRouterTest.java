@@ -94,7 +94,7 @@ final class RequestRouterTest {
         NettyChannelBuilder.forAddress(
                 "127.0.0.1",
                 follower.getPort(),
-                ConnectionSecurity.toManager(tls(CertificateRole.OPERATOR)))
+                ConnectionSecurity.createChannelCredentials(tls(CertificateRole.OPERATOR)))
             .build();
     cleanUps.add(operator::shutdownNow);
   }
@@ -139,7 +139,7 @@ final class RequestRouterTest {
   void theHistoryOfANameListsNoOtherCluster() throws InterruptedException {
     inHandler =
         () -> {
-          throw UnknownClusterRefusal.named("orders", List.of(new ClusterId("wages")))
+          throw UnknownClusterRefusal.build("orders", List.of(new ClusterId("wages")))
               .toException();
         };
 
@@ -187,7 +187,9 @@ final class RequestRouterTest {
   }
 
   private void assertEnds(Reason reason, String inAudit) throws InterruptedException {
-    assertThat(Refusal.in(catchThrowable(this::switchover))).map(Refusal::reason).contains(reason);
+    assertThat(Refusal.fromFailure(catchThrowable(this::switchover)))
+        .map(Refusal::reason)
+        .contains(reason);
     assertThat(audited().getAnswer()).startsWith(inAudit);
   }
 
@@ -233,12 +235,12 @@ final class RequestRouterTest {
             new UUID(0, 0),
             List.of());
     Server server =
-        ApiPort.server(
+        ApiPort.createServerBuilder(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 settings.tls(),
                 audit::add)
             .addService(
-                router.service(new ServiceDescriptor(OperatorServiceGrpc.SERVICE_NAME, method)))
+                router.bindService(new ServiceDescriptor(OperatorServiceGrpc.SERVICE_NAME, method)))
             .addService(
                 new PeerService(
                     settings,

@@ -46,7 +46,8 @@ final class SubscriberOfManyClustersTest {
   private static final Logger GRPC = Logger.getLogger("io.grpc");
   private static final int CLUSTERS = 300;
   private static final int SMALL_WINDOW = 4096;
-  private static final ClusterTopology ONE = TopologyBuilder.of(aCluster().withPrimary("a").view());
+  private static final ClusterTopology ONE =
+      TopologyBuilder.build(aCluster().withPrimary("a").view());
 
   private final GrpcMessageCounter sentByGrpc = new GrpcMessageCounter();
   private final TopologyPublisher publisher =
@@ -73,7 +74,7 @@ final class SubscriberOfManyClustersTest {
     }
     InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     server =
-        ApiPort.server(address, Optional.empty(), _ -> {})
+        ApiPort.createServerBuilder(address, Optional.empty(), _ -> {})
             .intercept(sentByGrpc)
             .addService(publisher)
             .build()
@@ -99,9 +100,9 @@ final class SubscriberOfManyClustersTest {
       // Subscribers take turns. So the first one has had its turns when this one has got all.
       int toReader = untilHeartbeat(watch()).size();
       assertThat(sentByGrpc.count() - toReader).isLessThan(CLUSTERS / 2);
-      assertThat(publisher.subscribers()).isEqualTo(2);
+      assertThat(publisher.countSubscribers()).isEqualTo(2);
     }
-    await().until(() -> publisher.subscribers() == 1);
+    await().until(() -> publisher.countSubscribers() == 1);
   }
 
   @Test

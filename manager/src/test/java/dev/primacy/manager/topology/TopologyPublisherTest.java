@@ -89,7 +89,7 @@ final class TopologyPublisherTest {
 
   @Test
   void anOwnerCannotProbeForOtherClusters(@TempDir Path files) throws IOException {
-    ClusterTopology own = TopologyBuilder.of(cluster.view());
+    ClusterTopology own = TopologyBuilder.build(cluster.view());
     var request = WatchTopologyRequest.newBuilder();
     for (int i = 0; i < 40; i++) {
       ClusterId other = new ClusterId("other-" + i);
@@ -106,7 +106,7 @@ final class TopologyPublisherTest {
     }
     TestCa ca = TestCa.create(files);
     var owner =
-        ConnectionSecurity.toManager(
+        ConnectionSecurity.createChannelCredentials(
             Optional.of(ca.issueAndOpen("clusters/orders.shop/client/app")));
     try (var secure =
         new LoopbackServer(List.of(publisher), Optional.of(ca.issueAndOpen("manager/m1")))) {
@@ -193,7 +193,7 @@ final class TopologyPublisherTest {
         second.awaitAddress("b.example:5432");
         change("too-much:1");
         second.awaitAddress("too-much:1");
-        await().atMost(SOON).until(() -> publisher.subscribers() == 1);
+        await().atMost(SOON).until(() -> publisher.countSubscribers() == 1);
         change("later:1");
         second.awaitAddress("later:1");
         assertThat(first.addresses()).containsExactly("b.example:5432");
@@ -241,12 +241,12 @@ final class TopologyPublisherTest {
   }
 
   private void change(String address) {
-    var _ = cluster.settings("b", _ -> NodeSettings.at(address));
+    var _ = cluster.settings("b", _ -> NodeSettings.forAddress(address));
     publish();
   }
 
   private void publish() {
-    publisher.published(snapshot());
+    publisher.onSnapshot(snapshot());
   }
 
   private ControlLoop.Snapshot snapshot() {

@@ -32,39 +32,40 @@ public final class ClientRulesFile {
   /** Updates the file. Returns whether the server has to load it. */
   public boolean refresh(SuperuserSession session, LocalServerSettings config)
       throws SQLException, IOException {
-    if (!config.knowsCluster()) {
+    if (!config.hasClusterConfiguration()) {
       return false;
     }
     Path file = config.hbaFile();
     String before = DurableFiles.read(file).orElse("");
-    String wanted = withRules(new HostOwnedFiles(config).clientRules(), before);
+    String wanted = insertOwnRules(new HostOwnedFiles(config).buildClientRules(), before);
     // A reload may make a refused rule valid: hostssl needs ssl = on.
     String attempt =
-        session.one("select pg_conf_load_time()::text", row -> row.getString(1)) + wanted;
+        session.queryOne("select pg_conf_load_time()::text", row -> row.getString(1)) + wanted;
     if (attempt.equals(refused)) {
       return false;
     }
     refused = "";
-    boolean changed = DurableFiles.edit(file, wanted);
+    boolean changed = DurableFiles.writeKeepingAttributes(file, wanted);
     try {
-      errors = errors(session, wanted);
+      errors = findErrors(session, wanted);
     } catch (SQLException e) {
-      DurableFiles.edit(file, before); // unchecked rules must not stay: the next start might fail
+      DurableFiles.writeKeepingAttributes(
+          file, before); // unchecked rules must not stay: the next start might fail
       throw e;
     }
     if (changed && !errors.isEmpty()) {
       refused = attempt;
-      DurableFiles.edit(file, before);
+      DurableFiles.writeKeepingAttributes(file, before);
     }
     return changed && errors.isEmpty();
   }
 
   /** Returns a rule for status and history. Its options may hold a password. */
-  public static String withoutOptions(String rule) {
+  public static String stripOptions(String rule) {
     return rule.replaceFirst("\\s(\\S+=|#).*", " ...");
   }
 
-  private static List<ServerFinding> errors(SuperuserSession session, String text)
+  private static List<ServerFinding> findErrors(SuperuserSession session, String text)
       throws SQLException {
     List<String> lines = text.lines().toList();
     return session.query(
@@ -73,7 +74,7 @@ public final class ClientRulesFile {
             ServerFinding.newBuilder()
                 .setKind(SERVER_FINDING_KIND_UNREADABLE_RULE)
                 .setOther(
-                    withoutOptions(lines.get(Math.clamp(row.getInt(1) - 1, 0, lines.size() - 1))))
+                    stripOptions(lines.get(Math.clamp(row.getInt(1) - 1, 0, lines.size() - 1))))
                 .setCause(row.getString(2))
                 .build());
   }
@@ -84,11 +85,11 @@ public final class ClientRulesFile {
    */
   public static boolean refreshUserMaps(SuperuserSession session, LocalServerSettings config)
       throws SQLException, IOException {
-    Path file = Path.of(session.<String>one("show ident_file", row -> row.getString(1)));
+    Path file = Path.of(session.<String>queryOne("show ident_file", row -> row.getString(1)));
     String before = DurableFiles.read(file).orElse("");
-    return config.knowsCluster()
+    return config.hasClusterConfiguration()
         && (!config.ident().isEmpty() || before.contains(BEGIN))
-        && DurableFiles.edit(file, withRules(config.ident(), before));
+        && DurableFiles.writeKeepingAttributes(file, insertOwnRules(config.ident(), before));
   }
 
   /** Returns the rules that the server cannot read. */
@@ -100,7 +101,7 @@ public final class ClientRulesFile {
    * Returns the file's content with Primacy's {@code own} rules between two marks. All other lines
    * belong to the people who added them, and stay as they are.
    */
-  static String withRules(List<String> own, String present) {
+  static String insertOwnRules(List<String> own, String present) {
     List<String> lines = present.lines().toList();
     int begin = lines.indexOf(BEGIN);
     int end = lines.indexOf(END);

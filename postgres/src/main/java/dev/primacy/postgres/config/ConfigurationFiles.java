@@ -45,7 +45,7 @@ public final class ConfigurationFiles {
     this.config = config;
     this.directory = directory;
     read(
-        config.configFileIsInside()
+        config.isConfigFileInDataDir()
             ? config.dataDir().resolve("postgresql.conf")
             : config.configFile(),
         0);
@@ -53,7 +53,7 @@ public final class ConfigurationFiles {
   }
 
   /** Returns the lines with which the server would use other files, or be lost to its agent. */
-  public static List<ServerFinding> obstacles(LocalServerSettings config) {
+  public static List<ServerFinding> findObstacles(LocalServerSettings config) {
     ConfigurationFiles files = new ConfigurationFiles(config, config.dataDir());
     Map<String, Line> last = new HashMap<>();
     files.lines.forEach(line -> last.put(line.name(), line));
@@ -62,7 +62,7 @@ public final class ConfigurationFiles {
         .filter(line -> line.name().equals(DATA_DIRECTORY) || line.equals(last.get(line.name())))
         .flatMap(line ->
             files
-                .neededInstead(line)
+                .findRequiredValue(line)
                 .map(needed ->
                     ServerFinding.newBuilder()
                         .setKind(SERVER_FINDING_KIND_PREVENTS_START)
@@ -77,16 +77,16 @@ public final class ConfigurationFiles {
   }
 
   /** Returns all settings as the text of one file, as they will be once a copy is in place. */
-  public static String asOneFile(LocalServerSettings config, Path copy) {
+  public static String mergeIntoOneFile(LocalServerSettings config, Path copy) {
     SortedMap<String, String> values = new TreeMap<>();
     new ConfigurationFiles(config, copy)
         .lines.forEach(line -> values.put(line.name(), line.value()));
-    return HostOwnedFiles.lines(values);
+    return HostOwnedFiles.formatSettings(values);
   }
 
   /** Describes the lines that name another data directory. Also works on a node without data. */
-  public static List<String> otherDataDirectories(LocalServerSettings config) {
-    return obstacles(config).stream()
+  public static List<String> findOtherDataDirectories(LocalServerSettings config) {
+    return findObstacles(config).stream()
         .filter(line -> line.getName().equals(DATA_DIRECTORY))
         .map(ConfigurationFiles::describe)
         .toList();
@@ -98,26 +98,26 @@ public final class ConfigurationFiles {
             obstacle.getCause(), obstacle.getName(), obstacle.getValue(), obstacle.getOther());
   }
 
-  private Optional<String> neededInstead(Line line) {
+  private Optional<String> findRequiredValue(Line line) {
     String value = line.value();
     Path sockets = config.admin().socketDir();
     int port = config.listen().port();
     return switch (line.name()) {
-      case DATA_DIRECTORY -> unless(isSame(value, config.dataDir()), config.dataDir());
-      case "hba_file" -> unless(isSame(value, config.hbaFile()), config.hbaFile());
+      case DATA_DIRECTORY -> requireUnless(isSame(value, config.dataDir()), config.dataDir());
+      case "hba_file" -> requireUnless(isSame(value, config.hbaFile()), config.hbaFile());
       case "unix_socket_directories" ->
-          unless(
+          requireUnless(
               Stream.of(value.replace("\"", "").split(","))
                   .anyMatch(one -> isSame(one.strip(), sockets)),
               sockets);
-      case "port" -> unless(value.strip().equals(Integer.toString(port)), port);
-      case "hot_standby" -> unless(value.matches("(?i)on|1|[ty].*"), "on");
-      case "wal_level" -> unless(!value.equalsIgnoreCase("minimal"), "replica");
+      case "port" -> requireUnless(value.strip().equals(Integer.toString(port)), port);
+      case "hot_standby" -> requireUnless(value.matches("(?i)on|1|[ty].*"), "on");
+      case "wal_level" -> requireUnless(!value.equalsIgnoreCase("minimal"), "replica");
       default -> Optional.empty();
     };
   }
 
-  private static Optional<String> unless(boolean isRight, Object needed) {
+  private static Optional<String> requireUnless(boolean isRight, Object needed) {
     return isRight ? Optional.empty() : Optional.of(needed.toString());
   }
 
@@ -130,7 +130,7 @@ public final class ConfigurationFiles {
   }
 
   /** Returns every value that a line or this host's configuration gives to one of the settings. */
-  List<String> values(String... names) {
+  List<String> listValues(String... names) {
     List<String> wanted = List.of(names);
     return Stream.concat(
             lines.stream().filter(line -> wanted.contains(line.name())).map(Line::value),
@@ -140,7 +140,7 @@ public final class ConfigurationFiles {
   }
 
   /** Returns the settings that are in force because of other files than Primacy's, by name. */
-  SortedMap<String, String> ofOtherFiles() {
+  SortedMap<String, String> readOperatorSettings() {
     SortedMap<String, String> values = new TreeMap<>();
     lines.stream()
         .filter(line -> !isOwn(line))
@@ -149,7 +149,7 @@ public final class ConfigurationFiles {
   }
 
   /** Returns the place of each setting that comes after Primacy's file, and so overrides it. */
-  public static SortedMap<String, String> overriding(LocalServerSettings config) {
+  public static SortedMap<String, String> findOverrides(LocalServerSettings config) {
     ConfigurationFiles files = new ConfigurationFiles(config, config.dataDir());
     SortedMap<String, String> places = new TreeMap<>();
     files.lines.stream()
@@ -167,7 +167,7 @@ public final class ConfigurationFiles {
   }
 
   /** Returns the value that a setting would have if Primacy added nothing of its own. */
-  Optional<String> setByOperator(String name) {
+  Optional<String> findOperatorValue(String name) {
     Optional<Line> last =
         lines.stream()
             .filter(line -> line.name().equals(name) && !isOwn(line))
@@ -180,20 +180,20 @@ public final class ConfigurationFiles {
   }
 
   /** Returns the value of each setting that a file names. */
-  public static Map<String, String> inForce(LocalServerSettings config) {
-    return lastValues(config, _ -> true);
+  public static Map<String, String> readEffectiveValues(LocalServerSettings config) {
+    return readLastValues(config, _ -> true);
   }
 
   /** Returns the settings that would not be empty without {@code postgresql.auto.conf}. */
-  public static Set<String> namesBeforeAutoConf(LocalServerSettings config) {
+  public static Set<String> listNamesBeforeAutoConf(LocalServerSettings config) {
     Map<String, String> values =
-        lastValues(
+        readLastValues(
             config, line -> !line.place().startsWith(config.directory().autoConfFile() + ":"));
     values.values().removeIf(String::isEmpty);
     return values.keySet();
   }
 
-  private static Map<String, String> lastValues(
+  private static Map<String, String> readLastValues(
       LocalServerSettings config, Predicate<Line> counts) {
     Map<String, String> values = new TreeMap<>();
     new ConfigurationFiles(config, config.dataDir())
@@ -207,18 +207,18 @@ public final class ConfigurationFiles {
   }
 
   /** Returns the lines of a file; none if it cannot be read. */
-  List<String> linesOf(Path file) {
+  List<String> readLines(Path file) {
     try {
-      return DurableFiles.read(located(file)).orElse("").lines().toList();
+      return DurableFiles.read(relocate(file)).orElse("").lines().toList();
     } catch (IOException e) {
       return List.of();
     }
   }
 
   /** Returns the files of a directory whose names match; none if it cannot be read. */
-  List<Path> filesIn(Path parent, String pattern) {
+  List<Path> listFiles(Path parent, String pattern) {
     try {
-      return DurableFiles.names(located(parent)).stream()
+      return DurableFiles.listNames(relocate(parent)).stream()
           .filter(name -> name.matches(pattern))
           .sorted()
           .flatMap(name -> resolve(parent, name))
@@ -237,14 +237,14 @@ public final class ConfigurationFiles {
     }
   }
 
-  private Path located(Path file) {
+  private Path relocate(Path file) {
     return file.startsWith(config.dataDir())
         ? directory.resolve(config.dataDir().relativize(file))
         : file;
   }
 
   private void read(Path file, int depth) {
-    List<String> text = linesOf(file);
+    List<String> text = readLines(file);
     for (int i = 0; i < text.size(); i++) {
       String place = file + ":" + (i + 1);
       AutoConf.parse(text.get(i))
@@ -266,7 +266,7 @@ public final class ConfigurationFiles {
     }
     included.add(path);
     read(path, depth);
-    for (Path file : filesIn(path, "[^.].*\\.conf")) {
+    for (Path file : listFiles(path, "[^.].*\\.conf")) {
       included.add(file);
       read(file, depth);
     }
@@ -279,6 +279,6 @@ public final class ConfigurationFiles {
 
   /** Whether the agent would find its socket with this {@code unix_socket_directories}. */
   boolean hasOwnSocket(String directories) {
-    return neededInstead(new Line(HostOwnedFiles.SOCKETS, directories, "")).isEmpty();
+    return findRequiredValue(new Line(HostOwnedFiles.SOCKETS, directories, "")).isEmpty();
   }
 }

@@ -48,7 +48,7 @@ public record DebianCluster(Path directory, String name) {
             ServerFinding.newBuilder()
                 .setKind(SERVER_FINDING_KIND_DEBIAN_CLUSTER)
                 .setName(cluster.name())
-                .setCause(cluster.startFile().toString())
+                .setCause(cluster.startConfFile().toString())
                 .build());
       }
     }
@@ -62,7 +62,8 @@ public record DebianCluster(Path directory, String name) {
 
   private static List<DebianCluster> of(Path dataDir, Path configurations) throws IOException {
     List<DebianCluster> clusters = new ArrayList<>();
-    for (Path directory : entries(configurations).flatMap(DebianCluster::entries).toList()) {
+    for (Path directory :
+        listEntries(configurations).flatMap(DebianCluster::listEntries).toList()) {
       if (isFor(dataDir, directory.resolve("postgresql.conf"))) {
         clusters.add(new DebianCluster(directory, configurations.relativize(directory).toString()));
       }
@@ -71,7 +72,7 @@ public record DebianCluster(Path directory, String name) {
   }
 
   /** The clusters of other users may be closed to the agent. */
-  private static Stream<Path> entries(Path directory) {
+  private static Stream<Path> listEntries(Path directory) {
     return Stream.ofNullable(directory.toFile().list())
         .flatMap(Stream::of)
         .sorted()
@@ -88,27 +89,27 @@ public record DebianCluster(Path directory, String name) {
         || (Files.exists(data) && Files.exists(dataDir) && Files.isSameFile(data, dataDir));
   }
 
-  public String unit() {
+  public String unitName() {
     return "postgresql@" + name.replace('/', '-') + ".service";
   }
 
-  public Path startFile() {
+  public Path startConfFile() {
     return directory.resolve("start.conf");
   }
 
   /** Returns {@code auto}, {@code manual} or {@code disabled}. */
-  public String startMode() throws IOException {
-    Matcher mode = START_MODE.matcher(startText());
+  public String readStartMode() throws IOException {
+    Matcher mode = START_MODE.matcher(readStartFile());
     return mode.find() ? mode.group(1) : "manual";
   }
 
   public boolean isDisabled() throws IOException {
-    return startMode().equals("disabled");
+    return readStartMode().equals("disabled");
   }
 
   /** Keeps Debian's tools from starting the server. A running one does not notice it. */
   public void disable() throws IOException {
-    String text = startText();
+    String text = readStartFile();
     Matcher mode = START_MODE.matcher(text);
     if (!isDisabled()) {
       writeStartFile(mode.find() ? mode.replaceFirst(DISABLED) : DISABLED + "manual\n" + text);
@@ -117,26 +118,26 @@ public record DebianCluster(Path directory, String name) {
 
   /** Undoes {@link #disable}. What an operator has disabled stays so. */
   public void restoreStartMode() throws IOException {
-    String text = startText();
+    String text = readStartFile();
     if (text.contains(DISABLED)) {
       writeStartFile(text.replace(DISABLED, ""));
     }
   }
 
-  private String startText() throws IOException {
-    return DurableFiles.read(startFile()).orElse("auto\n");
+  private String readStartFile() throws IOException {
+    return DurableFiles.read(startConfFile()).orElse("auto\n");
   }
 
   /** Each user's {@code pg_lsclusters} reads the file. */
   private void writeStartFile(String text) throws IOException {
-    DurableFiles.write(startFile(), text, PosixFilePermissions.fromString("rw-r--r--"));
+    DurableFiles.write(startConfFile(), text, PosixFilePermissions.fromString("rw-r--r--"));
   }
 
   /**
    * Says how to make room for a new node if the data directory contains such a cluster; otherwise
    * an empty text.
    */
-  public static String howToDelete(Path dataDir) {
+  public static String describeHowToDelete(Path dataDir) {
     Matcher path = DATA.matcher(dataDir.toString());
     return path.matches()
         ? "; if these are the empty data that Debian creates with PostgreSQL, delete them: sudo"

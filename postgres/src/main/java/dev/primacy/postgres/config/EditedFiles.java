@@ -21,14 +21,14 @@ public record EditedFiles(
   /** Reads the files from a {@link HostFileBackup}. */
   static EditedFiles of(LocalServerSettings config, Path backup) throws IOException {
     return new EditedFiles(
-        inside(config, backup, config.configFile()),
-        inside(config, backup, config.hbaFile()),
-        inside(config, backup, config.directory().autoConfFile()));
+        readIfInsideDataDirectory(config, backup, config.configFile()),
+        readIfInsideDataDirectory(config, backup, config.hbaFile()),
+        readIfInsideDataDirectory(config, backup, config.directory().autoConfFile()));
   }
 
   /** A file outside the data directory is not replaced, so it need not be kept. */
-  private static Optional<String> inside(LocalServerSettings config, Path backup, Path file)
-      throws IOException {
+  private static Optional<String> readIfInsideDataDirectory(
+      LocalServerSettings config, Path backup, Path file) throws IOException {
     return file.startsWith(config.dataDir())
         ? DurableFiles.read(backup.resolve(config.dataDir().relativize(file)))
         : Optional.empty();
@@ -38,7 +38,7 @@ public record EditedFiles(
    * Returns the settings that were made here with {@code ALTER SYSTEM}. Those of another node are
    * not for this host.
    */
-  public AutoConf settingsByHand() {
+  public AutoConf readAlterSystemSettings() {
     return AutoConf.parse(autoConf.orElse(""));
   }
 }

@@ -36,19 +36,19 @@ public final class HostFileBackup {
 
   public HostFileBackup(LocalServerSettings config) {
     this.config = config;
-    this.backup = AgentFile.HOST_FILES.in(config);
+    this.backup = AgentFile.HOST_FILES.pathIn(config);
   }
 
   /** Saves the files of the data directory. If there is none, an earlier backup stays. */
   public void save() throws IOException {
     Path data = config.dataDir();
-    if (!(config.directory().contents() instanceof DataDirectory.Contents.Data)) {
+    if (!(config.directory().inspectContents() instanceof DataDirectory.Contents.Data)) {
       return;
     }
-    Path draft = AgentFile.HOST_FILES_DRAFT.in(config);
+    Path draft = AgentFile.HOST_FILES_DRAFT.pathIn(config);
     DurableFiles.deleteTree(draft);
     DurableFiles.createPrivateDirectories(draft);
-    for (Path file : all(data)) {
+    for (Path file : listHostFiles(data)) {
       copy(data.resolve(file), draft.resolve(file));
     }
     for (Path file :
@@ -66,7 +66,7 @@ public final class HostFileBackup {
    * half-way at a file that it may not write, such as a read-only key.
    */
   public void removeFrom(Path directory) throws IOException {
-    remove(directory, all(directory));
+    remove(directory, listHostFiles(directory));
   }
 
   /**
@@ -76,13 +76,13 @@ public final class HostFileBackup {
    * @return the saved files to which Primacy has to add its own lines
    */
   public EditedFiles restoreInto(Path copy) throws IOException {
-    remove(copy, present(copy, identity(new ConfigurationFiles(config, copy))));
+    remove(copy, filterExisting(copy, listTlsFiles(new ConfigurationFiles(config, copy))));
     if (Files.notExists(backup)) {
       return EditedFiles.NONE;
     }
     ConfigurationFiles own = new ConfigurationFiles(config, backup);
-    remove(copy, present(copy, identity(own)));
-    remove(copy, present(copy, new ConfigurationFiles(config, copy).included().stream()));
+    remove(copy, filterExisting(copy, listTlsFiles(own)));
+    remove(copy, filterExisting(copy, new ConfigurationFiles(config, copy).included().stream()));
     try (Stream<Path> saved = Files.walk(backup)) {
       for (Path file : saved.skip(1).toList()) {
         copy(file, copy.resolve(backup.relativize(file)));
@@ -97,42 +97,43 @@ public final class HostFileBackup {
   }
 
   /** Returns the files with which a server proves who it is. */
-  private Stream<Path> identity(ConfigurationFiles files) {
+  private Stream<Path> listTlsFiles(ConfigurationFiles files) {
     List<String> names = new ArrayList<>(List.of("server.crt", "server.key"));
-    names.addAll(files.values("ssl_cert_file", "ssl_key_file"));
+    names.addAll(files.listValues("ssl_cert_file", "ssl_key_file"));
     files
-        .values("krb_server_keyfile")
+        .listValues("krb_server_keyfile")
         .forEach(name -> names.add(name.replaceFirst("^(WR)?FILE:", "")));
     files
-        .values("ssl_passphrase_command")
+        .listValues("ssl_passphrase_command")
         .forEach(command -> names.addAll(List.of(command.split("[\\s'\"<]+"))));
-    return paths(names);
+    return resolvePaths(names);
   }
 
-  private SortedSet<Path> all(Path directory) throws IOException {
+  private SortedSet<Path> listHostFiles(Path directory) throws IOException {
     ConfigurationFiles files = new ConfigurationFiles(config, directory);
     List<Path> all = new ArrayList<>(files.included());
-    identity(files).forEach(all::add);
-    paths(files.values("ssl_ca_file", "ssl_crl_file", "ssl_crl_dir", "ssl_dh_params_file"))
+    listTlsFiles(files).forEach(all::add);
+    resolvePaths(
+            files.listValues("ssl_ca_file", "ssl_crl_file", "ssl_crl_dir", "ssl_dh_params_file"))
         .forEach(all::add);
-    paths(files.values("ssl_crl_dir"))
-        .forEach(lists -> all.addAll(files.filesIn(lists, ".*\\.(r\\d+|crl|pem)")));
+    resolvePaths(files.listValues("ssl_crl_dir"))
+        .forEach(lists -> all.addAll(files.listFiles(lists, ".*\\.(r\\d+|crl|pem)")));
     List<Path> rules =
         new ArrayList<>(List.of(config.hbaFile(), config.dataDir().resolve("pg_ident.conf")));
-    paths(files.values("ident_file")).forEach(rules::add);
+    resolvePaths(files.listValues("ident_file")).forEach(rules::add);
     for (int i = 0; i < rules.size(); i++) {
-      namedBy(rules.get(i), files).stream()
+      listIncludedFiles(rules.get(i), files).stream()
           .filter(file -> !rules.contains(file))
           .forEach(rules::add);
     }
     all.addAll(rules);
-    return present(directory, all.stream());
+    return filterExisting(directory, all.stream());
   }
 
   /** Returns the files that a file or directory of client rules includes. */
-  private static List<Path> namedBy(Path rules, ConfigurationFiles files) {
-    List<Path> named = new ArrayList<>(files.filesIn(rules, ".*\\.conf"));
-    files.linesOf(rules).stream()
+  private static List<Path> listIncludedFiles(Path rules, ConfigurationFiles files) {
+    List<Path> named = new ArrayList<>(files.listFiles(rules, ".*\\.conf"));
+    files.readLines(rules).stream()
         .filter(line -> !line.strip().startsWith("#"))
         .flatMap(line -> NAMED_BY_RULE.matcher(line).results())
         .flatMap(name -> ConfigurationFiles.resolve(DurableFiles.parentOf(rules), name.group(1)))
@@ -140,7 +141,7 @@ public final class HostFileBackup {
     return named;
   }
 
-  private Stream<Path> paths(List<String> names) {
+  private Stream<Path> resolvePaths(List<String> names) {
     return names.stream().flatMap(name -> ConfigurationFiles.resolve(config.dataDir(), name));
   }
 
@@ -148,7 +149,7 @@ public final class HostFileBackup {
    * Returns those files that exist in the directory, relative to it. For a path through a link, it
    * returns the link, and its target if that is in the directory too.
    */
-  private SortedSet<Path> present(Path directory, Stream<Path> files) throws IOException {
+  private SortedSet<Path> filterExisting(Path directory, Stream<Path> files) throws IOException {
     SortedSet<Path> found = new TreeSet<>();
     List<Path> homes =
         List.of(config.dataDir().normalize(), ReplacementPaths.of(config).dataDir().normalize());
@@ -164,7 +165,7 @@ public final class HostFileBackup {
       if (inside.isEmpty()) {
         continue;
       }
-      Path name = upToFirstLink(directory, inside.get());
+      Path name = truncateAtFirstLink(directory, inside.get());
       Path here = directory.resolve(name);
       if (Files.exists(here, LinkOption.NOFOLLOW_LINKS)) {
         found.add(name);
@@ -182,7 +183,7 @@ public final class HostFileBackup {
     return found;
   }
 
-  private static Path upToFirstLink(Path directory, Path name) {
+  private static Path truncateAtFirstLink(Path directory, Path name) {
     int count = 1;
     while (count < name.getNameCount()
         && !Files.isSymbolicLink(directory.resolve(name.subpath(0, count)))) {

@@ -38,7 +38,7 @@ public final class HostOwnedFiles {
   private final Map<String, String> carried;
 
   public HostOwnedFiles(LocalServerSettings config) {
-    this(config, () -> AdoptionNote.in(config.dataDir()), Map.of());
+    this(config, () -> AdoptionNote.read(config.dataDir()), Map.of());
   }
 
   private HostOwnedFiles(
@@ -55,31 +55,31 @@ public final class HostOwnedFiles {
    *
    * @param carried settings of the running server that {@code postgresql.conf} gets
    */
-  public static HostOwnedFiles afterAdoption(
+  public static HostOwnedFiles previewAfterAdoption(
       LocalServerSettings config, AdoptionNote note, Map<String, String> carried) {
     return new HostOwnedFiles(config, () -> Optional.of(note), carried);
   }
 
   /** Adds {@code primacy.conf} to the files of a server that somebody else has set up. */
   public void addOwnConf() throws IOException {
-    DurableFiles.ensure(ownConfFile(), ownConf());
-    String ending = lines(carried) + include();
-    DurableFiles.edit(
+    DurableFiles.writeIfChanged(ownConfFile(), formatOwnConf());
+    String ending = formatSettings(carried) + formatIncludeLine();
+    DurableFiles.writeKeepingAttributes(
         config.configFile(),
-        including(text(config.configFile()))
+        ensureIncludeLine(readText(config.configFile()))
             .lines()
-            .map(line -> line.equals(include()) ? ending : line)
+            .map(line -> line.equals(formatIncludeLine()) ? ending : line)
             .collect(joining("\n", "", "\n")));
   }
 
-  private ConfigurationFiles operatorFiles() {
+  private ConfigurationFiles readOperatorFiles() {
     ConfigurationFiles files = new ConfigurationFiles(config, config.dataDir());
     files.assume(carried);
     return files;
   }
 
-  private Optional<ServerTlsSettings> tls() {
-    return ServerTlsSettings.of(config, this::operatorFiles, adoption.get());
+  private Optional<ServerTlsSettings> readTlsSettings() {
+    return ServerTlsSettings.of(config, this::readOperatorFiles, adoption.get());
   }
 
   /**
@@ -87,41 +87,43 @@ public final class HostOwnedFiles {
    *
    * @param edited this host's files from before; without them, those in {@code directory} are kept
    */
-  public void put(Path directory, EditedFiles edited) throws IOException {
-    Optional<AdoptionNote> adopted = AdoptionNote.in(directory);
+  public void writeInto(Path directory, EditedFiles edited) throws IOException {
+    Optional<AdoptionNote> adopted = AdoptionNote.read(directory);
     if (adopted.isPresent()) {
       new InheritedFiles(config).putMissing(directory, edited);
     }
-    DurableFiles.ensure(AgentFile.SETTINGS.in(directory), ownConf());
+    DurableFiles.writeIfChanged(AgentFile.SETTINGS.pathIn(directory), formatOwnConf());
     Path copied = directory.resolve(MAIN_CONF);
-    Path main = config.configFileIsInside() ? copied : config.configFile();
-    String text = firstOf(edited.configFile(), List.of(main, copied));
-    DurableFiles.edit(main, edited.configFile().isPresent() ? including(text) : last(text));
-    Path rules = config.hbaFileIsInside() ? directory.resolve("pg_hba.conf") : config.hbaFile();
+    Path main = config.isConfigFileInDataDir() ? copied : config.configFile();
+    String text = readFirstAvailable(edited.configFile(), List.of(main, copied));
+    DurableFiles.writeKeepingAttributes(
+        main, edited.configFile().isPresent() ? ensureIncludeLine(text) : appendIncludeLine(text));
+    Path rules = config.isHbaFileInDataDir() ? directory.resolve("pg_hba.conf") : config.hbaFile();
     // A running server has accepted the rules in this host's own file. It checks changed ones
     // before they stay, and would not start with an unreadable one.
     String accepted =
         edited.hbaFile().isPresent()
             ? edited.hbaFile().get()
-            : ClientRulesFile.withRules(
-                clientRules(rules, adopted.isPresent()), DurableFiles.read(rules).orElse(""));
-    DurableFiles.edit(rules, accepted);
+            : ClientRulesFile.insertOwnRules(
+                buildClientRules(rules, adopted.isPresent()), DurableFiles.read(rules).orElse(""));
+    DurableFiles.writeKeepingAttributes(rules, accepted);
     refreshPassFile();
   }
 
   /** Keeps the order of this host's own file. Lines below the include override it. */
-  private String including(String text) {
-    return text.lines().anyMatch(include()::equals) ? text : last(text);
+  private String ensureIncludeLine(String text) {
+    return text.lines().anyMatch(formatIncludeLine()::equals) ? text : appendIncludeLine(text);
   }
 
   /** Includes this host's settings at the end, so that they win over another node's file. */
-  private String last(String text) {
-    String include = include();
+  private String appendIncludeLine(String text) {
+    String include = formatIncludeLine();
     String others = text.lines().filter(l -> !l.equals(include)).collect(joining("\n", "", "\n"));
     return others + include + "\n";
   }
 
-  private static String firstOf(Optional<String> edited, List<Path> files) throws IOException {
+  private static String readFirstAvailable(Optional<String> edited, List<Path> files)
+      throws IOException {
     Optional<String> found = edited;
     for (Path file : files) {
       found = found.isPresent() ? found : DurableFiles.read(file);
@@ -131,9 +133,9 @@ public final class HostOwnedFiles {
 
   // The path is relative if both files are in the data directory. So the line stays valid when the
   // directory is moved to its final path.
-  private String include() {
-    Path own = AgentFile.SETTINGS.in(config);
-    String target = config.configFileIsInside() ? AgentFile.SETTINGS.path() : own.toString();
+  private String formatIncludeLine() {
+    Path own = AgentFile.SETTINGS.pathIn(config);
+    String target = config.isConfigFileInDataDir() ? AgentFile.SETTINGS.path() : own.toString();
     return INCLUDE + AutoConf.quote(target);
   }
 
@@ -145,15 +147,17 @@ public final class HostOwnedFiles {
    */
   public boolean refresh() throws IOException {
     if (adoption.get().isPresent()) {
-      new InheritedFiles(config).save(operatorFiles());
+      new InheritedFiles(config).save(readOperatorFiles());
     }
     Path own = ownConfFile();
-    return config.knowsCluster() && Files.exists(own) && DurableFiles.ensure(own, ownConf());
+    return config.hasClusterConfiguration()
+        && Files.exists(own)
+        && DurableFiles.writeIfChanged(own, formatOwnConf());
   }
 
   /** Returns the path of the file with the settings of this host. */
   public Path ownConfFile() {
-    return AgentFile.SETTINGS.in(config);
+    return AgentFile.SETTINGS.pathIn(config);
   }
 
   /**
@@ -163,17 +167,17 @@ public final class HostOwnedFiles {
   public boolean refreshPassFile() throws IOException {
     Files.createDirectories(config.stateDir());
     LocalServerSettings.Login login = config.replication();
-    return DurableFiles.ensure(
+    return DurableFiles.writeIfChanged(
         config.passFile(),
         "*:*:*:%s:%s\n"
-            .formatted(escapeField(login.user()), escapeField(password(login.passwordFile()))));
+            .formatted(escapeField(login.user()), escapeField(readPassword(login.passwordFile()))));
   }
 
-  public static String password(Path file) throws IOException {
-    return text(file).strip();
+  public static String readPassword(Path file) throws IOException {
+    return readText(file).strip();
   }
 
-  private static String text(Path file) throws IOException {
+  private static String readText(Path file) throws IOException {
     return DurableFiles.read(file).orElseThrow(() -> new NoSuchFileException(file.toString()));
   }
 
@@ -181,33 +185,35 @@ public final class HostOwnedFiles {
     return text.replace("\\", "\\\\").replace(":", "\\:");
   }
 
-  private String ownConf() throws IOException {
-    SortedMap<String, String> settings = settings();
-    Optional<Long> forSlots = new SlotLimit(config).megabytes();
+  private String formatOwnConf() throws IOException {
+    SortedMap<String, String> settings = buildSettings();
+    Optional<Long> forSlots = new SlotLimit(config).readMegabytes();
     // On a small disk, the default would keep the WAL of a slot that was given up.
     forSlots
         .filter(limit -> limit < 1024 && !config.parameters().containsKey("wal_keep_size"))
         .ifPresent(limit -> settings.replace("wal_keep_size", "1GB", limit + "MB"));
     forSlots
-        .filter(_ -> !leavesToOperator(SlotLimit.NAME))
+        .filter(_ -> !isLeftToOperator(SlotLimit.NAME))
         .ifPresent(limit -> settings.putIfAbsent(SlotLimit.NAME, limit + "MB"));
-    return HEAD + tls().map(ServerTlsSettings::renewalMark).orElse("") + lines(settings);
+    return HEAD
+        + readTlsSettings().map(ServerTlsSettings::formatRenewalComment).orElse("")
+        + formatSettings(settings);
   }
 
   /** Returns the lines of a PostgreSQL configuration file with these settings. */
-  static String lines(Map<String, String> settings) {
+  static String formatSettings(Map<String, String> settings) {
     return settings.entrySet().stream()
         .map(s -> s.getKey() + " = " + AutoConf.quote(s.getValue()) + "\n")
         .collect(joining());
   }
 
   /** Returns all settings that this host's configuration file asks for. */
-  public SortedMap<String, String> settings() {
+  public SortedMap<String, String> buildSettings() {
     SortedMap<String, String> settings = new TreeMap<>();
     // For a rewind, and for the time until a node has its slots.
     settings.put("wal_keep_size", "1GB");
-    settings.putAll(new InitdbOptions(config).walSizes());
-    settings.keySet().removeIf(this::leavesToOperator);
+    settings.putAll(new InitdbOptions(config).computeWalSizes());
+    settings.keySet().removeIf(this::isLeftToOperator);
     Optional<AdoptionNote> adopted = adoption.get();
     if (adopted.isEmpty()) {
       settings.put("password_encryption", "scram-sha-256");
@@ -215,25 +221,25 @@ public final class HostOwnedFiles {
       settings.put("wal_log_hints", "on");
     }
     settings.putAll(config.parameters());
-    settings.putAll(needed());
+    settings.putAll(buildRequiredSettings());
     if (adopted.isPresent()) {
-      ConfigurationFiles files = operatorFiles();
+      ConfigurationFiles files = readOperatorFiles();
       files
-          .setByOperator(LISTEN)
+          .findOperatorValue(LISTEN)
           .filter(this::hasOwnAddresses)
           .ifPresent(all -> settings.put(LISTEN, all));
       files
-          .setByOperator(SOCKETS)
+          .findOperatorValue(SOCKETS)
           .filter(files::hasOwnSocket)
           .ifPresent(all -> settings.put(SOCKETS, all));
     }
-    tls().ifPresent(tls -> settings.putAll(tls.settings()));
+    readTlsSettings().ifPresent(tls -> settings.putAll(tls.buildSettings()));
     return settings;
   }
 
   /** Whether a default of Primacy's gives way to a line in the files of adopted data. */
-  public boolean leavesToOperator(String name) {
-    return adoption.get().isPresent() && operatorFiles().setByOperator(name).isPresent();
+  public boolean isLeftToOperator(String name) {
+    return adoption.get().isPresent() && readOperatorFiles().findOperatorValue(name).isPresent();
   }
 
   private boolean hasOwnAddresses(String addresses) {
@@ -246,7 +252,7 @@ public final class HostOwnedFiles {
   }
 
   /** Returns the settings without which the agent or the other nodes could not reach the server. */
-  public SortedMap<String, String> needed() {
+  public SortedMap<String, String> buildRequiredSettings() {
     SortedMap<String, String> settings = new TreeMap<>();
     settings.put(LISTEN, String.join(",", config.listenHosts()));
     settings.put("port", Integer.toString(config.listen().port()));
@@ -256,19 +262,19 @@ public final class HostOwnedFiles {
     if (adoption.get().isEmpty() && !new InitdbOptions(config).hasChecksums()) {
       settings.put("wal_log_hints", "on"); // pg_rewind needs one of the two
     }
-    if (!config.hbaFileIsInside()) {
+    if (!config.isHbaFileInDataDir()) {
       settings.put("hba_file", config.hbaFile().toString());
     }
     return settings;
   }
 
   /** Returns Primacy's part of {@code pg_hba.conf}. */
-  public List<String> clientRules() throws IOException {
-    return clientRules(config.hbaFile(), adoption.get().isPresent());
+  public List<String> buildClientRules() throws IOException {
+    return buildClientRules(config.hbaFile(), adoption.get().isPresent());
   }
 
   /** On adopted data, no rule that the operator has not asked for decides about other logins. */
-  private List<String> clientRules(Path file, boolean adopted) throws IOException {
+  private List<String> buildClientRules(Path file, boolean adopted) throws IOException {
     List<String> present =
         adopted ? DurableFiles.read(file).orElse("").lines().toList() : List.of();
     List<String> rules = new ArrayList<>();
@@ -276,7 +282,7 @@ public final class HostOwnedFiles {
     if (present.isEmpty() || present.contains(admin)) {
       rules.add(admin);
     }
-    rules.addAll(ServerTlsSettings.clientRules(config));
+    rules.addAll(ServerTlsSettings.buildClientRules(config));
     config.hba().stream()
         .filter(rule ->
             !adopted || present.contains(rule) || !LocalServerSettings.DEFAULT_HBA.contains(rule))

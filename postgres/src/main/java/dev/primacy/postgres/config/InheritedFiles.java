@@ -27,23 +27,25 @@ public record InheritedFiles(LocalServerSettings config) {
 
   /** Updates the copies. */
   void save(ConfigurationFiles files) throws IOException {
-    SortedMap<String, String> settings = files.ofOtherFiles();
+    SortedMap<String, String> settings = files.readOperatorSettings();
     settings.keySet().removeIf(OF_ONE_SERVER.asMatchPredicate());
-    settings.keySet().removeAll(config.directory().autoConf().settings().keySet());
-    save(AgentFile.INHERITED_SETTINGS, config.configFile(), HostOwnedFiles.lines(settings));
+    settings.keySet().removeAll(config.directory().readAutoConf().settings().keySet());
+    save(
+        AgentFile.INHERITED_SETTINGS, config.configFile(), HostOwnedFiles.formatSettings(settings));
     save(
         AgentFile.INHERITED_HBA,
         config.hbaFile(),
-        new AutoConf(files.linesOf(config.hbaFile())).text());
-    Path maps = files.setByOperator("ident_file").map(config.dataDir()::resolve).orElse(userMaps());
-    save(AgentFile.INHERITED_IDENT, maps, new AutoConf(files.linesOf(maps)).text());
+        new AutoConf(files.readLines(config.hbaFile())).format());
+    Path maps =
+        files.findOperatorValue("ident_file").map(config.dataDir()::resolve).orElse(identFile());
+    save(AgentFile.INHERITED_IDENT, maps, new AutoConf(files.readLines(maps)).format());
   }
 
   private void save(AgentFile file, Path original, String text) throws IOException {
     if (original.startsWith(config.dataDir())) {
-      DurableFiles.delete(file.in(config));
+      DurableFiles.delete(file.pathIn(config));
     } else {
-      DurableFiles.ensure(file.in(config), text);
+      DurableFiles.writeIfChanged(file.pathIn(config), text);
     }
   }
 
@@ -51,7 +53,7 @@ public record InheritedFiles(LocalServerSettings config) {
   void putMissing(Path copy, EditedFiles edited) throws IOException {
     if (edited.configFile().isEmpty()) {
       put(copy, config.configFile(), AgentFile.INHERITED_SETTINGS, "postgresql.conf");
-      put(copy, userMaps(), AgentFile.INHERITED_IDENT, "pg_ident.conf");
+      put(copy, identFile(), AgentFile.INHERITED_IDENT, "pg_ident.conf");
     }
     if (edited.hbaFile().isEmpty()) {
       put(copy, config.hbaFile(), AgentFile.INHERITED_HBA, "pg_hba.conf");
@@ -62,30 +64,31 @@ public record InheritedFiles(LocalServerSettings config) {
     boolean inside = own.startsWith(config.dataDir());
     Optional<String> text =
         DurableFiles.read(
-            copy.resolve(Files.exists(inherited.in(copy)) ? inherited.path() : usual));
+            copy.resolve(Files.exists(inherited.pathIn(copy)) ? inherited.path() : usual));
     if (text.isPresent() && (inside || Files.notExists(own))) {
-      DurableFiles.ensure(
+      DurableFiles.writeIfChanged(
           inside ? copy.resolve(usual) : own,
           inherited.equals(AgentFile.INHERITED_SETTINGS)
-              ? forAnyServer(AutoConf.parse(text.get())).text()
+              ? removeServerSpecificSettings(AutoConf.parse(text.get())).format()
               : text.get());
     }
   }
 
   /** Returns the {@code ALTER SYSTEM} settings with which a copy begins on this host. */
-  public static AutoConf settingsByHand(DataDirectory copy, EditedFiles edited) throws IOException {
-    return edited.autoConf().isEmpty() && AdoptionNote.in(copy.path()).isPresent()
-        ? forAnyServer(copy.autoConf())
+  public static AutoConf chooseAlterSystemSettings(DataDirectory copy, EditedFiles edited)
+      throws IOException {
+    return edited.autoConf().isEmpty() && AdoptionNote.read(copy.path()).isPresent()
+        ? removeServerSpecificSettings(copy.readAutoConf())
             .without(List.of(HostOwnedFiles.LISTEN, HostOwnedFiles.SOCKETS))
-        : edited.settingsByHand();
+        : edited.readAlterSystemSettings();
   }
 
-  private static AutoConf forAnyServer(AutoConf file) {
+  private static AutoConf removeServerSpecificSettings(AutoConf file) {
     return file.without(
         file.settings().keySet().stream().filter(OF_ONE_SERVER.asMatchPredicate()).toList());
   }
 
-  private Path userMaps() {
+  private Path identFile() {
     return config.configFile().resolveSibling("pg_ident.conf");
   }
 }

@@ -31,9 +31,9 @@ public final class InitdbOptions {
   }
 
   /** Returns the command that creates the database in this directory. More options may be added. */
-  public List<String> command(Path directory) throws IOException {
+  public List<String> buildCommand(Path directory) throws IOException {
     List<String> command = new ArrayList<>();
-    command.add(config.program("initdb").toString());
+    command.add(config.programPath("initdb").toString());
     options.forEach((name, value) -> {
       if (!name.equals(CHECKSUMS)) {
         command.add("--" + name.replace('_', '-') + "=" + value);
@@ -41,7 +41,7 @@ public final class InitdbOptions {
     });
     if (hasChecksums()) {
       command.add("--data-checksums");
-    } else if (InstalledVersion.major(config) >= FIRST_WITH_CHECKSUMS_BY_DEFAULT) {
+    } else if (InstalledVersion.readMajor(config) >= FIRST_WITH_CHECKSUMS_BY_DEFAULT) {
       command.add("--no-data-checksums");
     }
     command.addAll(
@@ -61,7 +61,7 @@ public final class InitdbOptions {
    * Returns the sizes that {@code initdb} chooses. A {@code postgresql.conf} outside the data
    * directory lacks them, and the server would not start.
    */
-  Map<String, String> walSizes() {
+  Map<String, String> computeWalSizes() {
     String size = options.getOrDefault(SEGMENT, "");
     if (!size.matches("\\d{1,4}")) {
       return Map.of();

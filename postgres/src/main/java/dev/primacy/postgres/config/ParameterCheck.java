@@ -69,15 +69,16 @@ public final class ParameterCheck {
    *
    * @param binDir the directory of PostgreSQL's programs
    */
-  public static List<Refusal> refusals(Path binDir, Map<String, String> parameters)
+  public static List<Refusal> findRefusals(Path binDir, Map<String, String> parameters)
       throws IOException {
     ParameterCheck check = new ParameterCheck(binDir.resolve("postgres"));
     // PostgreSQL looks at values only if it knows all names. So the rest is checked once more.
     SortedMap<String, String> rest = new TreeMap<>(parameters);
-    while (!rest.isEmpty() && check.finds(rest)) {
+    while (!rest.isEmpty() && check.runCheck(rest)) {
       check.refusals.forEach(refusal -> rest.remove(refusal.parameter()));
     }
-    List<String> names = check.refusals.isEmpty() ? List.of() : describe(binDir, _ -> true);
+    List<String> names =
+        check.refusals.isEmpty() ? List.of() : runDescribeConfig(binDir, _ -> true);
     return check.refusals.stream()
         .map(r -> new Refusal(r.parameter(), r.reason(), suggestRemedy(r, names)))
         .toList();
@@ -99,7 +100,7 @@ public final class ParameterCheck {
     if (REMOVED.matcher(name).matches()) {
       return "PostgreSQL no longer has it; remove the line";
     }
-    return SpellingSuggestion.closest(name, names)
+    return SpellingSuggestion.findClosest(name, names)
         .map(close -> "did you mean " + close + "?")
         .orElse("correct or remove it");
   }
@@ -111,32 +112,33 @@ public final class ParameterCheck {
   public static String computeValue(LocalServerSettings config, String name) throws IOException {
     Map<String, String> setting =
         Optional.ofNullable(config.parameters().get(name))
-            .or(() -> new ConfigurationFiles(config, config.dataDir()).setByOperator(name))
+            .or(() -> new ConfigurationFiles(config, config.dataDir()).findOperatorValue(name))
             .map(value -> Map.of(name, value))
             .orElse(Map.of());
-    List<String> lines = new ParameterCheck(config.program("postgres")).show(name, setting);
+    List<String> lines = new ParameterCheck(config.programPath("postgres")).show(name, setting);
     return lines.isEmpty() ? "" : lines.getLast();
   }
 
   /** Returns the names of the parameters that a server reads only when it starts. */
   public static List<String> readAtStart(Path binDir) throws IOException {
-    return describe(binDir, line -> line.contains("\tpostmaster\t"));
+    return runDescribeConfig(binDir, line -> line.contains("\tpostmaster\t"));
   }
 
-  private static List<String> describe(Path binDir, Predicate<String> wanted) throws IOException {
+  private static List<String> runDescribeConfig(Path binDir, Predicate<String> wanted)
+      throws IOException {
     List<String> lines = new ArrayList<>();
     var _ =
         new ProgramRunner(List.of(binDir.resolve("postgres").toString(), "--describe-config"))
-            .inEnglish()
+            .withEnglishOutput()
             .onLine(lines::add)
-            .run(Deadline.in(TIMEOUT));
+            .run(Deadline.after(TIMEOUT));
     return lines.stream().filter(wanted).map(line -> line.split("\t", 2)[0]).toList();
   }
 
   /** Runs one check. Returns whether it has found another parameter that PostgreSQL refuses. */
-  private boolean finds(SortedMap<String, String> parameters) throws IOException {
+  private boolean runCheck(SortedMap<String, String> parameters) throws IOException {
     int before = refusals.size();
-    show("port", parameters).forEach(line -> take(line, parameters));
+    show("port", parameters).forEach(line -> parseOutputLine(line, parameters));
     return refusals.size() > before;
   }
 
@@ -144,19 +146,20 @@ public final class ParameterCheck {
     List<String> lines = new ArrayList<>();
     Path directory = Files.createTempDirectory("primacy-parameters");
     try {
-      Files.writeString(directory.resolve("postgresql.conf"), HostOwnedFiles.lines(parameters));
+      Files.writeString(
+          directory.resolve("postgresql.conf"), HostOwnedFiles.formatSettings(parameters));
       var _ =
           new ProgramRunner(List.of(program.toString(), "-C", name, "-D", directory.toString()))
-              .inEnglish()
+              .withEnglishOutput()
               .onLine(lines::add)
-              .run(Deadline.in(TIMEOUT));
+              .run(Deadline.after(TIMEOUT));
     } finally {
       DurableFiles.deleteTree(directory);
     }
     return lines;
   }
 
-  private void take(String line, SortedMap<String, String> parameters) {
+  private void parseOutputLine(String line, SortedMap<String, String> parameters) {
     Matcher complaint = COMPLAINT.matcher(line);
     Matcher hint = HINT.matcher(line);
     if (complaint.matches()) {

@@ -39,7 +39,7 @@ public final class ServerTlsSettings {
     return of(
         config,
         () -> new ConfigurationFiles(config, config.dataDir()),
-        AdoptionNote.in(config.dataDir()));
+        AdoptionNote.read(config.dataDir()));
   }
 
   static Optional<ServerTlsSettings> of(
@@ -55,27 +55,27 @@ public final class ServerTlsSettings {
   }
 
   /** Returns the files of which PostgreSQL gets a copy; empty if its parameters name others. */
-  public Optional<PostgresTls.KeyFiles> source() {
+  public Optional<PostgresTls.KeyFiles> findSourceFiles() {
     // A first copy is always made, so that the operator can remove those parameters.
-    return isSetByParameters() && Files.exists(config.tlsDirectory().certificate())
+    return isSetByParameters() && Files.exists(config.tlsDirectory().certificateFile())
         ? Optional.empty()
         : config.tls().own().or(config.tls()::agent);
   }
 
   /** Returns the file with the certificate that PostgreSQL presents, itself or as a copy. */
-  public Path presented() {
+  public Path certificateFile() {
     return isSetByParameters()
-        ? named(CERTIFICATE).orElse(config.dataDir().resolve("server.crt"))
-        : source()
+        ? findFileOfParameter(CERTIFICATE).orElse(config.dataDir().resolve("server.crt"))
+        : findSourceFiles()
             .map(PostgresTls.KeyFiles::certificate)
-            .orElse(config.tlsDirectory().certificate());
+            .orElse(config.tlsDirectory().certificateFile());
   }
 
   /** Returns the files with the trusted CAs. */
-  public List<Path> authorities() {
+  public List<Path> listCaFiles() {
     List<Path> all = new ArrayList<>(config.tls().authorities());
     if (isSetByParameters()) {
-      named("ssl_ca_file").ifPresent(all::add);
+      findFileOfParameter("ssl_ca_file").ifPresent(all::add);
     }
     return all;
   }
@@ -85,7 +85,7 @@ public final class ServerTlsSettings {
     Optional<Boolean> isOn = isOn();
     // Debian writes a self-signed certificate into every new postgresql.conf.
     return config.tls().own().isEmpty()
-        && named(CERTIFICATE)
+        && findFileOfParameter(CERTIFICATE)
             .map(file ->
                 (!file.endsWith("ssl-cert-snakeoil.pem")
                         || (staysAsFound && Files.isReadable(file)))
@@ -95,41 +95,43 @@ public final class ServerTlsSettings {
   }
 
   private Optional<Boolean> isOn() {
-    return files.setByOperator("ssl").map(v -> v.matches("(?i)on|1|[ty].*"));
+    return files.findOperatorValue("ssl").map(v -> v.matches("(?i)on|1|[ty].*"));
   }
 
-  private Optional<Path> named(String parameter) {
+  private Optional<Path> findFileOfParameter(String parameter) {
     return files
-        .setByOperator(parameter)
+        .findOperatorValue(parameter)
         .flatMap(name -> ConfigurationFiles.resolve(config.dataDir(), name).findFirst());
   }
 
-  public Map<String, String> settings() {
+  public Map<String, String> buildSettings() {
     if (staysAsFound && !isOn().orElse(false)) {
       return Map.of(); // with TLS, other client rules would apply to most clients
     }
     if (isSetByParameters()) {
       return Map.of("ssl", "on");
     }
-    Path copy = config.tlsDirectory().certificate();
-    return source().isPresent() && Files.exists(copy)
+    Path copy = config.tlsDirectory().certificateFile();
+    return findSourceFiles().isPresent() && Files.exists(copy)
         ? Map.of("ssl", "on", CERTIFICATE, copy.toString(), KEY, copy.toString())
         : Map.of();
   }
 
   /** Returns a comment that changes with the certificate, so that a renewal causes a reload. */
-  String renewalMark() {
+  String formatRenewalComment() {
     List<Path> used =
         !isSetByParameters()
-            ? List.of(config.tlsDirectory().certificate())
-            : List.of(presented(), named(KEY).orElse(config.dataDir().resolve("server.key")));
+            ? List.of(config.tlsDirectory().certificateFile())
+            : List.of(
+                certificateFile(),
+                findFileOfParameter(KEY).orElse(config.dataDir().resolve("server.key")));
     return "# The certificate's files were changed at %s.\n"
         .formatted(
             used.stream().map(file -> Instant.ofEpochMilli(file.toFile().lastModified())).toList());
   }
 
   /** Returns the client rules of the replication role. */
-  static List<String> clientRules(LocalServerSettings config) throws IOException {
+  static List<String> buildClientRules(LocalServerSettings config) throws IOException {
     boolean required = config.tlsDirectory().isRequired();
     boolean encrypted = required || config.tlsDirectory().isEncrypted();
     List<String> rules = new ArrayList<>();
@@ -139,16 +141,16 @@ public final class ServerTlsSettings {
               .formatted(encrypted ? "hostssl" : "host", database, config.replication().user()));
     }
     if (required) {
-      rules.add(rejection(config));
+      rules.add(buildPlaintextRejectRule(config));
     } else if (encrypted) {
       // The other spelling tells an agent without a state directory that it has to verify servers.
-      rules.add(rejection(config).replace("all,replication", "replication,all"));
+      rules.add(buildPlaintextRejectRule(config).replace("all,replication", "replication,all"));
     }
     return rules;
   }
 
   /** Returns the rule without which a later, general one would admit the role in clear text. */
-  public static String rejection(LocalServerSettings config) {
+  public static String buildPlaintextRejectRule(LocalServerSettings config) {
     return "hostnossl all,replication \"%s\" all reject".formatted(config.replication().user());
   }
 }

@@ -51,7 +51,7 @@ public final class SettingsReview {
   private final Map<String, Line> lines = new TreeMap<>();
 
   private SettingsReview(HostOwnedFiles host) {
-    this.configured = host.settings();
+    this.configured = host.buildSettings();
     this.ownFile = host.ownConfFile();
   }
 
@@ -60,19 +60,19 @@ public final class SettingsReview {
 
     static Line read(ResultSet row) throws SQLException {
       return new Line(
-          text(row, 1).toLowerCase(Locale.ROOT),
-          text(row, 2),
-          text(row, 3),
+          readText(row, 1).toLowerCase(Locale.ROOT),
+          readText(row, 2),
+          readText(row, 3),
           row.getInt(4),
           Optional.ofNullable(row.getString(5)));
     }
 
-    private static String text(ResultSet row, int column) throws SQLException {
+    private static String readText(ResultSet row, int column) throws SQLException {
       String value = row.getString(column);
       return value == null ? "" : value;
     }
 
-    String place() {
+    String formatLocation() {
       return file.endsWith("/postgresql.auto.conf") ? ALTER_SYSTEM : file + ":" + number;
     }
   }
@@ -124,7 +124,7 @@ public final class SettingsReview {
         boolean isMore =
             written.matches("\\d{1,18}")
                 && Long.parseLong(written) > Long.parseLong(setting.value());
-        add(
+        addFinding(
             isMore ? SERVER_FINDING_KIND_RESTART_PENDING : SERVER_FINDING_KIND_RAISED_TO_START,
             setting,
             written,
@@ -133,11 +133,15 @@ public final class SettingsReview {
     } else if (setting.pending()
         && !isOverridden(setting.name())
         && !setting.name().startsWith("recovery_target")) {
-      add(SERVER_FINDING_KIND_RESTART_PENDING, setting, written, line == null ? "" : line.place());
+      addFinding(
+          SERVER_FINDING_KIND_RESTART_PENDING,
+          setting,
+          written,
+          line == null ? "" : line.formatLocation());
     }
   }
 
-  private void add(ServerFindingKind kind, Running setting, String wanted, String place) {
+  private void addFinding(ServerFindingKind kind, Running setting, String wanted, String place) {
     findings.add(
         ServerFinding.newBuilder()
             .setKind(kind)
@@ -163,7 +167,7 @@ public final class SettingsReview {
                   .setName(name)
                   .setValue(line.value())
                   .setOther(wanted)
-                  .setCause(line.place())
+                  .setCause(line.formatLocation())
                   .build());
         });
   }
@@ -186,7 +190,7 @@ public final class SettingsReview {
                     .setKind(SERVER_FINDING_KIND_UNREADABLE_SETTING)
                     .setName(line.name())
                     .setOther(line.value())
-                    .setCause(line.place() + ": " + error)
+                    .setCause(line.formatLocation() + ": " + error)
                     .build()));
   }
 }

@@ -16,7 +16,7 @@ public record SlotLimit(LocalServerSettings config) {
   public static final String NAME = "max_slot_wal_keep_size";
 
   /** Returns the last measured limit in megabytes; empty before the first measurement. */
-  public Optional<Long> megabytes() throws IOException {
+  public Optional<Long> readMegabytes() throws IOException {
     return DurableFiles.read(file())
         .map(String::strip)
         .filter(text -> text.matches("\\d{1,9}"))
@@ -30,13 +30,13 @@ public record SlotLimit(LocalServerSettings config) {
    * @param walBytes in {@code pg_wal}; without them, the limit would fall while a slot fills
    */
   public void adjust(long freeBytes, long walBytes) throws IOException {
-    long wanted = megabytesFor(freeBytes, walBytes);
-    if (megabytes().filter(now -> Math.abs(now - wanted) <= now / 5).isEmpty()) {
+    long wanted = computeMegabytes(freeBytes, walBytes);
+    if (readMegabytes().filter(now -> Math.abs(now - wanted) <= now / 5).isEmpty()) {
       DurableFiles.write(file(), wanted + "\n");
     }
   }
 
-  public static long megabytesFor(long freeBytes, long walBytes) {
+  public static long computeMegabytes(long freeBytes, long walBytes) {
     return Math.min((freeBytes / 2 + walBytes / 2) >> 20, 999_999_999);
   }
 
@@ -46,11 +46,11 @@ public record SlotLimit(LocalServerSettings config) {
    *
    * @param spaceBytes the free space of the disk, and what {@code pg_wal} has
    */
-  public static long bytesForOwnSlots(long spaceBytes, long maxWalBytes) {
+  public static long computeBytesForOwnSlots(long spaceBytes, long maxWalBytes) {
     return spaceBytes - Math.clamp(2 * maxWalBytes, spaceBytes / 10, spaceBytes / 4);
   }
 
   private Path file() {
-    return AgentFile.SLOT_LIMIT.in(config);
+    return AgentFile.SLOT_LIMIT.pathIn(config);
   }
 }

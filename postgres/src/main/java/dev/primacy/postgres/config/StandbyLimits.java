@@ -46,7 +46,7 @@ public final class StandbyLimits {
    * Returns the lowest values with which a standby can start, for the settings that are too low.
    * PostgreSQL names the first of them, but its log may be in another language, or go to syslog.
    */
-  public static SortedMap<String, String> needed(
+  public static SortedMap<String, String> computeRequired(
       LocalServerSettings config, String reason, Deadline deadline) throws IOException {
     SortedMap<String, String> needed = new TreeMap<>();
     ControlData control;
@@ -55,9 +55,9 @@ public final class StandbyLimits {
     } catch (IOException e) {
       return needed; // the server's own reason says more
     }
-    Map<String, String> written = ConfigurationFiles.inForce(config);
+    Map<String, String> written = ConfigurationFiles.readEffectiveValues(config);
     for (String name : NAMES) {
-      long least = control.number(ENTRIES.getOrDefault(name, name));
+      long least = control.getLong(ENTRIES.getOrDefault(name, name));
       String own = written.getOrDefault(name, DEFAULTS.getOrDefault(name, "0"));
       if (reason.contains(name) || (own.matches("\\d{1,9}") && Long.parseLong(own) < least)) {
         needed.put(name, Long.toString(least));
@@ -73,10 +73,10 @@ public final class StandbyLimits {
   public static boolean areTooLow(SuperuserSession session, LocalServerSettings config)
       throws SQLException, IOException {
     ControlData control =
-        ControlData.of(config, config.directory(), Deadline.in(config.times().effect()));
+        ControlData.of(config, config.directory(), Deadline.after(config.times().effect()));
     for (Map.Entry<String, String> limit : ENTRIES.entrySet()) {
-      long own = session.one("show " + limit.getKey(), row -> row.getLong(1));
-      if (own < control.number(limit.getValue())) {
+      long own = session.queryOne("show " + limit.getKey(), row -> row.getLong(1));
+      if (own < control.getLong(limit.getValue())) {
         return true;
       }
     }

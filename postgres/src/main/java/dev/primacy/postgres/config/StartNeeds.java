@@ -29,13 +29,15 @@ final class StartNeeds {
   }
 
   /** Says what a server with so much shared memory would lack. */
-  List<String> unmet(long megabytes) throws IOException {
-    return Stream.of(memory(megabytes), logDirectory(), slots()).flatMap(Optional::stream).toList();
+  List<String> findUnmet(long megabytes) throws IOException {
+    return Stream.of(checkMemory(megabytes), checkLogDirectory(), checkSlots())
+        .flatMap(Optional::stream)
+        .toList();
   }
 
-  private Optional<String> memory(long needed) throws IOException {
+  private Optional<String> checkMemory(long needed) throws IOException {
     boolean huge = isOn("huge_pages");
-    long host = (huge ? hugeKilobytes() : kilobytes("MemTotal")) / 1024;
+    long host = (huge ? readHugePagesKilobytes() : readMeminfoKilobytes("MemTotal")) / 1024;
     return needed <= host
         ? Optional.empty()
         : Optional.of(
@@ -48,14 +50,14 @@ final class StartNeeds {
                         : " (lower shared_buffers)"));
   }
 
-  private static long hugeKilobytes() throws IOException {
+  private static long readHugePagesKilobytes() throws IOException {
     Path onDemand = Path.of("/proc/sys/vm/nr_overcommit_hugepages");
     long pages =
         Files.exists(onDemand) ? Long.parseLong(Files.readAllLines(onDemand).getFirst()) : 0;
-    return kilobytes("Hugetlb") + pages * kilobytes("Hugepagesize");
+    return readMeminfoKilobytes("Hugetlb") + pages * readMeminfoKilobytes("Hugepagesize");
   }
 
-  private static long kilobytes(String name) throws IOException {
+  private static long readMeminfoKilobytes(String name) throws IOException {
     return Files.readAllLines(Path.of("/proc/meminfo")).stream()
         .filter(line -> line.startsWith(name + ":"))
         .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
@@ -63,8 +65,8 @@ final class StartNeeds {
   }
 
   /** PostgreSQL creates the directory, but not its parent. */
-  private Optional<String> logDirectory() {
-    return ConfigurationFiles.resolve(data, value("log_directory", "log"))
+  private Optional<String> checkLogDirectory() {
+    return ConfigurationFiles.resolve(data, getSetting("log_directory", "log"))
         .filter(_ -> isOn("logging_collector"))
         .map(logs -> Files.exists(logs) ? logs : DurableFiles.parentOf(logs))
         .filter(written -> !written.equals(data) && !Files.isWritable(written))
@@ -72,20 +74,20 @@ final class StartNeeds {
         .findFirst();
   }
 
-  private Optional<String> slots() throws IOException {
+  private Optional<String> checkSlots() throws IOException {
     Path directory = data.resolve("pg_replslot");
     List<String> slots =
         Files.exists(directory)
-            ? DurableFiles.names(directory).stream()
+            ? DurableFiles.listNames(directory).stream()
                 .filter(name -> Files.isDirectory(directory.resolve(name)))
                 .toList()
             : List.of();
-    String most = value("max_replication_slots", "10");
+    String most = getSetting("max_replication_slots", "10");
     if (most.matches("\\d{1,9}") && slots.size() > Integer.parseInt(most)) {
       return Optional.of(
           "max_replication_slots is %s, but there are %d slots".formatted(most, slots.size()));
     }
-    if (!value("wal_level", "replica").equalsIgnoreCase("logical")) {
+    if (!getSetting("wal_level", "replica").equalsIgnoreCase("logical")) {
       for (String slot : slots) {
         if (isLogical(directory.resolve(slot))) {
           return Optional.of("the replication slot %s needs wal_level=logical".formatted(slot));
@@ -106,10 +108,10 @@ final class StartNeeds {
   }
 
   private boolean isOn(String name) {
-    return value(name, "off").matches("(?i)on|1|t|true|y|yes");
+    return getSetting(name, "off").matches("(?i)on|1|t|true|y|yes");
   }
 
-  private String value(String name, String byDefault) {
-    return files.setByOperator(name).orElse(byDefault);
+  private String getSetting(String name, String byDefault) {
+    return files.findOperatorValue(name).orElse(byDefault);
   }
 }

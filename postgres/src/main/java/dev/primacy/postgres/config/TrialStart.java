@@ -52,7 +52,7 @@ public final class TrialStart {
       Pattern.compile("LOG: +((?:invalid regular expression|missing entry|multiple values).*)");
 
   private final Path directory;
-  private final Deadline deadline = Deadline.in(LIMIT);
+  private final Deadline deadline = Deadline.after(LIMIT);
 
   private final Set<String> problems = new LinkedHashSet<>();
   private LocalServerSettings config;
@@ -79,26 +79,26 @@ public final class TrialStart {
     failure.ifPresent(problems::add);
     if (failure.isEmpty()) {
       checkSizes();
-      start(new HostOwnedFiles(config).clientRules());
+      start(new HostOwnedFiles(config).buildClientRules());
     }
     return List.copyOf(problems);
   }
 
   private void checkValues() throws IOException {
-    OwnedParameters.conflicts(config).forEach(this::refuse);
-    config = OwnedParameters.removedFrom(config);
-    ParameterCheck.refusals(config.binDir(), config.parameters()).forEach(this::refuse);
-    items(config.parameters().getOrDefault(SOCKETS, ""))
+    OwnedParameters.findConflicts(config).forEach(this::refuse);
+    config = OwnedParameters.removeFrom(config);
+    ParameterCheck.findRefusals(config.binDir(), config.parameters()).forEach(this::refuse);
+    splitList(config.parameters().getOrDefault(SOCKETS, ""))
         .filter(name -> name.startsWith("/") && !new File(name).canWrite())
-        .forEach(name -> report(SOCKETS, "PostgreSQL cannot write to " + name));
+        .forEach(name -> addProblem(SOCKETS, "PostgreSQL cannot write to " + name));
   }
 
   private void refuse(ParameterCheck.Refusal refusal) {
-    report(refusal.parameter(), refusal.reason() + "; " + refusal.hint());
+    addProblem(refusal.parameter(), refusal.reason() + "; " + refusal.hint());
     replace(refusal.parameter(), "");
   }
 
-  private void report(String parameter, String what) {
+  private void addProblem(String parameter, String what) {
     problems.add("parameters." + parameter + ": " + what);
   }
 
@@ -119,11 +119,11 @@ public final class TrialStart {
       Files.copy(config.dataDir().resolve("PG_VERSION"), directory.resolve("PG_VERSION"));
       return Optional.empty();
     }
-    List<String> command = new InitdbOptions(config).command(directory);
+    List<String> command = new InitdbOptions(config).buildCommand(directory);
     command.add("--no-sync");
-    ProgramRunner.Ended ended = new ProgramRunner(command).inEnglish().run(deadline);
+    ProgramRunner.Ended ended = new ProgramRunner(command).withEnglishOutput().run(deadline);
     DurableFiles.deleteTree(directory.resolve("pg_wal"));
-    return ended.failure().map(failure -> "initdb: " + complaint(ended).orElse(failure));
+    return ended.failure().map(failure -> "initdb: " + extractError(ended).orElse(failure));
   }
 
   /**
@@ -131,23 +131,24 @@ public final class TrialStart {
    */
   private void checkSizes() throws IOException {
     // With large WAL files, PostgreSQL's defaults for these sizes are too small.
-    SortedMap<String, String> all = new ConfigurationFiles(config, config.dataDir()).ofOtherFiles();
+    SortedMap<String, String> all =
+        new ConfigurationFiles(config, config.dataDir()).readOperatorSettings();
     all.keySet().removeIf(name -> !name.matches("m.._wal_size"));
-    all.putAll(new HostOwnedFiles(config).settings());
+    all.putAll(new HostOwnedFiles(config).buildSettings());
     all.put("ssl", "off"); // the start checks the certificate, which other files may name
-    ProgramRunner.Ended ended = postgres(all, "-C", "shared_memory_size");
+    ProgramRunner.Ended ended = runPostgres(all, "-C", "shared_memory_size");
     // PostgreSQL 14 cannot compute it.
     Optional<String> refusal =
         ended
             .failure()
-            .map(failure -> complaint(ended).orElse(failure))
+            .map(failure -> extractError(ended).orElse(failure))
             .filter(text -> !text.contains("shared_memory_size"));
     if (refusal.isPresent() && reportAndRemoveCause(refusal.get())) {
       checkSizes();
       return;
     }
     long megabytes = ended.lastLine().matches("\\d+") ? Long.parseLong(ended.lastLine()) : 1;
-    new StartNeeds(config).unmet(megabytes).forEach(this::reportComplaint);
+    new StartNeeds(config).findUnmet(megabytes).forEach(this::reportComplaint);
   }
 
   private void start(List<String> hba) throws IOException {
@@ -155,12 +156,13 @@ public final class TrialStart {
     for (var file : rules.entrySet()) {
       Files.write(
           directory.resolve("pg_" + file.getKey() + ".conf"),
-          file.getValue().stream().map(this::withWholePaths).toList());
+          file.getValue().stream().map(this::makePathsAbsolute).toList());
     }
-    ProgramRunner.Ended ended = postgres(smallSettings(), "-h", "", "-k", directory.toString());
+    ProgramRunner.Ended ended =
+        runPostgres(buildMinimalSettings(), "-h", "", "-k", directory.toString());
     boolean hasBadRules = reportRules(ended.output(), rules);
     Optional<String> refusal =
-        complaint(ended).or(ended::failure).filter(text -> !text.contains("\"pg_wal\""));
+        extractError(ended).or(ended::failure).filter(text -> !text.contains("\"pg_wal\""));
     if (refusal.isEmpty()) {
       return;
     }
@@ -180,7 +182,7 @@ public final class TrialStart {
       if (!isTlsRefused || !rule.group(1).contains("SSL is disabled")) {
         problems.add(
             "%s: '%s': %s"
-                .formatted(rule.group(3), ClientRulesFile.withoutOptions(line), rule.group(1)));
+                .formatted(rule.group(3), ClientRulesFile.stripOptions(line), rule.group(1)));
       }
     }
     USER_MAP
@@ -195,25 +197,25 @@ public final class TrialStart {
     List<String> causes = findCauses(complaint);
     if (!isTlsRefused && ABOUT_TLS.matcher(complaint).find()) {
       isTlsRefused = true;
-      report(
+      addProblem(
           causes.isEmpty() ? "ssl" : causes.getFirst(),
           wouldNotStart(complaint) + "; correct that, or remove all ssl parameters");
       // The next trials run without TLS, so PostgreSQL does not come to its other files.
-      smallSettings()
+      buildMinimalSettings()
           .forEach((name, file) -> {
             if (name.matches("ssl.*_file")
                 && config.parameters().containsKey(name)
                 && !causes.contains(name)
                 && !file.isEmpty()
                 && !new File(file).canRead()) {
-              report(name, "PostgreSQL cannot read " + file);
+              addProblem(name, "PostgreSQL cannot read " + file);
             }
           });
       return true;
     }
     reportComplaint(complaint);
     for (String name : causes) {
-      List<String> all = items(config.parameters().getOrDefault(name, "")).toList();
+      List<String> all = splitList(config.parameters().getOrDefault(name, "")).toList();
       List<String> others = all.stream().filter(item -> !quotes(complaint, item)).toList();
       replace(name, others.equals(all) ? "" : String.join(",", others));
     }
@@ -224,7 +226,7 @@ public final class TrialStart {
     String text = complaint.contains("parameter") ? complaint : wouldNotStart(complaint);
     findCauses(complaint).stream()
         .findFirst()
-        .ifPresentOrElse(name -> report(name, text), () -> problems.add(text));
+        .ifPresentOrElse(name -> addProblem(name, text), () -> problems.add(text));
   }
 
   /** Returns the parameters that a complaint names, or whose library, file or group it quotes. */
@@ -234,7 +236,7 @@ public final class TrialStart {
         .filter(p ->
             words.contains(p.getKey())
                 || (p.getKey().matches(".*_(libraries|library|file|group)")
-                    && items(p.getValue()).anyMatch(item -> quotes(complaint, item))))
+                    && splitList(p.getValue()).anyMatch(item -> quotes(complaint, item))))
         .map(Map.Entry::getKey)
         .toList();
   }
@@ -244,17 +246,18 @@ public final class TrialStart {
   }
 
   /** A rule may name a list of users in a file beside the real {@code pg_hba.conf}. */
-  private String withWholePaths(String rule) {
+  private String makePathsAbsolute(String rule) {
     return rule.replaceAll(
         "(?<=[\\s,]@)(?=\\w)",
         Matcher.quoteReplacement(DurableFiles.parentOf(config.hbaFile()) + "/"));
   }
 
   /** Returns the settings for TLS and for libraries. The others could take much memory. */
-  private Map<String, String> smallSettings() {
-    SortedMap<String, String> all = new ConfigurationFiles(config, config.dataDir()).ofOtherFiles();
+  private Map<String, String> buildMinimalSettings() {
+    SortedMap<String, String> all =
+        new ConfigurationFiles(config, config.dataDir()).readOperatorSettings();
     all.keySet().removeIf(name -> !name.matches("ssl.*|m.._wal_size"));
-    all.putAll(new HostOwnedFiles(config).settings());
+    all.putAll(new HostOwnedFiles(config).buildSettings());
     if (isTlsRefused) {
       all.put("ssl", "off");
     }
@@ -274,17 +277,18 @@ public final class TrialStart {
         LIBRARIES,
         Stream.concat(
                 Stream.of(LIBRARIES, "session_preload_libraries", "archive_library")
-                    .flatMap(name -> items(all.getOrDefault(name, ""))),
-                items(all.getOrDefault("local_preload_libraries", ""))
+                    .flatMap(name -> splitList(all.getOrDefault(name, ""))),
+                splitList(all.getOrDefault("local_preload_libraries", ""))
                     .map(name -> name.contains("/") ? name : "$libdir/plugins/" + name))
             .collect(Collectors.joining(",")));
     return small;
   }
 
-  private ProgramRunner.Ended postgres(Map<String, String> settings, String... options)
+  private ProgramRunner.Ended runPostgres(Map<String, String> settings, String... options)
       throws IOException {
-    Files.writeString(directory.resolve("postgresql.conf"), HostOwnedFiles.lines(settings));
-    List<String> command = new ArrayList<>(List.of(config.program("postgres").toString()));
+    Files.writeString(
+        directory.resolve("postgresql.conf"), HostOwnedFiles.formatSettings(settings));
+    List<String> command = new ArrayList<>(List.of(config.programPath("postgres").toString()));
     command.addAll(List.of(options));
     // The command line wins, also over an included file that names the real data directory.
     command.addAll(
@@ -296,10 +300,10 @@ public final class TrialStart {
             "--log_line_prefix=",
             "--log_destination=stderr",
             "--external_pid_file=" + directory.resolve("pid")));
-    return new ProgramRunner(command).inEnglish().inRootDirectory().run(deadline);
+    return new ProgramRunner(command).withEnglishOutput().inRootDirectory().run(deadline);
   }
 
-  private static Optional<String> complaint(ProgramRunner.Ended ended) {
+  private static Optional<String> extractError(ProgramRunner.Ended ended) {
     return COMPLAINT.matcher(ended.output()).results().map(found -> found.group(1)).findFirst();
   }
 
@@ -309,7 +313,7 @@ public final class TrialStart {
         : "PostgreSQL would not start: " + reason;
   }
 
-  private static Stream<String> items(String list) {
+  private static Stream<String> splitList(String list) {
     return Stream.of(list.replace("\"", "").split(","))
         .map(String::strip)
         .filter(item -> !item.isEmpty());

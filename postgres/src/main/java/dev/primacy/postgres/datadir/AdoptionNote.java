@@ -26,8 +26,8 @@ public record AdoptionNote(Set<Fact> facts) {
     REMOTE_APPLY
   }
 
-  public static Optional<AdoptionNote> in(Path directory) {
-    Path file = AgentFile.ADOPTED.in(directory);
+  public static Optional<AdoptionNote> read(Path directory) {
+    Path file = AgentFile.ADOPTED.pathIn(directory);
     if (!Files.exists(file)) {
       return Optional.empty();
     }
@@ -41,8 +41,8 @@ public record AdoptionNote(Set<Fact> facts) {
     return Optional.of(new AdoptionNote(facts));
   }
 
-  public static boolean says(Path directory, Fact fact) {
-    return in(directory).filter(note -> note.has(fact)).isPresent();
+  public static boolean hasFact(Path directory, Fact fact) {
+    return read(directory).filter(note -> note.has(fact)).isPresent();
   }
 
   public boolean has(Fact fact) {
@@ -50,8 +50,8 @@ public record AdoptionNote(Set<Fact> facts) {
   }
 
   public void write(Path directory) throws IOException {
-    DurableFiles.ensure(
-        AgentFile.ADOPTED.in(directory),
+    DurableFiles.writeIfChanged(
+        AgentFile.ADOPTED.pathIn(directory),
         facts.stream().sorted().map(fact -> fact + "\n").collect(Collectors.joining()));
   }
 }

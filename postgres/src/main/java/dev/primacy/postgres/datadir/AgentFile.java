@@ -269,14 +269,14 @@ public enum AgentFile {
   /**
    * Returns the file in this state directory or data directory, which may be an unfinished copy.
    */
-  public Path in(Path directory) {
+  public Path pathIn(Path directory) {
     return directory.resolve(path);
   }
 
-  public Path in(LocalServerSettings config) {
+  public Path pathIn(LocalServerSettings config) {
     return switch (place) {
-      case STATE -> in(config.stateDir());
-      case DATA -> in(config.dataDir());
+      case STATE -> pathIn(config.stateDir());
+      case DATA -> pathIn(config.dataDir());
       case BESIDE_DATA -> throw new IllegalArgumentException(this + " has no fixed directory");
     };
   }
@@ -293,7 +293,7 @@ public enum AgentFile {
       throws IOException {
     for (AgentFile file : values()) {
       if (file.place == place && operation.apply(file.fates) == DELETED) {
-        DurableFiles.delete(file.in(directory));
+        DurableFiles.delete(file.pathIn(directory));
       }
     }
   }

@@ -30,7 +30,7 @@ public record AutoConf(List<String> lines) {
   }
 
   /** Returns the effective value of a setting: its last assignment. */
-  public Optional<String> value(String name) {
+  public Optional<String> getValue(String name) {
     return lines.reversed().stream()
         .map(ASSIGNMENT::matcher)
         .filter(m -> m.matches() && isNamed(m, name))
@@ -67,11 +67,11 @@ public record AutoConf(List<String> lines) {
     return new AutoConf(kept);
   }
 
-  public String text() {
+  public String format() {
     return lines.isEmpty() ? "" : String.join("\n", lines) + "\n";
   }
 
-  /** Quotes a value as PostgreSQL does in this file. For SQL, use {@code SqlText.literal}. */
+  /** Quotes a value as PostgreSQL does in this file. For SQL, use {@code SqlText.quoteLiteral}. */
   public static String quote(String value) {
     if (value.indexOf('\n') >= 0 || value.indexOf('\0') >= 0) {
       throw new IllegalArgumentException("a setting is one line: '" + value + "'");

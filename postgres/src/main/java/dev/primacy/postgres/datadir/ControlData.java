@@ -21,12 +21,12 @@ public record ControlData(Map<String, String> entries) {
   public static ControlData of(
       LocalServerSettings config, DataDirectory directory, Deadline deadline) throws IOException {
     Map<String, String> entries = new TreeMap<>();
-    Path program = config.program("pg_controldata");
+    Path program = config.programPath("pg_controldata");
     EffectOutcome read =
         EffectOutcome.of(
             new ProgramRunner(List.of(program.toString(), directory.path().toString()))
-                .inEnglish()
-                .onLine(line -> put(line, entries))
+                .withEnglishOutput()
+                .onLine(line -> parseLine(line, entries))
                 .run(deadline));
     if (read instanceof EffectOutcome.Failed failed) {
       throw new IOException(failed.reason());
@@ -34,7 +34,7 @@ public record ControlData(Map<String, String> entries) {
     return new ControlData(entries);
   }
 
-  private static void put(String line, Map<String, String> entries) {
+  private static void parseLine(String line, Map<String, String> entries) {
     int colon = line.indexOf(':');
     if (colon > 0) {
       entries.put(line.substring(0, colon).strip(), line.substring(colon + 1).strip());
@@ -46,36 +46,36 @@ public record ControlData(Map<String, String> entries) {
    * wal_log_hints} for that.
    */
   public boolean isRewindable() throws IOException {
-    return !entry("Data page checksum version").equals("0")
-        || entry("wal_log_hints setting").equals("on");
+    return !getEntry("Data page checksum version").equals("0")
+        || getEntry("wal_log_hints setting").equals("on");
   }
 
   public long segmentBytes() throws IOException {
-    return number("Bytes per WAL segment");
+    return getLong("Bytes per WAL segment");
   }
 
   /** The position from which the data are consistent. Recovery accepts no sessions before it. */
   public Lsn consistentFrom() throws IOException {
-    return Lsn.parse(entry("Minimum recovery ending location"));
+    return Lsn.parse(getEntry("Minimum recovery ending location"));
   }
 
   /** Returns the newest timeline that the data have reached, with or without a checkpoint on it. */
   public int timeline() throws IOException {
-    return Math.max(checkpoint().timeline(), (int) number("Min recovery ending loc's timeline"));
+    return Math.max(checkpoint().timeline(), (int) getLong("Min recovery ending loc's timeline"));
   }
 
   /** The start of the last checkpoint record, with its timeline. Recovery begins before it. */
   public HistoryFiles.Fork checkpoint() throws IOException {
     return new HistoryFiles.Fork(
-        (int) number("Latest checkpoint's TimeLineID"),
-        Lsn.parse(entry("Latest checkpoint location")));
+        (int) getLong("Latest checkpoint's TimeLineID"),
+        Lsn.parse(getEntry("Latest checkpoint location")));
   }
 
-  public long number(String name) throws IOException {
-    return Long.parseLong(entry(name));
+  public long getLong(String name) throws IOException {
+    return Long.parseLong(getEntry(name));
   }
 
-  private String entry(String name) throws IOException {
+  private String getEntry(String name) throws IOException {
     String value = entries.get(name);
     if (value == null) {
       throw new IOException("pg_controldata does not tell '" + name + "'");

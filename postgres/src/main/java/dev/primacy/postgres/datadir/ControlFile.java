@@ -52,9 +52,9 @@ record ControlFile(long systemId, int state, Lsn checkpoint, int timeline) {
   static void setTimeline(Path file, int timeline) throws IOException {
     ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file)).order(ByteOrder.nativeOrder());
     for (int at = READ; at + Integer.BYTES <= bytes.limit(); at += Integer.BYTES) {
-      if (bytes.getInt(at) == checksum(bytes, at)) {
+      if (bytes.getInt(at) == computeChecksum(bytes, at)) {
         bytes.putInt(TIMELINE, timeline);
-        bytes.putInt(at, checksum(bytes, at));
+        bytes.putInt(at, computeChecksum(bytes, at));
         Files.write(file, bytes.array(), StandardOpenOption.WRITE, StandardOpenOption.SYNC);
         return;
       }
@@ -62,7 +62,7 @@ record ControlFile(long systemId, int state, Lsn checkpoint, int timeline) {
     throw new IOException(file + " has a wrong checksum");
   }
 
-  private static int checksum(ByteBuffer bytes, int length) {
+  private static int computeChecksum(ByteBuffer bytes, int length) {
     CRC32C sum = new CRC32C();
     sum.update(bytes.slice(0, length));
     return (int) sum.getValue();
@@ -87,13 +87,13 @@ record ControlFile(long systemId, int state, Lsn checkpoint, int timeline) {
    * Returns the WAL end of a primary that was stopped cleanly. It is the end of the last checkpoint
    * record, because a clean stop writes nothing after it.
    */
-  Optional<Position> end(DataDirectory directory) throws IOException {
+  Optional<Position> findCleanWalEnd(DataDirectory directory) throws IOException {
     if (state != SHUT_DOWN_AS_PRIMARY) {
       return Optional.empty();
     }
-    Optional<Lsn> end = directory.segments().endOfRecord(timeline, checkpoint);
+    Optional<Lsn> end = directory.segments().findEndOfRecord(timeline, checkpoint);
     return end.isEmpty()
         ? Optional.empty()
-        : Optional.of(new Position(directory.history().timeline(timeline), end.get()));
+        : Optional.of(new Position(directory.historyFiles().readTimeline(timeline), end.get()));
   }
 }

@@ -29,7 +29,7 @@ public record DataDirectory(Path path) {
     record Data(long systemId) implements Contents {}
   }
 
-  public Contents contents() throws IOException {
+  public Contents inspectContents() throws IOException {
     if (Files.notExists(path)) {
       return new Contents.Nothing();
     }
@@ -37,11 +37,11 @@ public record DataDirectory(Path path) {
       return new Contents.Foreign(path + " is not a directory");
     }
     if (Files.exists(path.resolve("PG_VERSION")) && Files.exists(controlFile())) {
-      return new Contents.Data(control().systemId());
+      return new Contents.Data(readControlFile().systemId());
     }
     // The host's own files stay when Primacy moves the data away.
     boolean movedAway =
-        Files.exists(new ReplacementPaths(path).moveLog())
+        Files.exists(new ReplacementPaths(path).moveLogFile())
             && Files.notExists(path.resolve("PG_VERSION"));
     return movedAway || isEmpty(path)
         ? new Contents.Nothing()
@@ -55,7 +55,7 @@ public record DataDirectory(Path path) {
             directory, entry -> !isIgnored(String.valueOf(entry.getFileName())))) {
       for (Path entry : entries) {
         boolean isDisk =
-            Files.isDirectory(entry) && (entry.equals(wal()) || MountPoints.isAt(entry));
+            Files.isDirectory(entry) && (entry.equals(walDirectory()) || MountPoints.isAt(entry));
         if (!isDisk || !isEmpty(entry)) {
           return false;
         }
@@ -70,36 +70,36 @@ public record DataDirectory(Path path) {
   }
 
   /** Returns the directories that may each be on another disk. */
-  public List<Path> places() throws IOException {
-    List<Path> places = new ArrayList<>(List.of(path, wal()));
-    places.addAll(new Tablespaces(this).links().values());
+  public List<Path> listStorageDirectories() throws IOException {
+    List<Path> places = new ArrayList<>(List.of(path, walDirectory()));
+    places.addAll(new Tablespaces(this).readLinks().values());
     return places;
   }
 
   /** Returns the WAL end if this was a primary that was stopped cleanly. */
-  public Optional<Position> cleanEnd() throws IOException {
-    return control().end(this);
+  public Optional<Position> findCleanWalEnd() throws IOException {
+    return readControlFile().findCleanWalEnd(this);
   }
 
   /** Returns whether a shutdown has written all data. Processes may still run. */
   public boolean isShutDown() throws IOException {
-    return control().isShutDown();
+    return readControlFile().isShutDown();
   }
 
   /** Returns whether the running server is a standby. Needs no session. */
   public boolean runsAsStandby() throws IOException {
-    return control().isInArchiveRecovery();
+    return readControlFile().isInArchiveRecovery();
   }
 
   /** Returns whether the server has left recovery in its last start. A fresh copy has not. */
   public boolean hasRunAsPrimary() throws IOException {
     // Until its first start, a copy has the control file of the primary.
-    return Files.notExists(path.resolve("backup_label")) && control().hasRunAsPrimary();
+    return Files.notExists(path.resolve("backup_label")) && readControlFile().hasRunAsPrimary();
   }
 
   /** Returns the timeline of the last checkpoint or restartpoint. */
-  public int checkpointTimeline() throws IOException {
-    return control().timeline();
+  public int readCheckpointTimeline() throws IOException {
+    return readControlFile().timeline();
   }
 
   /**
@@ -109,7 +109,7 @@ public record DataDirectory(Path path) {
     ControlFile.setTimeline(controlFile(), timeline);
   }
 
-  ControlFile control() throws IOException {
+  ControlFile readControlFile() throws IOException {
     return ControlFile.read(controlFile());
   }
 
@@ -117,8 +117,8 @@ public record DataDirectory(Path path) {
     return path.resolve("global/pg_control");
   }
 
-  public OptionalLong token() throws IOException {
-    Optional<String> text = DurableFiles.read(AgentFile.TOKEN.in(path));
+  public OptionalLong readToken() throws IOException {
+    Optional<String> text = DurableFiles.read(AgentFile.TOKEN.pathIn(path));
     try {
       return text.isEmpty()
           ? OptionalLong.empty()
@@ -129,7 +129,7 @@ public record DataDirectory(Path path) {
   }
 
   public void writeToken(long token) throws IOException {
-    DurableFiles.ensure(AgentFile.TOKEN.in(path), token + "\n");
+    DurableFiles.writeIfChanged(AgentFile.TOKEN.pathIn(path), token + "\n");
   }
 
   /**
@@ -137,7 +137,7 @@ public record DataDirectory(Path path) {
    * syncs whole file systems, which takes a tenth of the time that a sync of each file takes.
    */
   public void sync() throws IOException {
-    for (Path root : places()) {
+    for (Path root : listStorageDirectories()) {
       if (!Libc.syncFileSystem(root)) {
         throw new IOException("the file system of " + root + " cannot be synced");
       }
@@ -149,7 +149,7 @@ public record DataDirectory(Path path) {
    * hand.
    */
   public void putStandbySignal() throws IOException {
-    DurableFiles.ensure(path.resolve(STANDBY_SIGNAL), "");
+    DurableFiles.writeIfChanged(path.resolve(STANDBY_SIGNAL), "");
     DurableFiles.delete(path.resolve("recovery.signal"));
   }
 
@@ -171,29 +171,29 @@ public record DataDirectory(Path path) {
 
   /** Returns whether the bootstrap of a new cluster began here and did not finish. */
   public boolean isBeingBootstrapped() {
-    return Files.exists(AgentFile.BOOTSTRAPPING.in(path));
+    return Files.exists(AgentFile.BOOTSTRAPPING.pathIn(path));
   }
 
   public void beginBootstrap() throws IOException {
-    DurableFiles.ensure(AgentFile.BOOTSTRAPPING.in(path), "");
+    DurableFiles.writeIfChanged(AgentFile.BOOTSTRAPPING.pathIn(path), "");
   }
 
-  public void endBootstrap() throws IOException {
-    DurableFiles.delete(AgentFile.BOOTSTRAPPING.in(path));
+  public void finishBootstrap() throws IOException {
+    DurableFiles.delete(AgentFile.BOOTSTRAPPING.pathIn(path));
   }
 
   /**
    * Notes that a durability rule is about to be loaded. From now on, commits may be acknowledged.
    */
-  public void noteRule() throws IOException {
-    DurableFiles.ensure(AgentFile.HAD_RULE.in(path), "");
+  public void writeRuleMarker() throws IOException {
+    DurableFiles.writeIfChanged(AgentFile.HAD_RULE.pathIn(path), "");
   }
 
   public boolean hadDurabilityRule() {
-    return Files.exists(AgentFile.HAD_RULE.in(path));
+    return Files.exists(AgentFile.HAD_RULE.pathIn(path));
   }
 
-  public AutoConf autoConf() throws IOException {
+  public AutoConf readAutoConf() throws IOException {
     return AutoConf.parse(DurableFiles.read(autoConfFile()).orElse(""));
   }
 
@@ -201,19 +201,19 @@ public record DataDirectory(Path path) {
     return path.resolve("postgresql.auto.conf");
   }
 
-  public Path wal() {
+  public Path walDirectory() {
     return path.resolve("pg_wal");
   }
 
-  public HistoryFiles history() {
-    return new HistoryFiles(wal());
+  public HistoryFiles historyFiles() {
+    return new HistoryFiles(walDirectory());
   }
 
   public Segments segments() {
-    return new Segments(wal());
+    return new Segments(walDirectory());
   }
 
-  public int majorVersion() throws IOException {
+  public int readMajorVersion() throws IOException {
     return Integer.parseInt(
         Files.readString(path.resolve("PG_VERSION")).strip().split("\\.", 2)[0]); // as in 9.6
   }

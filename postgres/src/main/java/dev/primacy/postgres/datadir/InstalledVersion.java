@@ -22,16 +22,17 @@ public final class InstalledVersion {
   private InstalledVersion() {}
 
   /** Asks {@code postgres} for its major version, such as 15. */
-  public static int major(LocalServerSettings config) throws IOException {
+  public static int readMajor(LocalServerSettings config) throws IOException {
     return Integer.parseInt(read(config).replaceAll("\\D.*", ""));
   }
 
   /** Asks {@code postgres} for its version, such as 15.8. */
   public static String read(LocalServerSettings config) throws IOException {
     List<String> lines = new ArrayList<>();
-    List<String> command = List.of(config.program("postgres").toString(), "--version");
+    List<String> command = List.of(config.programPath("postgres").toString(), "--version");
     EffectOutcome outcome =
-        EffectOutcome.of(new ProgramRunner(command).onLine(lines::add).run(Deadline.in(PATIENCE)));
+        EffectOutcome.of(
+            new ProgramRunner(command).onLine(lines::add).run(Deadline.after(PATIENCE)));
     Matcher version = VERSION.matcher(lines.isEmpty() ? "" : lines.getFirst());
     if (outcome instanceof EffectOutcome.Failed || !version.matches()) {
       throw new IOException(command + " says " + lines);

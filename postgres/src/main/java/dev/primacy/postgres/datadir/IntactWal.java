@@ -32,52 +32,55 @@ public final class IntactWal {
    *
    * @param beforeChange keeps a copy of a history file that has to be corrected
    */
-  public static Optional<Position> end(
+  public static Optional<Position> findEnd(
       LocalServerSettings config, Consumer<Path> beforeChange, Deadline deadline)
       throws IOException {
     DataDirectory directory = config.directory();
     ControlData control = ControlData.of(config, directory, deadline);
-    Fork from = directory.segments().newestAfter(control.checkpoint());
-    Optional<Path> first = directory.segments().fileOf(from.timeline(), from.lsn());
-    Optional<Path> last = directory.segments().lastOf(from.timeline());
+    Fork from = directory.segments().findNewestTimelineAfter(control.checkpoint());
+    Optional<Path> first = directory.segments().findFile(from.timeline(), from.lsn());
+    Optional<Path> last = directory.segments().findLastFile(from.timeline());
     if (first.isEmpty() || last.isEmpty()) {
       return Optional.empty();
     }
     List<String> command =
         List.of(
-            config.program("pg_waldump").toString(),
+            config.programPath("pg_waldump").toString(),
             "--quiet",
             "--start=" + from.lsn(),
             first.get().toString(),
             last.get().toString());
     List<String> lines = new ArrayList<>();
     EffectOutcome read =
-        EffectOutcome.of(new ProgramRunner(command).inEnglish().onLine(lines::add).run(deadline));
+        EffectOutcome.of(
+            new ProgramRunner(command).withEnglishOutput().onLine(lines::add).run(deadline));
     for (String line : lines) {
       Matcher found = LAST_RECORD.matcher(line);
       if (found.matches()) {
         Optional<Lsn> end =
-            directory.segments().endOfRecord(from.timeline(), Lsn.parse(found.group(1)));
+            directory.segments().findEndOfRecord(from.timeline(), Lsn.parse(found.group(1)));
         return end.isEmpty()
             ? Optional.empty()
-            : position(directory, end.get(), control, beforeChange);
+            : toPosition(directory, end.get(), control, beforeChange);
       }
     }
     // After a success, all files are full.
     return read instanceof EffectOutcome.Done
-        ? position(directory, directory.segments().endOf(last.get()), control, beforeChange)
+        ? toPosition(
+            directory, directory.segments().computeEndLsn(last.get()), control, beforeChange)
         : Optional.empty();
   }
 
-  private static Optional<Position> position(
+  private static Optional<Position> toPosition(
       DataDirectory directory, Lsn end, ControlData control, Consumer<Path> beforeChange)
       throws IOException {
-    OptionalInt timeline = directory.segments().timelineOf(end, control.segmentBytes());
+    OptionalInt timeline = directory.segments().findTimelineOf(end, control.segmentBytes());
     if (timeline.isPresent()) {
-      new TwinTimelines(directory.history()).expose(timeline.getAsInt(), beforeChange);
+      new TwinTimelines(directory.historyFiles()).correctHistory(timeline.getAsInt(), beforeChange);
     }
     return timeline.isEmpty()
         ? Optional.empty()
-        : Optional.of(new Position(directory.history().timeline(timeline.getAsInt()), end));
+        : Optional.of(
+            new Position(directory.historyFiles().readTimeline(timeline.getAsInt()), end));
   }
 }

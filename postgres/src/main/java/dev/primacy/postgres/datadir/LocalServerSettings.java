@@ -115,7 +115,7 @@ public record LocalServerSettings(
   }
 
   /** Adds a cluster's configuration. This host's parameters win, and its lines come first. */
-  public LocalServerSettings in(ClusterConfiguration configuration) {
+  public LocalServerSettings withClusterConfiguration(ClusterConfiguration configuration) {
     PostgresConfiguration common = configuration.postgres();
     Map<String, String> all = new TreeMap<>(common.parameters());
     all.putAll(parameters);
@@ -130,7 +130,7 @@ public record LocalServerSettings(
   }
 
   /** Without the cluster's configuration, the server's files must stay as they are. */
-  public boolean knowsCluster() {
+  public boolean hasClusterConfiguration() {
     return cluster.version() > 0;
   }
 
@@ -164,11 +164,11 @@ public record LocalServerSettings(
    * Returns whether {@code postgresql.conf} is in the data directory. A new data directory then
    * brings its own.
    */
-  public boolean configFileIsInside() {
+  public boolean isConfigFileInDataDir() {
     return configFile.startsWith(dataDir);
   }
 
-  public boolean hbaFileIsInside() {
+  public boolean isHbaFileInDataDir() {
     return hbaFile.startsWith(dataDir);
   }
 
@@ -177,18 +177,18 @@ public record LocalServerSettings(
   }
 
   public TlsDirectory tlsDirectory() {
-    return new TlsDirectory(AgentFile.TLS.in(stateDir));
+    return new TlsDirectory(AgentFile.TLS.pathIn(stateDir));
   }
 
   public List<String> listenHosts() {
     return Stream.concat(Stream.of(listen.host()), alsoListen.stream()).toList();
   }
 
-  public Path program(String name) {
+  public Path programPath(String name) {
     return binDir.resolve(name);
   }
 
-  public Path socket() {
+  public Path socketPath() {
     return admin.socketDir().resolve(".s.PGSQL." + listen.port());
   }
 
@@ -197,20 +197,20 @@ public record LocalServerSettings(
    * the password out of {@code primary_conninfo}.
    */
   public Path passFile() {
-    return AgentFile.PASSWORD.in(stateDir);
+    return AgentFile.PASSWORD.pathIn(stateDir);
   }
 
   /** An operator creates this file to let the next clone delete the old data before it copies. */
-  public Path deleteOldDataSignal() {
-    return AgentFile.DELETE_OLD_DATA.in(stateDir);
+  public Path deleteOldDataSignalFile() {
+    return AgentFile.DELETE_OLD_DATA.pathIn(stateDir);
   }
 
-  public Path volumeNote() {
-    return AgentFile.MOUNT_POINTS.in(stateDir);
+  public Path volumeNoteFile() {
+    return AgentFile.MOUNT_POINTS.pathIn(stateDir);
   }
 
   public Path serverLog() {
-    return AgentFile.SERVER_LOG.in(stateDir);
+    return AgentFile.SERVER_LOG.pathIn(stateDir);
   }
 
   public DataDirectory directory() {

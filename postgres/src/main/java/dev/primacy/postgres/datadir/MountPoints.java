@@ -18,12 +18,12 @@ public final class MountPoints {
   /** Returns whether a file system is mounted at this directory. */
   public static boolean isAt(Path directory) throws IOException {
     String wanted = Files.exists(directory) ? directory.toRealPath().toString() : "";
-    return all().contains(wanted);
+    return readAll().contains(wanted);
   }
 
   /** Returns the mount point of a real path; empty for the root, which is always mounted. */
-  public static Optional<Path> of(Path path) throws IOException {
-    List<String> all = all();
+  public static Optional<Path> findFor(Path path) throws IOException {
+    List<String> all = readAll();
     for (Path at = path; at.getParent() != null; at = at.getParent()) {
       if (all.contains(at.toString())) {
         return Optional.of(at);
@@ -33,14 +33,14 @@ public final class MountPoints {
   }
 
   /** Returns a mount point at or below a real path. */
-  public static Optional<Path> within(Path path) throws IOException {
-    return all().stream()
+  public static Optional<Path> findWithin(Path path) throws IOException {
+    return readAll().stream()
         .filter(point -> (point + "/").startsWith(path + "/"))
         .findFirst()
         .map(Path::of);
   }
 
-  private static List<String> all() throws IOException {
+  private static List<String> readAll() throws IOException {
     // Names may be in any encoding.
     return new String(Files.readAllBytes(TABLE), StandardCharsets.UTF_8)
         .lines()

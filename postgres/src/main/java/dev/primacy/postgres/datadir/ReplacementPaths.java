@@ -35,7 +35,7 @@ public record ReplacementPaths(Path dataDir) {
   }
 
   /** It has two levels, because {@code pg_rewind} leaves out such names only below the top. */
-  public Path work() {
+  public Path workDirectory() {
     return dataDir.resolve(WORK).resolve("pgsql_tmp");
   }
 
@@ -43,12 +43,12 @@ public record ReplacementPaths(Path dataDir) {
     if (Files.notExists(DurableFiles.parentOf(dataDir))) {
       Files.createDirectories(DurableFiles.parentOf(dataDir));
     }
-    DurableFiles.createPrivateDirectories(work());
+    DurableFiles.createPrivateDirectories(workDirectory());
   }
 
   public void deleteWorkIfEmpty() throws IOException {
-    for (Path directory : List.of(work(), dataDir.resolve(WORK))) {
-      if (Files.exists(directory) && DurableFiles.names(directory).isEmpty()) {
+    for (Path directory : List.of(workDirectory(), dataDir.resolve(WORK))) {
+      if (Files.exists(directory) && DurableFiles.listNames(directory).isEmpty()) {
         Files.delete(directory);
       }
     }
@@ -58,36 +58,36 @@ public record ReplacementPaths(Path dataDir) {
    * Returns a directory on the data's disk for files that are no part of them. If possible, it is
    * the parent, where they outlast an operator who empties the data directory.
    */
-  public Path spareRoom() throws IOException {
+  public Path spareDirectory() throws IOException {
     Path parent = DurableFiles.parentOf(dataDir);
-    return Files.isWritable(parent) && !MountPoints.isAt(dataDir) ? parent : work();
+    return Files.isWritable(parent) && !MountPoints.isAt(dataDir) ? parent : workDirectory();
   }
 
   /** Lists the steps of a move. It exists from when data leave until others have arrived. */
-  public Path moveLog() {
-    return work().resolve("move");
+  public Path moveLogFile() {
+    return workDirectory().resolve("move");
   }
 
-  public Path copy() {
-    return work().resolve("clone");
+  public Path cloneDirectory() {
+    return workDirectory().resolve("clone");
   }
 
   /** The data directory of a new cluster, until it is complete. */
-  public Path created() {
-    return work().resolve("new");
+  public Path bootstrapDirectory() {
+    return workDirectory().resolve("new");
   }
 
   /** Holds the data that a clone replaced, until they are deleted. */
-  public Path old() {
-    return work().resolve("old");
+  public Path oldDataDirectory() {
+    return workDirectory().resolve("old");
   }
 
   public RewindJournal journal() {
-    return new RewindJournal(work().resolve("journal"));
+    return new RewindJournal(workDirectory().resolve("journal"));
   }
 
-  public Path quarantine() throws IOException {
-    return spareRoom()
+  public Path quarantineDirectory() throws IOException {
+    return spareDirectory()
         .resolve(AgentFile.QUARANTINE.fileName(String.valueOf(dataDir.getFileName())));
   }
 
@@ -98,17 +98,17 @@ public record ReplacementPaths(Path dataDir) {
    *
    * @param token the number of the attempt; each attempt that touches data has a new one
    */
-  public Path rewind(long token) {
-    return work().resolve(REWIND + token);
+  public Path rewindDirectory(long token) {
+    return workDirectory().resolve(REWIND + token);
   }
 
   /** Returns the directories that interrupted rewinds left. */
-  public List<Path> rewinds() throws IOException {
-    return Files.notExists(work())
+  public List<Path> listRewindDirectories() throws IOException {
+    return Files.notExists(workDirectory())
         ? List.of()
-        : DurableFiles.names(work()).stream()
+        : DurableFiles.listNames(workDirectory()).stream()
             .filter(name -> name.startsWith(REWIND))
-            .map(work()::resolve)
+            .map(workDirectory()::resolve)
             .toList();
   }
 }

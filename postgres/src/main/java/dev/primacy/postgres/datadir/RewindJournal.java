@@ -39,28 +39,28 @@ public record RewindJournal(Path path) {
   private static final long LARGEST_BLOCK = 32 * 1024;
   private static final String VERSION = "PG_VERSION";
 
-  private Path control() {
+  private Path controlFile() {
     return path.resolve("pg_control");
   }
 
-  private Path wal() {
+  private Path walDirectory() {
     return path.resolve("wal");
   }
 
-  private Path sizes() {
+  private Path sizesFile() {
     return path.resolve("sizes");
   }
 
   // Written last. Its lines name the directory that is rewound, and the common checkpoint.
-  private Path note() {
+  private Path noteFile() {
     return path.resolve("note");
   }
 
   /** Returns the directory whose rewind can be repeated; empty if there is none. */
-  public Optional<DataDirectory> interrupted() throws IOException {
-    return Files.notExists(note())
+  public Optional<DataDirectory> findInterruptedRewind() throws IOException {
+    return Files.notExists(noteFile())
         ? Optional.empty()
-        : DurableFiles.read(note())
+        : DurableFiles.read(noteFile())
             .flatMap(text -> text.lines().findFirst())
             .map(path::resolveSibling)
             .filter(draft -> Files.exists(draft.resolve("base")))
@@ -68,7 +68,7 @@ public record RewindJournal(Path path) {
   }
 
   public boolean beginsAt(Lsn checkpoint) throws IOException {
-    return DurableFiles.read(note()).orElse("").endsWith("\n" + checkpoint + "\n");
+    return DurableFiles.read(noteFile()).orElse("").endsWith("\n" + checkpoint + "\n");
   }
 
   /**
@@ -81,14 +81,15 @@ public record RewindJournal(Path path) {
       DataDirectory data, List<Path> files, DataDirectory draft, Lsn checkpoint, Deadline deadline)
       throws IOException {
     Files.createDirectories(
-        wal(), PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-    Files.copy(data.controlFile(), control());
+        walDirectory(),
+        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+    Files.copy(data.controlFile(), controlFile());
     Files.copy(data.path().resolve(VERSION), path.resolve(VERSION));
-    if (!copy(files, wal(), deadline)) {
+    if (!copy(files, walDirectory(), deadline)) {
       return EffectOutcome.failed("the rewind was cancelled before it began");
     }
     writeSizes(data);
-    DurableFiles.write(note(), draft.path().getFileName() + "\n" + checkpoint + "\n");
+    DurableFiles.write(noteFile(), draft.path().getFileName() + "\n" + checkpoint + "\n");
     return EffectOutcome.DONE;
   }
 
@@ -98,16 +99,18 @@ public record RewindJournal(Path path) {
     removeAdditions(draft);
     // The next attempt may extend a file that the last one has shortened.
     writeSizes(draft);
-    DurableFiles.copy(control(), draft.controlFile());
+    DurableFiles.copy(controlFile(), draft.controlFile());
     DurableFiles.copy(path.resolve(VERSION), draft.path().resolve(VERSION));
-    for (String name : DurableFiles.names(draft.wal())) {
+    for (String name : DurableFiles.listNames(draft.walDirectory())) {
       if (name.matches("[0-9A-F]{8}.*")) {
-        Files.delete(draft.wal().resolve(name));
+        Files.delete(draft.walDirectory().resolve(name));
       }
     }
     return EffectOutcome.doneIf(
         copy(
-            DurableFiles.names(wal()).stream().map(wal()::resolve).toList(), draft.wal(), deadline),
+            DurableFiles.listNames(walDirectory()).stream().map(walDirectory()::resolve).toList(),
+            draft.walDirectory(),
+            deadline),
         "the rewind was cancelled");
   }
 
@@ -116,22 +119,23 @@ public record RewindJournal(Path path) {
    * pg_rewind} deletes the segments that the source no longer has.
    */
   public void restoreWalBefore(Lsn fork, DataDirectory draft) throws IOException {
-    if (Files.notExists(note())) {
+    if (Files.notExists(noteFile())) {
       return;
     }
-    for (String name : DurableFiles.names(wal())) {
-      Path kept = wal().resolve(name);
+    for (String name : DurableFiles.listNames(walDirectory())) {
+      Path kept = walDirectory().resolve(name);
       if (!name.endsWith(".history")
-          && !new Segments(wal()).endOf(kept).isAfter(fork)
-          && Files.notExists(draft.wal().resolve(name))) {
-        Files.writeString(draft.wal().resolve("archive_status").resolve(name + ".done"), "");
-        Files.copy(kept, draft.wal().resolve(name));
+          && !new Segments(walDirectory()).computeEndLsn(kept).isAfter(fork)
+          && Files.notExists(draft.walDirectory().resolve(name))) {
+        Files.writeString(
+            draft.walDirectory().resolve("archive_status").resolve(name + ".done"), "");
+        Files.copy(kept, draft.walDirectory().resolve(name));
       }
     }
   }
 
   public void delete() throws IOException {
-    DurableFiles.delete(note());
+    DurableFiles.delete(noteFile());
     DurableFiles.deleteTree(path);
   }
 
@@ -152,13 +156,13 @@ public record RewindJournal(Path path) {
       forEachRelation(data, (name, size) -> lines.write(size + " " + name + "\n"));
     }
     data.sync(); // the journal is on the same file system
-    DurableFiles.move(next, sizes());
+    DurableFiles.move(next, sizesFile());
   }
 
   private void removeAdditions(DataDirectory draft) throws IOException {
     // The names of a million files would not fit into the agent's memory.
     long[] known;
-    try (Stream<String> lines = Files.lines(sizes())) {
+    try (Stream<String> lines = Files.lines(sizesFile())) {
       known = lines.mapToLong(line -> hash(line.split(" ", 2)[1])).sorted().toArray();
     }
     forEachRelation(
@@ -168,15 +172,15 @@ public record RewindJournal(Path path) {
             Files.delete(draft.path().resolve(name));
           }
         });
-    try (BufferedReader lines = Files.newBufferedReader(sizes())) {
+    try (BufferedReader lines = Files.newBufferedReader(sizesFile())) {
       for (String line = lines.readLine(); line != null; line = lines.readLine()) {
         String[] words = line.split(" ", 2);
-        shorten(draft.path().resolve(words[1]), Long.parseLong(words[0]));
+        truncate(draft.path().resolve(words[1]), Long.parseLong(words[0]));
       }
     }
   }
 
-  private static void shorten(Path file, long before) throws IOException {
+  private static void truncate(Path file, long before) throws IOException {
     if (Files.exists(file) && Files.size(file) != before) {
       try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
         channel.truncate(Math.min(channel.size(), before) / LARGEST_BLOCK * LARGEST_BLOCK);

@@ -48,15 +48,18 @@ public final class StaleLockFiles {
   /** Whether PostgreSQL would neither accept nor replace the file. */
   private static boolean blocksStart(Path file) throws IOException {
     return Files.exists(file)
-        && pid(lines(file)).map(pid -> RunningProcesses.find(pid).isPresent()).orElse(true);
+        && parsePid(readLines(file))
+            .map(pid -> RunningProcesses.find(pid).isPresent())
+            .orElse(true);
   }
 
   /** Whether a process of PostgreSQL works in the data directory, also one that is starting. */
   private static boolean isInUse(Path data) throws IOException {
     Path home = data.toRealPath();
-    return RunningProcesses.all().stream()
+    return RunningProcesses.listAll().stream()
         .filter(p -> p.name().startsWith("post") && !p.isZombie())
-        .anyMatch(p -> RunningProcesses.workingDirectory(p.pid()).filter(home::equals).isPresent());
+        .anyMatch(
+            p -> RunningProcesses.readWorkingDirectory(p.pid()).filter(home::equals).isPresent());
   }
 
   /**
@@ -64,9 +67,9 @@ public final class StaleLockFiles {
    * empty, only the kernel's list of sockets shows it.
    */
   private static boolean isSocketInUse(Path lock, String socket) throws IOException {
-    List<String> lines = lines(lock);
+    List<String> lines = readLines(lock);
     boolean owned =
-        pid(lines).isPresent()
+        parsePid(lines).isPresent()
             && lines.size() > 1
             && Postmaster.parse(Path.of(lines.get(1)), lines)
                 .filter(Postmaster::isAlive)
@@ -79,12 +82,12 @@ public final class StaleLockFiles {
     }
   }
 
-  private static List<String> lines(Path file) throws IOException {
+  private static List<String> readLines(Path file) throws IOException {
     return DurableFiles.read(file).stream().flatMap(String::lines).toList();
   }
 
   /** The process ID in the first line; a single-user server writes it as a negative number. */
-  private static Optional<Integer> pid(List<String> lines) {
+  private static Optional<Integer> parsePid(List<String> lines) {
     try {
       return lines.isEmpty()
           ? Optional.empty()

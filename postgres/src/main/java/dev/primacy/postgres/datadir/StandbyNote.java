@@ -22,11 +22,11 @@ public record StandbyNote(DataDirectory directory) {
   private static final String DIVERGED = "diverged\n";
 
   public Path file() {
-    return AgentFile.STANDBY.in(directory.path());
+    return AgentFile.STANDBY.pathIn(directory.path());
   }
 
   /** Must be called before the server gets WAL from another node. */
-  public void put() throws IOException {
+  public void write() throws IOException {
     if (Files.notExists(file())) {
       DurableFiles.write(file(), FOLLOWS);
     }
@@ -36,10 +36,10 @@ public record StandbyNote(DataDirectory directory) {
    * Also notes the primary's timeline if it was begun by hand, and so could pass for the server's
    * own.
    */
-  public void put(Timeline followed) throws IOException {
-    put();
-    if (isByHand(followed) && !says(DIVERGED)) {
-      DurableFiles.ensure(file(), follows(followed));
+  public void write(Timeline followed) throws IOException {
+    write();
+    if (isByHand(followed) && !hasContent(DIVERGED)) {
+      DurableFiles.writeIfChanged(file(), formatFollowsLine(followed));
     }
   }
 
@@ -51,7 +51,7 @@ public record StandbyNote(DataDirectory directory) {
   /** Returns whether the server has ever written WAL on another node's timeline. */
   public boolean hasDiverged() throws IOException {
     return Files.exists(file())
-        && (says(DIVERGED) || (directory.hasRunAsPrimary() && !isPromotedByHand()));
+        && (hasContent(DIVERGED) || (directory.hasRunAsPrimary() && !isPromotedByHand()));
   }
 
   /**
@@ -60,32 +60,35 @@ public record StandbyNote(DataDirectory directory) {
    */
   public void saveDivergence() throws IOException {
     if (hasDiverged()) {
-      DurableFiles.ensure(file(), DIVERGED);
+      DurableFiles.writeIfChanged(file(), DIVERGED);
     } else if (Files.exists(file()) && directory.hasRunAsPrimary()) {
-      directory.history().saveIds(findNewestTimeline());
+      directory.historyFiles().saveIds(findNewestTimeline());
     }
   }
 
   private int findNewestTimeline() throws IOException {
-    return directory.segments().newestAfter(new Fork(Timeline.FIRST.number(), Lsn.ZERO)).timeline();
+    return directory
+        .segments()
+        .findNewestTimelineAfter(new Fork(Timeline.FIRST.number(), Lsn.ZERO))
+        .timeline();
   }
 
   /** Such a server writes on a timeline of its own, which a rewind can undo. */
   private boolean isPromotedByHand() throws IOException {
 
-    Timeline timeline = directory.history().timeline(findNewestTimeline());
-    return isByHand(timeline) && !says(follows(timeline));
+    Timeline timeline = directory.historyFiles().readTimeline(findNewestTimeline());
+    return isByHand(timeline) && !hasContent(formatFollowsLine(timeline));
   }
 
   private static boolean isByHand(Timeline timeline) {
     return !timeline.equals(Timeline.FIRST) && !timeline.isOrdered();
   }
 
-  private static String follows(Timeline timeline) {
+  private static String formatFollowsLine(Timeline timeline) {
     return "follows " + timeline.number() + " " + timeline.id() + "\n";
   }
 
-  private boolean says(String text) throws IOException {
+  private boolean hasContent(String text) throws IOException {
     return DurableFiles.read(file()).filter(text::equals).isPresent();
   }
 }

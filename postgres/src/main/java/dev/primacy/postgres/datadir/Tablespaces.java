@@ -28,7 +28,7 @@ public record Tablespaces(DataDirectory data) {
   private static final Pattern COPY = Pattern.compile(NAME + "[0-9a-f]{8}");
 
   /** Returns the directory of each tablespace, by the tablespace's OID. */
-  public SortedMap<Long, Path> links() throws IOException {
+  public SortedMap<Long, Path> readLinks() throws IOException {
     SortedMap<Long, Path> links = new TreeMap<>();
     Path all = data.path().resolve("pg_tblspc");
     if (Files.exists(all)) {
@@ -44,7 +44,7 @@ public record Tablespaces(DataDirectory data) {
     return links;
   }
 
-  public Path link(long oid) {
+  public Path linkPath(long oid) {
     return data.path().resolve("pg_tblspc/" + oid);
   }
 
@@ -53,23 +53,23 @@ public record Tablespaces(DataDirectory data) {
    *
    * @param location where the tablespace is on any node
    */
-  public static Path chosen(Path location) throws IOException {
+  public static Path findOriginalLocation(Path location) throws IOException {
     return isCopy(location) || ReplacementPaths.isWork(location)
-        ? chosen(DurableFiles.parentOf(location))
+        ? findOriginalLocation(DurableFiles.parentOf(location))
         : location;
   }
 
   /** Returns a new directory for a copy of a tablespace. */
-  public static Path forCopy(Path location) throws IOException {
-    return chosen(location).resolve(NAME + randomDigits());
+  public static Path chooseCopyDirectory(Path location) throws IOException {
+    return findOriginalLocation(location).resolve(NAME + generateRandomDigits());
   }
 
   /** Returns a new directory for a tablespace's files while they are rewound or deleted. */
-  public static Path forWork(Path location) {
-    return location.resolve(ReplacementPaths.WORK + "-" + randomDigits());
+  public static Path chooseWorkDirectory(Path location) {
+    return location.resolve(ReplacementPaths.WORK + "-" + generateRandomDigits());
   }
 
-  private static String randomDigits() {
+  private static String generateRandomDigits() {
     return HexFormat.of().toHexDigits(new SecureRandom().nextInt());
   }
 
@@ -78,9 +78,9 @@ public record Tablespaces(DataDirectory data) {
   }
 
   /** Returns the directory of a tablespace without files: perhaps its disk is not mounted. */
-  public Optional<Path> missing() throws IOException {
-    for (Path directory : links().values()) {
-      if (own(directory).isEmpty()) {
+  public Optional<Path> findMissingDirectory() throws IOException {
+    for (Path directory : readLinks().values()) {
+      if (listOwnEntries(directory).isEmpty()) {
         return Optional.of(directory);
       }
     }
@@ -96,11 +96,11 @@ public record Tablespaces(DataDirectory data) {
     if (Files.notExists(data.path().resolve("PG_VERSION"))) {
       return; // the copy was never complete, or its tablespaces have already been deleted
     }
-    for (Path directory : links().values()) {
+    for (Path directory : readLinks().values()) {
       if (Files.exists(directory) && !isShared(directory, dataDir)) {
         // An interrupted rewind may have left PG_VERSION empty.
         if (!ReplacementPaths.isWork(directory)) {
-          for (Path files : own(directory)) {
+          for (Path files : listOwnEntries(directory)) {
             DurableFiles.deleteTree(files);
           }
         }
@@ -116,20 +116,20 @@ public record Tablespaces(DataDirectory data) {
       DurableFiles.deleteTree(directory);
       copy = DurableFiles.parentOf(directory);
     }
-    if (isCopy(copy) && content(copy).isEmpty()) {
+    if (isCopy(copy) && listEntries(copy).isEmpty()) {
       Files.deleteIfExists(copy);
     }
   }
 
   /** Returns what the tablespace has in its directory. Other versions may have data there, too. */
-  public List<Path> own(Path directory) throws IOException {
-    String prefix = "PG_" + data.majorVersion() + "_";
-    return content(directory).stream()
+  public List<Path> listOwnEntries(Path directory) throws IOException {
+    String prefix = "PG_" + data.readMajorVersion() + "_";
+    return listEntries(directory).stream()
         .filter(path -> path.getFileName().toString().startsWith(prefix))
         .toList();
   }
 
-  private static List<Path> content(Path directory) throws IOException {
+  private static List<Path> listEntries(Path directory) throws IOException {
     List<Path> content = new ArrayList<>();
     if (Files.exists(directory)) {
       try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory)) {
@@ -146,8 +146,8 @@ public record Tablespaces(DataDirectory data) {
    */
   public boolean isShared(Path directory, Path dataDir) throws IOException {
     Path parent = DurableFiles.parentOf(dataDir);
-    List<Path> others = Files.isReadable(parent) ? content(parent) : List.of(dataDir);
-    return others.stream().anyMatch(other -> leadsTo(directory, other))
+    List<Path> others = Files.isReadable(parent) ? listEntries(parent) : List.of(dataDir);
+    return others.stream().anyMatch(other -> isLinkedFrom(directory, other))
         || isUsedByAnotherServer(directory);
   }
 
@@ -157,17 +157,17 @@ public record Tablespaces(DataDirectory data) {
       // The working directory of a server is its data directory.
       processes.forEach(process -> others.add(process.resolve("cwd")));
     }
-    return others.stream().anyMatch(other -> leadsTo(directory, other));
+    return others.stream().anyMatch(other -> isLinkedFrom(directory, other));
   }
 
-  private boolean leadsTo(Path directory, Path other) {
+  private boolean isLinkedFrom(Path directory, Path other) {
     try {
       if (!Files.isSameFile(other, data.path())) {
         DataDirectory others = new DataDirectory(other);
-        for (Path used : new Tablespaces(others).links().values()) {
+        for (Path used : new Tablespaces(others).readLinks().values()) {
           if (Files.exists(used)
               && Files.isSameFile(used, directory)
-              && others.majorVersion() == data.majorVersion()) {
+              && others.readMajorVersion() == data.readMajorVersion()) {
             return true;
           }
         }

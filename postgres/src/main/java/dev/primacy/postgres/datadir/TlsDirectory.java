@@ -18,28 +18,28 @@ public record TlsDirectory(Path path) {
   private static final String OPTIONAL = "optional\n";
 
   /** Returns the checked copy of the key and the certificate that PostgreSQL presents. */
-  public Path certificate() {
+  public Path certificateFile() {
     return path.resolve("server.pem");
   }
 
   /** Returns the checked copy of all trusted CAs. */
-  public Path roots() {
+  public Path rootsFile() {
     return path.resolve("roots.pem");
   }
 
   /** Returns whether it was ever decided if this node requires TLS. */
   public boolean isDecided() {
-    return Files.exists(decision());
+    return Files.exists(decisionFile());
   }
 
   /** Returns whether this node verifies other servers, and admits replication only with TLS. */
   public boolean isRequired() throws IOException {
-    return !DurableFiles.read(decision()).orElse(OPTIONAL).equals(OPTIONAL);
+    return !DurableFiles.read(decisionFile()).orElse(OPTIONAL).equals(OPTIONAL);
   }
 
-  public void require(boolean required) throws IOException {
+  public void setRequired(boolean required) throws IOException {
     Files.createDirectories(path);
-    if (DurableFiles.ensure(decision(), required ? "required\n" : OPTIONAL)) {
+    if (DurableFiles.writeIfChanged(decisionFile(), required ? "required\n" : OPTIONAL)) {
       DurableFiles.syncDirectory(DurableFiles.parentOf(path));
     }
   }
@@ -52,50 +52,50 @@ public record TlsDirectory(Path path) {
     return Files.exists(path.resolve("encrypted"));
   }
 
-  public void encrypt(boolean always) throws IOException {
+  public void setEncrypted(boolean always) throws IOException {
     if (always) {
       Files.createDirectories(path);
-      DurableFiles.ensure(path.resolve("encrypted"), "");
+      DurableFiles.writeIfChanged(path.resolve("encrypted"), "");
       DurableFiles.syncDirectory(DurableFiles.parentOf(path));
     } else {
       DurableFiles.delete(path.resolve("encrypted"));
     }
   }
 
-  private Path decision() {
+  private Path decisionFile() {
     return path.resolve("replication");
   }
 
   /** Notes whether the date is wrong in a server's certificate, whose CA and name are right. */
-  public void noteExpired(Address server, boolean expired) throws IOException {
+  public void recordExpired(Address server, boolean expired) throws IOException {
     if (expired) {
-      DurableFiles.ensure(expiryNote(server), "");
+      DurableFiles.writeIfChanged(expiryNoteFile(server), "");
     } else {
-      DurableFiles.delete(expiryNote(server));
+      DurableFiles.delete(expiryNoteFile(server));
     }
   }
 
-  private Path expiryNote(Address server) {
+  private Path expiryNoteFile(Address server) {
     return path.resolve("expired-" + server);
   }
 
   /** Returns libpq's options for a connection to this server. They always have the same keys. */
-  public SortedMap<String, String> options(Address server) throws IOException {
+  public SortedMap<String, String> buildLibpqOptions(Address server) throws IOException {
     // If the file with the CAs exists, libpq verifies in every mode.
     Path noRoots = path.resolve("none");
     if (!isRequired()) {
       return isEncrypted()
-          ? options("require", noRoots, "require")
-          : options("prefer", noRoots, "prefer");
+          ? buildLibpqOptions("require", noRoots, "require")
+          : buildLibpqOptions("prefer", noRoots, "prefer");
     }
     // libpq cannot overlook a date, and commits would wait for ever for a standby that it locks
     // out. With channel binding, the server proves that it knows the role's secret instead.
-    return Files.exists(expiryNote(server))
-        ? options("require", noRoots, "require")
-        : verifyingOptions();
+    return Files.exists(expiryNoteFile(server))
+        ? buildLibpqOptions("require", noRoots, "require")
+        : buildVerifyingOptions();
   }
 
-  private SortedMap<String, String> options(String mode, Path roots, String binding) {
+  private SortedMap<String, String> buildLibpqOptions(String mode, Path roots, String binding) {
     SortedMap<String, String> options = new TreeMap<>();
     options.put("sslmode", mode);
     options.put("sslrootcert", roots.toString());
@@ -106,7 +106,7 @@ public record TlsDirectory(Path path) {
     return options;
   }
 
-  public SortedMap<String, String> verifyingOptions() {
-    return options(VERIFY, roots(), "prefer");
+  public SortedMap<String, String> buildVerifyingOptions() {
+    return buildLibpqOptions(VERIFY, rootsFile(), "prefer");
   }
 }

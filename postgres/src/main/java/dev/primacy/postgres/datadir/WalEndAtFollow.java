@@ -22,11 +22,11 @@ import java.util.function.Consumer;
 public record WalEndAtFollow(DataDirectory directory) {
 
   private Path file() {
-    return AgentFile.WAL_END_AT_FOLLOW.in(directory.path());
+    return AgentFile.WAL_END_AT_FOLLOW.pathIn(directory.path());
   }
 
   /** Must be called before the server gets its new upstream. */
-  public void note(Position end) throws IOException {
+  public void record(Position end) throws IOException {
     DurableFiles.write(
         file(), "%d %d %s%n".formatted(end.timeline().number(), end.timeline().id(), end.lsn()));
   }
@@ -43,7 +43,7 @@ public record WalEndAtFollow(DataDirectory directory) {
   public void restore(Consumer<Path> beforeChange) throws IOException {
     Optional<Position> held = DurableFiles.read(file()).map(WalEndAtFollow::parse);
     if (held.isPresent()) {
-      directory.segments().complete(held.get(), beforeChange);
+      directory.segments().fillForkSegments(held.get(), beforeChange);
     }
   }
 }

@@ -47,16 +47,16 @@ public final class DataFiles {
   private DataFiles() {}
 
   /** Returns the data in a data directory, but for {@code PG_VERSION} and {@code pg_wal}. */
-  static List<Path> in(Path directory) throws IOException {
+  static List<Path> listIn(Path directory) throws IOException {
     return list(directory, DATA.asMatchPredicate());
   }
 
-  static List<Path> inWal(DataDirectory data) throws IOException {
-    return list(data.wal(), WAL.asMatchPredicate());
+  static List<Path> listInWal(DataDirectory data) throws IOException {
+    return list(data.walDirectory(), WAL.asMatchPredicate());
   }
 
   /** Returns what stays in a data directory. {@code pg_stat_tmp} does: it is often a RAM disk. */
-  public static List<Path> ofHost(Path directory) throws IOException {
+  public static List<Path> listHostFiles(Path directory) throws IOException {
     return list(
         directory,
         name ->
@@ -85,12 +85,12 @@ public final class DataFiles {
       return;
     }
     Files.setPosixFilePermissions(draft.path(), GROUP_DIRECTORY);
-    List<Path> roots = new ArrayList<>(in(draft.path()));
+    List<Path> roots = new ArrayList<>(listIn(draft.path()));
     roots.addAll(list(draft.path(), name -> name.matches("PG_VERSION|pg_(stat_tmp|ident.conf)")));
-    roots.add(draft.wal().toRealPath());
+    roots.add(draft.walDirectory().toRealPath());
     Tablespaces tablespaces = new Tablespaces(draft);
-    for (Path place : tablespaces.links().values()) {
-      roots.addAll(tablespaces.own(place));
+    for (Path place : tablespaces.readLinks().values()) {
+      roots.addAll(tablespaces.listOwnEntries(place));
     }
     for (Path root : roots) {
       try (Stream<Path> all = Files.walk(root)) {

@@ -29,11 +29,11 @@ public record DataMountCheck(Path note) {
   private static final Path FSTAB = Path.of("/etc/fstab");
 
   /** Saves where the data are. Returns false if that fails, or a part of them is missing now. */
-  public boolean remember(DataDirectory data) {
+  public boolean saveMountPoints(DataDirectory data) {
     try {
       boolean complete =
-          Files.exists(data.wal().resolve("archive_status"))
-              && new Tablespaces(data).missing().isEmpty();
+          Files.exists(data.walDirectory().resolve("archive_status"))
+              && new Tablespaces(data).findMissingDirectory().isEmpty();
       if (complete) {
         save(data);
       }
@@ -45,30 +45,30 @@ public record DataMountCheck(Path note) {
 
   private void save(DataDirectory data) throws IOException {
     SortedSet<String> lines = new TreeSet<>();
-    for (Path place : data.places()) {
-      MountPoints.of(place.toRealPath()).ifPresent(point -> lines.add(point + "\n"));
+    for (Path place : data.listStorageDirectories()) {
+      MountPoints.findFor(place.toRealPath()).ifPresent(point -> lines.add(point + "\n"));
     }
-    if (Files.isSymbolicLink(data.wal())) {
-      lines.add(walKey(data) + data.wal().toRealPath() + "\n");
+    if (Files.isSymbolicLink(data.walDirectory())) {
+      lines.add(formatWalKey(data) + data.walDirectory().toRealPath() + "\n");
     }
-    DurableFiles.ensure(note, String.join("", lines));
+    DurableFiles.writeIfChanged(note, String.join("", lines));
   }
 
-  private static String walKey(DataDirectory data) {
-    return "link " + data.wal() + " -> ";
+  private static String formatWalKey(DataDirectory data) {
+    return "link " + data.walDirectory() + " -> ";
   }
 
   /** Returns where {@code pg_wal} led before the data directory was emptied. */
-  Optional<Path> lastWal(DataDirectory data) throws IOException {
-    return lines(note).stream()
-        .filter(line -> line.startsWith(walKey(data)))
-        .map(line -> Path.of(line.substring(walKey(data).length())))
+  Optional<Path> readLastWalLocation(DataDirectory data) throws IOException {
+    return readLines(note).stream()
+        .filter(line -> line.startsWith(formatWalKey(data)))
+        .map(line -> Path.of(line.substring(formatWalKey(data).length())))
         .findFirst();
   }
 
   /** Describes a saved mount point at which no file system is mounted now. */
-  public Optional<String> missing() throws IOException {
-    for (String point : lines(note)) {
+  public Optional<String> findMissingMount() throws IOException {
+    for (String point : readLines(note)) {
       if (point.startsWith("/") && !MountPoints.isAt(Path.of(point))) {
         return Optional.of(
             "no file system is mounted at %s, which held the data; mount it, or delete %s to copy them again"
@@ -79,32 +79,35 @@ public record DataMountCheck(Path note) {
   }
 
   /** Says why this host's disks cannot take new data now; empty if they can. */
-  public static Optional<String> obstacle(LocalServerSettings config) throws IOException {
+  public static Optional<String> findObstacle(LocalServerSettings config) throws IOException {
     DataMover mover = DataMover.of(config);
-    List<Path> places = new ArrayList<>(SeparateWalDisk.place(config).stream().toList());
-    if (!(config.directory().contents() instanceof DataDirectory.Contents.Data)) {
-      places.add(new DataDirectory(mover.paths().dataDir()).wal());
+    List<Path> places =
+        new ArrayList<>(SeparateWalDisk.chooseWalLocation(config).stream().toList());
+    if (!(config.directory().inspectContents() instanceof DataDirectory.Contents.Data)) {
+      places.add(new DataDirectory(mover.paths().dataDir()).walDirectory());
     }
     return Stream.of(
-            new DataMountCheck(config.volumeNote()).missing(), unmounted(places), mover.obstacle())
+            new DataMountCheck(config.volumeNoteFile()).findMissingMount(),
+            findUnmounted(places),
+            mover.findObstacle())
         .flatMap(Optional::stream)
         .findFirst();
   }
 
   /** Describes a missing file system by the host's own list, because a new node has no note. */
-  public static Optional<String> unmounted(Collection<Path> places) throws IOException {
-    return Files.isReadable(FSTAB) ? unmounted(places, FSTAB) : Optional.empty();
+  public static Optional<String> findUnmounted(Collection<Path> places) throws IOException {
+    return Files.isReadable(FSTAB) ? findUnmounted(places, FSTAB) : Optional.empty();
   }
 
-  static Optional<String> unmounted(Collection<Path> places, Path fstab) throws IOException {
-    for (String line : lines(fstab)) {
+  static Optional<String> findUnmounted(Collection<Path> places, Path fstab) throws IOException {
+    for (String line : readLines(fstab)) {
       String[] words = line.strip().split("\\s+", -1);
       if (words.length < 2 || words[0].startsWith("#") || !words[1].matches("/\\p{ASCII}+")) {
         continue;
       }
       Path point = Path.of(words[1].replace("\\040", " "));
       for (Path place : places) {
-        if ((place.startsWith(point) || real(place).startsWith(point))
+        if ((place.startsWith(point) || toRealPath(place).startsWith(point))
             && !MountPoints.isAt(point)) {
           return Optional.of(
               "no file system is mounted at %s, so no data are put there; mount it, or remove its line from %s"
@@ -115,13 +118,13 @@ public record DataMountCheck(Path note) {
     return Optional.empty();
   }
 
-  private static Path real(Path path) throws IOException {
+  private static Path toRealPath(Path path) throws IOException {
     return Files.exists(path)
         ? path.toRealPath()
-        : real(DurableFiles.parentOf(path)).resolve(path.getFileName());
+        : toRealPath(DurableFiles.parentOf(path)).resolve(path.getFileName());
   }
 
-  private static List<String> lines(Path file) throws IOException {
+  private static List<String> readLines(Path file) throws IOException {
     return DurableFiles.read(file).orElse("").lines().toList();
   }
 }

@@ -47,21 +47,21 @@ public record DataMover(ReplacementPaths paths) {
     return new DataMover(ReplacementPaths.of(config));
   }
 
-  private DataDirectory live() {
+  private DataDirectory liveDirectory() {
     return new DataDirectory(paths.dataDir());
   }
 
-  MoveLog log() {
-    return new MoveLog(paths.moveLog());
+  MoveLog openMoveLog() {
+    return new MoveLog(paths.moveLogFile());
   }
 
   /** Says why no other data can be put into the data directory; empty if they can. */
-  public Optional<String> obstacle() throws IOException {
+  public Optional<String> findObstacle() throws IOException {
     Path data = paths.dataDir();
     if (Files.notExists(data)) {
       return Optional.empty();
     }
-    for (Path place : List.of(data, live().wal())) {
+    for (Path place : List.of(data, liveDirectory().walDirectory())) {
       if (Files.isSymbolicLink(place) && Files.notExists(place)) {
         return Optional.of(
             "%s links to %s, which is missing; mount its disk, or create that directory"
@@ -73,15 +73,16 @@ public record DataMover(ReplacementPaths paths) {
                 .formatted(place, System.getProperty("user.name")));
       }
     }
-    for (Path entry : DataFiles.in(data)) {
-      Optional<Path> point = MountPoints.within(data.toRealPath().resolve(entry.getFileName()));
+    for (Path entry : DataFiles.listIn(data)) {
+      Optional<Path> point = MountPoints.findWithin(data.toRealPath().resolve(entry.getFileName()));
       if (point.isPresent()) {
         return Optional.of(
             "%s is a mount point among PostgreSQL's files, so they cannot be replaced; use that disk as a tablespace instead"
                 .formatted(point.get()));
       }
     }
-    Optional<Path> missing = isOccupied() ? new Tablespaces(live()).missing() : Optional.empty();
+    Optional<Path> missing =
+        isOccupied() ? new Tablespaces(liveDirectory()).findMissingDirectory() : Optional.empty();
     return missing.map(place ->
         "%s has no files of this node's tablespace: mount its disk; or, if they are lost, delete the link to it in %s"
             .formatted(place, data.resolve("pg_tblspc")));
@@ -90,19 +91,19 @@ public record DataMover(ReplacementPaths paths) {
   /** Returns whether {@link #recover} has work to do. It waits for a move that is under way. */
   public boolean isInterrupted() {
     synchronized (MOVING) {
-      return Files.exists(log().file());
+      return Files.exists(openMoveLog().file());
     }
   }
 
   /** Completes a move that a crash has interrupted. */
   public void recover() throws IOException {
     synchronized (MOVING) {
-      if (Files.exists(log().file()) && !isOccupied()) {
-        log().run();
+      if (Files.exists(openMoveLog().file()) && !isOccupied()) {
+        openMoveLog().run();
       }
       // The move is complete or has not begun, or an operator has put other data here.
-      if (Files.exists(log().file()) && isOccupied()) {
-        DurableFiles.delete(log().file());
+      if (Files.exists(openMoveLog().file()) && isOccupied()) {
+        DurableFiles.delete(openMoveLog().file());
       }
     }
   }
@@ -113,129 +114,136 @@ public record DataMover(ReplacementPaths paths) {
 
   /** Moves the data of a stopped server away. The node then has no data. */
   public void moveOut(Path to, Purpose purpose) throws IOException {
-    run(planOut(new DataDirectory(to), purpose));
+    run(planMoveOut(new DataDirectory(to), purpose));
   }
 
   /** Makes complete data those of a node that has none, and deletes what is left of them. */
   public void moveIn(Path from) throws IOException {
-    run(planIn(new DataDirectory(from)));
+    run(planMoveIn(new DataDirectory(from)));
     recover();
     delete(from);
-    LostAndFound.makeReadable(live());
+    LostAndFound.makeReadable(liveDirectory());
     paths.deleteWorkIfEmpty();
   }
 
   private void run(List<Step> steps) throws IOException {
     synchronized (MOVING) {
-      log().write(steps);
-      log().run();
+      openMoveLog().write(steps);
+      openMoveLog().run();
     }
   }
 
-  List<Step> planOut(DataDirectory to, Purpose purpose) throws IOException {
+  List<Step> planMoveOut(DataDirectory to, Purpose purpose) throws IOException {
     delete(to.path());
     DurableFiles.createPrivateDirectories(to.path());
     List<Step> steps = new ArrayList<>();
-    steps.add(rename(paths.dataDir().resolve(VERSION), to.path()));
-    DataFiles.in(paths.dataDir()).forEach(entry -> steps.add(rename(entry, to.path())));
+    steps.add(planRename(paths.dataDir().resolve(VERSION), to.path()));
+    DataFiles.listIn(paths.dataDir()).forEach(entry -> steps.add(planRename(entry, to.path())));
 
-    Optional<Path> disk = SeparateWalDisk.of(live());
-    Path wal = disk.map(place -> SeparateWalDisk.workIn(place, to)).orElse(to.wal());
+    Optional<Path> disk = SeparateWalDisk.findWalDirectory(liveDirectory());
+    Path wal =
+        disk.map(place -> SeparateWalDisk.resolveWorkDirectory(place, to))
+            .orElse(to.walDirectory());
     DurableFiles.createPrivateDirectories(wal);
-    DataFiles.inWal(live()).forEach(file -> steps.add(rename(file, wal)));
-    disk.ifPresent(_ -> steps.add(new Step(Action.LINK, to.wal(), wal)));
+    DataFiles.listInWal(liveDirectory()).forEach(file -> steps.add(planRename(file, wal)));
+    disk.ifPresent(_ -> steps.add(new Step(Action.LINK, to.walDirectory(), wal)));
 
-    Tablespaces tablespaces = new Tablespaces(live());
-    for (Map.Entry<Long, Path> link : tablespaces.links().entrySet()) {
+    Tablespaces tablespaces = new Tablespaces(liveDirectory());
+    for (Map.Entry<Long, Path> link : tablespaces.readLinks().entrySet()) {
       Path place = link.getValue();
       if (purpose == Purpose.REWIND
           || (purpose == Purpose.DELETE && !tablespaces.isShared(place, paths.dataDir()))) {
-        Path away = Tablespaces.forWork(place);
+        Path away = Tablespaces.chooseWorkDirectory(place);
         DurableFiles.createPrivateDirectories(away);
-        tablespaces.own(place).forEach(files -> steps.add(rename(files, away)));
+        tablespaces.listOwnEntries(place).forEach(files -> steps.add(planRename(files, away)));
         place = away;
       }
-      steps.add(new Step(Action.LINK, new Tablespaces(to).link(link.getKey()), place));
+      steps.add(new Step(Action.LINK, new Tablespaces(to).linkPath(link.getKey()), place));
     }
     return steps;
   }
 
-  List<Step> planIn(DataDirectory from) throws IOException {
+  List<Step> planMoveIn(DataDirectory from) throws IOException {
     Path data = paths.dataDir();
-    if (!(live().contents() instanceof DataDirectory.Contents.Nothing)) {
+    if (!(liveDirectory().inspectContents() instanceof DataDirectory.Contents.Nothing)) {
       throw new IOException("other files have appeared in " + data + ", and are not replaced");
     }
-    if (Files.notExists(log().file())) { // a new mount point is open to all users
+    if (Files.notExists(openMoveLog().file())) { // a new mount point is open to all users
       Files.setPosixFilePermissions(data, Files.getPosixFilePermissions(from.path()));
     }
     // Such as a standby.signal that was written after the old data had left.
     for (Path stray :
-        Stream.concat(DataFiles.in(data).stream(), DataFiles.inWal(live()).stream()).toList()) {
+        Stream.concat(
+                DataFiles.listIn(data).stream(), DataFiles.listInWal(liveDirectory()).stream())
+            .toList()) {
       DurableFiles.deleteTree(stray);
     }
     List<Step> steps = new ArrayList<>();
-    Stream.concat(DataFiles.in(from.path()).stream(), DataFiles.ofHost(from.path()).stream())
-        .map(entry -> rename(entry, data))
+    Stream.concat(
+            DataFiles.listIn(from.path()).stream(), DataFiles.listHostFiles(from.path()).stream())
+        .map(entry -> planRename(entry, data))
         .filter(step -> Files.notExists(step.to(), LinkOption.NOFOLLOW_LINKS))
         .forEach(steps::add);
     steps.addAll(planWalIn(from));
     steps.addAll(planTablespacesIn(new Tablespaces(from)));
-    steps.add(rename(from.path().resolve(VERSION), data));
+    steps.add(planRename(from.path().resolve(VERSION), data));
     return steps;
   }
 
   private List<Step> planWalIn(DataDirectory from) throws IOException {
-    Path wal = live().wal();
+    Path wal = liveDirectory().walDirectory();
     if (Files.exists(wal)
-        && SeparateWalDisk.of(from)
+        && SeparateWalDisk.findWalDirectory(from)
             .map(DurableFiles::parentOf)
-            .equals(SeparateWalDisk.of(live()))) {
-      return DataFiles.inWal(from).stream().map(file -> rename(file, wal)).toList();
+            .equals(SeparateWalDisk.findWalDirectory(liveDirectory()))) {
+      return DataFiles.listInWal(from).stream().map(file -> planRename(file, wal)).toList();
     }
     try {
       Files.deleteIfExists(wal); // agent.postgres.wal_dir names a new place
     } catch (DirectoryNotEmptyException e) {
       Files.move(wal, wal.resolveSibling("pg_wal.old")); // only the host's files are left in it
     }
-    return List.of(rename(from.wal(), paths.dataDir()));
+    return List.of(planRename(from.walDirectory(), paths.dataDir()));
   }
 
   /** A tablespace stays below its usual directory if another server has files in that one. */
   private List<Step> planTablespacesIn(Tablespaces tablespaces) throws IOException {
     List<Step> steps = new ArrayList<>();
-    for (Map.Entry<Long, Path> link : tablespaces.links().entrySet()) {
+    for (Map.Entry<Long, Path> link : tablespaces.readLinks().entrySet()) {
       Path place = link.getValue();
       Path above = DurableFiles.parentOf(place);
-      if (!Tablespaces.chosen(place).equals(place) && tablespaces.own(above).isEmpty()) {
-        tablespaces.own(place).forEach(files -> steps.add(rename(files, above)));
+      if (!Tablespaces.findOriginalLocation(place).equals(place)
+          && tablespaces.listOwnEntries(above).isEmpty()) {
+        tablespaces.listOwnEntries(place).forEach(files -> steps.add(planRename(files, above)));
         steps.add(new Step(Action.CLEAR, place, place));
         place = above;
       }
-      steps.add(new Step(Action.LINK, new Tablespaces(live()).link(link.getKey()), place));
+      steps.add(
+          new Step(Action.LINK, new Tablespaces(liveDirectory()).linkPath(link.getKey()), place));
     }
     return steps;
   }
 
-  private static Step rename(Path entry, Path directory) {
+  private static Step planRename(Path entry, Path directory) {
     return new Step(Action.RENAME, entry, directory.resolve(entry.getFileName()));
   }
 
   /** Deletes data in a work directory, with their WAL and tablespaces on other disks. */
   public void delete(Path draft) throws IOException {
     new Tablespaces(new DataDirectory(draft)).delete(paths.dataDir());
-    SeparateWalDisk.delete(new DataDirectory(draft), live());
+    SeparateWalDisk.delete(new DataDirectory(draft), liveDirectory());
     DurableFiles.deleteTree(draft);
   }
 
   /** Deletes replaced data, and the damaged data that interrupted rewinds left. */
   public void deleteReplaced() throws IOException {
-    delete(paths.old());
+    delete(paths.oldDataDirectory());
     deleteRewinds();
   }
 
   public void deleteRewinds() throws IOException {
     paths.journal().delete();
-    for (Path rewind : paths.rewinds()) {
+    for (Path rewind : paths.listRewindDirectories()) {
       delete(rewind);
     }
     paths.deleteWorkIfEmpty();

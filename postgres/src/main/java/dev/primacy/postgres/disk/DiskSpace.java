@@ -33,14 +33,14 @@ public final class DiskSpace {
     try {
       add(byDevice, "data", config.dataDir());
       DataDirectory data =
-          ReplacementPaths.of(config).journal().interrupted().orElse(config.directory());
+          ReplacementPaths.of(config).journal().findInterruptedRewind().orElse(config.directory());
       add(
           byDevice,
           "WAL",
-          Files.exists(data.wal())
-              ? data.wal()
-              : SeparateWalDisk.place(config).orElse(config.dataDir()));
-      for (Path tablespace : new Tablespaces(data).links().values()) {
+          Files.exists(data.walDirectory())
+              ? data.walDirectory()
+              : SeparateWalDisk.chooseWalLocation(config).orElse(config.dataDir()));
+      for (Path tablespace : new Tablespaces(data).readLinks().values()) {
         add(byDevice, "tablespace", tablespace);
       }
     } catch (IOException | NumberFormatException e) {
@@ -98,8 +98,8 @@ public final class DiskSpace {
             disk.getContent(),
             disk.getPath(),
             disk.getFreeBytes() < TWO_SEGMENTS ? "full" : "nearly full",
-            Amounts.bytes(disk.getFreeBytes()),
-            Amounts.bytes(disk.getTotalBytes()));
+            Amounts.formatBytes(disk.getFreeBytes()),
+            Amounts.formatBytes(disk.getTotalBytes()));
   }
 
   /** Describes the disks that are full; empty if none is. */

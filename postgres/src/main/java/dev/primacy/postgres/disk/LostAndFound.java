@@ -25,10 +25,10 @@ public final class LostAndFound {
   private LostAndFound() {}
 
   /** Returns those that PostgreSQL cannot read, beside the data, the WAL or a tablespace. */
-  public static List<Path> unreadable(DataDirectory data) throws IOException {
+  public static List<Path> listUnreadable(DataDirectory data) throws IOException {
     return Stream.concat(
-            DataFiles.ofHost(data.path()).stream(), // such as a disk for logs
-            data.places().stream())
+            DataFiles.listHostFiles(data.path()).stream(), // such as a disk for logs
+            data.listStorageDirectories().stream())
         .map(place -> place.resolve("lost+found"))
         .filter(found ->
             Files.isDirectory(found, LinkOption.NOFOLLOW_LINKS) && !Files.isReadable(found))
@@ -37,7 +37,7 @@ public final class LostAndFound {
 
   /** Replaces each one by a directory of this user. The kernel allows that only if it is empty. */
   public static void makeReadable(DataDirectory data) throws IOException {
-    for (Path found : unreadable(data)) {
+    for (Path found : listUnreadable(data)) {
       try {
         Files.delete(found);
         Files.createDirectory(
@@ -54,13 +54,13 @@ public final class LostAndFound {
 
   /** Reports those that are left, and the host's other files that PostgreSQL cannot read. */
   public static List<ServerFinding> review(DataDirectory data) throws IOException {
-    return Stream.concat(unreadable(data).stream(), otherUnreadable(data).stream())
+    return Stream.concat(listUnreadable(data).stream(), listOtherUnreadable(data).stream())
         .map(LostAndFound::createFinding)
         .toList();
   }
 
-  public static List<Path> otherUnreadable(DataDirectory data) throws IOException {
-    return DataFiles.ofHost(data.path()).stream()
+  public static List<Path> listOtherUnreadable(DataDirectory data) throws IOException {
+    return DataFiles.listHostFiles(data.path()).stream()
         .filter(path -> !Files.isReadable(path) && Files.exists(path))
         .toList();
   }

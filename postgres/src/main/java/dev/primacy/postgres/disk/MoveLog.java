@@ -90,7 +90,7 @@ record MoveLog(Path file) {
       }
     }
     sync(changed);
-    DurableFiles.ensure(file, "");
+    DurableFiles.writeIfChanged(file, "");
   }
 
   private static void sync(Set<Path> directories) throws IOException {

@@ -23,8 +23,8 @@ public final class SeparateWalDisk {
   private SeparateWalDisk() {}
 
   /** Returns the real directory of {@code pg_wal} if that is a link or a mount point. */
-  public static Optional<Path> of(DataDirectory data) throws IOException {
-    Path wal = data.wal();
+  public static Optional<Path> findWalDirectory(DataDirectory data) throws IOException {
+    Path wal = data.walDirectory();
     return Files.exists(wal) && (Files.isSymbolicLink(wal) || MountPoints.isAt(wal))
         ? Optional.of(wal.toRealPath())
         : Optional.empty();
@@ -34,39 +34,42 @@ public final class SeparateWalDisk {
    * Returns the directory below which new data get their WAL; empty if that is in the data
    * directory. It is the present one, unless the configuration names another.
    */
-  public static Optional<Path> place(LocalServerSettings config) throws IOException {
+  public static Optional<Path> chooseWalLocation(LocalServerSettings config) throws IOException {
     DataDirectory data = config.directory();
-    Optional<Path> present = of(data);
+    Optional<Path> present = findWalDirectory(data);
     if (config.walDir().isEmpty()) {
-      return Files.exists(data.wal())
+      return Files.exists(data.walDirectory())
           ? present
-          : new DataMountCheck(config.volumeNote())
-              .lastWal(data)
+          : new DataMountCheck(config.volumeNoteFile())
+              .readLastWalLocation(data)
               .map(wal -> isNamed(wal) ? DurableFiles.parentOf(wal) : wal);
     }
     Path wanted = config.walDir().get();
     boolean stays =
         present.isPresent()
-            && (!Files.isSymbolicLink(data.wal())
+            && (!Files.isSymbolicLink(data.walDirectory())
                 || (Files.exists(wanted) && present.get().startsWith(wanted.toRealPath())));
     return stays ? present : config.walDir();
   }
 
   /** Returns the option of {@code initdb} and {@code pg_basebackup} that puts WAL there, if any. */
-  public static List<String> option(LocalServerSettings config, Path draft) throws IOException {
-    return newDirectory(config, new DataDirectory(draft)).map(wal -> "--waldir=" + wal).stream()
+  public static List<String> buildWaldirOption(LocalServerSettings config, Path draft)
+      throws IOException {
+    return chooseNewDirectory(config, new DataDirectory(draft))
+        .map(wal -> "--waldir=" + wal)
+        .stream()
         .toList();
   }
 
-  private static Optional<Path> newDirectory(LocalServerSettings config, DataDirectory draft)
+  private static Optional<Path> chooseNewDirectory(LocalServerSettings config, DataDirectory draft)
       throws IOException {
-    Optional<Path> place = place(config);
-    return place.equals(of(config.directory()))
-        ? place.map(wal -> workIn(wal, draft))
+    Optional<Path> place = chooseWalLocation(config);
+    return place.equals(findWalDirectory(config.directory()))
+        ? place.map(wal -> resolveWorkDirectory(wal, draft))
         : place.map(disk -> disk.resolve(NAME + Long.toHexString(new SecureRandom().nextLong())));
   }
 
-  static Path workIn(Path wal, DataDirectory draft) {
+  static Path resolveWorkDirectory(Path wal, DataDirectory draft) {
     return wal.resolve(ReplacementPaths.WORK + "-" + draft.path().getFileName());
   }
 
@@ -78,18 +81,18 @@ public final class SeparateWalDisk {
    * Gives a restored backup a WAL directory of its own, in the place where this host keeps WAL. A
    * restored link leads to the WAL of other data, which stays untouched.
    */
-  public static void arrange(LocalServerSettings config, DataDirectory restored)
+  public static void relocateRestoredWal(LocalServerSettings config, DataDirectory restored)
       throws IOException {
-    Path wal = restored.wal();
+    Path wal = restored.walDirectory();
     if (Files.isSymbolicLink(wal)) {
       Files.delete(wal);
     }
     DurableFiles.deleteTree(wal.resolve("archive_status"));
     Files.createDirectories(wal);
-    Optional<Path> own = newDirectory(config, restored);
+    Optional<Path> own = chooseNewDirectory(config, restored);
     if (own.isPresent()) {
       DurableFiles.createPrivateDirectories(own.get());
-      for (String name : DurableFiles.names(wal)) {
+      for (String name : DurableFiles.listNames(wal)) {
         Files.copy(wal.resolve(name), own.get().resolve(name));
       }
       DurableFiles.deleteTree(wal);
@@ -100,15 +103,15 @@ public final class SeparateWalDisk {
 
   /** Deletes the WAL that data in a work directory have on that disk, and never the node's own. */
   public static void delete(DataDirectory draft, DataDirectory live) throws IOException {
-    Optional<Path> linked = of(draft);
-    Optional<Path> present = of(live);
+    Optional<Path> linked = findWalDirectory(draft);
+    Optional<Path> present = findWalDirectory(live);
     if (linked.isPresent()
         && (isNamed(linked.get()) || ReplacementPaths.isWork(linked.get()))
         && present.filter(wal -> wal.startsWith(linked.get())).isEmpty()) {
       DurableFiles.deleteTree(linked.get());
     }
     if (present.isPresent()) { // a crash may have come before the link was made
-      DurableFiles.deleteTree(workIn(present.get(), draft));
+      DurableFiles.deleteTree(resolveWorkDirectory(present.get(), draft));
     }
   }
 }

@@ -38,23 +38,23 @@ public record UnloggedFiles(DataDirectory data) {
       "[ ! -f %1$s/allowed ] || sh -e %1$s/restore || exit 126".formatted(HOME);
 
   /** Whether there are any links, even incomplete ones. */
-  public boolean exist() {
+  public boolean hasLinks() {
     return Files.exists(data.path().resolve(HOME));
   }
 
   /** Returns the WAL end to which the links belong; empty unless they are complete. */
-  public Optional<Lsn> walEnd() throws IOException {
+  public Optional<Lsn> readWalEnd() throws IOException {
     return DurableFiles.read(file("end"))
         .filter(text -> text.matches("\\p{XDigit}{1,8}/\\p{XDigit}{1,8}"))
         .map(Lsn::parse);
   }
 
   /** Links the files of a primary that has stopped cleanly at this WAL end. */
-  public void keep(Lsn end) throws IOException {
+  public void preserveWithHardLinks(Lsn end) throws IOException {
     discard();
-    Optional<Path> missing = new Tablespaces(data).missing();
+    Optional<Path> missing = new Tablespaces(data).findMissingDirectory();
     StringBuilder script = new StringBuilder();
-    for (Path tablespace : tablespaces()) {
+    for (Path tablespace : listTablespaces()) {
       for (Path database : DataFiles.list(tablespace, name -> name.matches("\\d+"))) {
         link(database, tablespace.resolve(LINKS).resolve(database.getFileName()), script);
       }
@@ -71,7 +71,7 @@ public record UnloggedFiles(DataDirectory data) {
   }
 
   private void link(Path database, Path links, StringBuilder script) throws IOException {
-    List<String> names = DurableFiles.names(database);
+    List<String> names = DurableFiles.listNames(database);
     List<String> initForks = names.stream().filter(name -> name.endsWith("_init")).toList();
     if (initForks.isEmpty()) {
       return;
@@ -85,7 +85,7 @@ public record UnloggedFiles(DataDirectory data) {
       if (relation.matches("\\d+") && isGist(database.resolve(fork))) {
         // Without any page, the index gives errors instead of wrong answers until it is rebuilt.
         script.append(": >%1$s; sync %1$s\n".formatted(target.resolve(relation)));
-        DurableFiles.ensure(file("reindex-" + database.getFileName()), "");
+        DurableFiles.writeIfChanged(file("reindex-" + database.getFileName()), "");
       } else {
         relations.add(relation);
       }
@@ -120,7 +120,7 @@ public record UnloggedFiles(DataDirectory data) {
   /** Decides whether the end of recovery runs the script. */
   public void allowRestore(boolean allowed) throws IOException {
     if (allowed) {
-      DurableFiles.ensure(file("allowed"), "");
+      DurableFiles.writeIfChanged(file("allowed"), "");
     } else {
       DurableFiles.delete(file("allowed"));
     }
@@ -128,19 +128,19 @@ public record UnloggedFiles(DataDirectory data) {
 
   /** Deletes all links. It can be repeated after an interruption. */
   public void discard() throws IOException {
-    if (exist()) {
+    if (hasLinks()) {
       allowRestore(false);
       DurableFiles.delete(file("end"));
-      for (Path tablespace : tablespaces().reversed()) {
+      for (Path tablespace : listTablespaces().reversed()) {
         DurableFiles.deleteTree(tablespace.resolve(LINKS));
       }
     }
   }
 
   /** Returns the directories that contain databases, {@code base} first. */
-  private List<Path> tablespaces() throws IOException {
+  private List<Path> listTablespaces() throws IOException {
     List<Path> all = new ArrayList<>(List.of(data.path().resolve("base")));
-    String own = "PG_" + data.majorVersion() + "_\\d+";
+    String own = "PG_" + data.readMajorVersion() + "_\\d+";
     for (Path link : DataFiles.list(data.path().resolve("pg_tblspc"), n -> n.matches("\\d+"))) {
       all.addAll(DataFiles.list(link, name -> name.matches(own)));
     }

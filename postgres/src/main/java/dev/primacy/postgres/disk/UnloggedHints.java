@@ -20,16 +20,16 @@ public record UnloggedHints(LocalServerSettings config) {
   private static final String UNTIL_NOW = "until now";
 
   private Path file() {
-    return AgentFile.UNLOGGED_HINTS.in(config);
+    return AgentFile.UNLOGGED_HINTS.pathIn(config);
   }
 
   /** Notes how the running server was started. Returns false if that must be tried again. */
-  public boolean note(ServerState state) {
+  public boolean record(ServerState state) {
     try {
       if (!state.settings().logsHints()) {
-        DurableFiles.ensure(file(), UNTIL_NOW);
-      } else if (lastUntilNow()) {
-        if (state.inRecovery() && !state.streaming() && state.parkedAt().isEmpty()) {
+        DurableFiles.writeIfChanged(file(), UNTIL_NOW);
+      } else if (areStillUnlogged()) {
+        if (state.inRecovery() && !state.isStreaming() && state.parkedAt().isEmpty()) {
           return false; // an earlier start may have replayed more
         }
         DurableFiles.write(
@@ -41,14 +41,14 @@ public record UnloggedHints(LocalServerSettings config) {
     }
   }
 
-  public boolean lastUntilNow() throws IOException {
+  public boolean areStillUnlogged() throws IOException {
     return DurableFiles.read(file())
         .filter(text -> !text.matches("[0-9A-F]{1,8}/[0-9A-F]{1,8}"))
         .isPresent();
   }
 
   public boolean mayFollow(Lsn fork) throws IOException {
-    return lastUntilNow()
+    return areStillUnlogged()
         || DurableFiles.read(file()).filter(end -> Lsn.parse(end).isAfter(fork)).isPresent();
   }
 }

@@ -95,7 +95,7 @@ public final class ChangeGate {
   /**
    * Returns a change that began in an earlier mode and still runs, although this one refuses it.
    */
-  public synchronized Optional<ChangeKind> unfinishedChange() {
+  public synchronized Optional<ChangeKind> findUnfinishedChange() {
     return running.stream().filter(kind -> !allows(kind)).findFirst();
   }
 }

@@ -37,34 +37,35 @@ public final class Libc {
 
   private static final Linker LINKER = Linker.nativeLinker();
   private static final MethodHandle KILL =
-      handle("kill", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT));
+      lookUpFunction("kill", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT));
   private static final MethodHandle SIGNAL =
-      handle("signal", FunctionDescriptor.of(ADDRESS, JAVA_INT, ADDRESS));
-  private static final MethodHandle GETEUID = handle("geteuid", FunctionDescriptor.of(JAVA_INT));
+      lookUpFunction("signal", FunctionDescriptor.of(ADDRESS, JAVA_INT, ADDRESS));
+  private static final MethodHandle GETEUID =
+      lookUpFunction("geteuid", FunctionDescriptor.of(JAVA_INT));
   private static final MethodHandle POLL =
-      handle("poll", FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT));
+      lookUpFunction("poll", FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT));
   private static final MethodHandle CLOSE =
-      handle("close", FunctionDescriptor.of(JAVA_INT, JAVA_INT));
+      lookUpFunction("close", FunctionDescriptor.of(JAVA_INT, JAVA_INT));
   // Called by number, because glibc has a function for it only since version 2.36.
   private static final MethodHandle PIDFD_OPEN =
-      handle(
+      lookUpFunction(
           "syscall",
           FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_INT, JAVA_INT),
           Linker.Option.firstVariadicArg(1));
 
   private static final MethodHandle OPEN =
-      handle(
+      lookUpFunction(
           "open",
           FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_INT),
           Linker.Option.firstVariadicArg(2));
   private static final MethodHandle SYNCFS =
-      handle("syncfs", FunctionDescriptor.of(JAVA_INT, JAVA_INT));
+      lookUpFunction("syncfs", FunctionDescriptor.of(JAVA_INT, JAVA_INT));
   private static final int READ_ONLY = 0;
 
   private static final MethodHandle SOCKET =
-      handle("socket", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT));
+      lookUpFunction("socket", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT));
   private static final MethodHandle SENDTO =
-      handle(
+      lookUpFunction(
           "sendto",
           FunctionDescriptor.of(
               JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT, ADDRESS, JAVA_INT));
@@ -77,9 +78,9 @@ public final class Libc {
   /** Linked at first use, because most processes open no device. */
   private static final class Device {
     static final MethodHandle WRITE =
-        handle("write", FunctionDescriptor.of(JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG));
+        lookUpFunction("write", FunctionDescriptor.of(JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG));
     static final MethodHandle IOCTL =
-        handle(
+        lookUpFunction(
             "ioctl",
             FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_LONG, ADDRESS),
             Linker.Option.firstVariadicArg(2));
@@ -211,7 +212,7 @@ public final class Libc {
     }
   }
 
-  private static MethodHandle handle(
+  private static MethodHandle lookUpFunction(
       String name, FunctionDescriptor descriptor, Linker.Option... options) {
     return LINKER.downcallHandle(LINKER.defaultLookup().findOrThrow(name), descriptor, options);
   }

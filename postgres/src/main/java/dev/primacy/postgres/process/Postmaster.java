@@ -57,7 +57,7 @@ public record Postmaster(
   public boolean isAlive() {
     return RunningProcesses.find(pid)
         .filter(p -> !p.isZombie() && p.name().startsWith("post"))
-        .flatMap(p -> RunningProcesses.workingDirectory(pid))
+        .flatMap(p -> RunningProcesses.readWorkingDirectory(pid))
         .filter(this::isDataDirectory)
         .isPresent();
   }
@@ -95,48 +95,48 @@ public record Postmaster(
     return isAlive() && Libc.kill(pid, signal);
   }
 
-  public List<RunningProcesses.ProcessInfo> children() throws IOException {
-    return RunningProcesses.childrenOf(pid);
+  public List<RunningProcesses.ProcessInfo> listChildren() throws IOException {
+    return RunningProcesses.listChildrenOf(pid);
   }
 
   /**
    * Returns a text that changes while the startup process works: its title, which names the current
    * WAL file, and the processor time that it has used. Empty before it reads WAL.
    */
-  public String recoveryProgress() throws IOException {
-    return children().stream()
-        .filter(child -> RunningProcesses.title(child.pid()).contains("startup"))
-        .filter(child -> WAL_FILE.matcher(RunningProcesses.title(child.pid())).find())
+  public String readRecoveryProgress() throws IOException {
+    return listChildren().stream()
+        .filter(child -> RunningProcesses.readTitle(child.pid()).contains("startup"))
+        .filter(child -> WAL_FILE.matcher(RunningProcesses.readTitle(child.pid())).find())
         .findFirst()
         .map(child ->
-            RunningProcesses.title(child.pid())
-                + RunningProcesses.processorTicks(child.pid()) / TICKS_OF_WORK)
+            RunningProcesses.readTitle(child.pid())
+                + RunningProcesses.readCpuTicks(child.pid()) / TICKS_OF_WORK)
         .orElse("");
   }
 
   /** Returns the processor time that the startup process has used, in hundredths of a second. */
-  public long startupTicks() throws IOException {
-    return children().stream()
-        .filter(child -> RunningProcesses.title(child.pid()).contains("startup"))
-        .mapToLong(child -> RunningProcesses.processorTicks(child.pid()))
+  public long readStartupCpuTicks() throws IOException {
+    return listChildren().stream()
+        .filter(child -> RunningProcesses.readTitle(child.pid()).contains("startup"))
+        .mapToLong(child -> RunningProcesses.readCpuTicks(child.pid()))
         .sum();
   }
 
   /** Returns whether a session on the local socket waits for a lock, as its title says. */
   public boolean hasWaitingLocalSession() throws IOException {
-    return children().stream()
-        .map(child -> RunningProcesses.title(child.pid()).strip())
+    return listChildren().stream()
+        .map(child -> RunningProcesses.readTitle(child.pid()).strip())
         .anyMatch(title -> title.contains(" [local] ") && title.endsWith(" waiting"));
   }
 
   /**
    * Returns the WAL receiver processes, including one that is still connecting and is in no view.
    */
-  public List<Integer> receivers() throws IOException {
-    return children().stream()
+  public List<Integer> listWalReceiverPids() throws IOException {
+    return listChildren().stream()
         .filter(p -> !p.isZombie())
         .map(RunningProcesses.ProcessInfo::pid)
-        .filter(child -> RunningProcesses.title(child).contains("walreceiver"))
+        .filter(child -> RunningProcesses.readTitle(child).contains("walreceiver"))
         .toList();
   }
 }

@@ -57,8 +57,8 @@ public final class RunningProcesses {
   private RunningProcesses() {}
 
   /** Returns the processor time that a process has used, in hundredths of a second. */
-  static long processorTicks(int pid) {
-    String stat = text(pid, "stat").orElse("");
+  static long readCpuTicks(int pid) {
+    String stat = readProcFile(pid, "stat").orElse("");
     String[] rest = stat.substring(stat.lastIndexOf(')') + 1).split(" ", -1);
     return rest.length > SYSTEM_TIME
         ? Long.parseLong(rest[USER_TIME]) + Long.parseLong(rest[SYSTEM_TIME])
@@ -66,14 +66,14 @@ public final class RunningProcesses {
   }
 
   public static Optional<ProcessInfo> find(int pid) {
-    return text(pid, "stat").map(ProcessInfo::parse);
+    return readProcFile(pid, "stat").map(ProcessInfo::parse);
   }
 
-  static List<ProcessInfo> childrenOf(int parent) throws IOException {
-    return all().stream().filter(p -> p.parent() == parent).toList();
+  static List<ProcessInfo> listChildrenOf(int parent) throws IOException {
+    return listAll().stream().filter(p -> p.parent() == parent).toList();
   }
 
-  public static List<ProcessInfo> all() throws IOException {
+  public static List<ProcessInfo> listAll() throws IOException {
     List<ProcessInfo> seen = new ArrayList<>();
     try (DirectoryStream<Path> entries =
         Files.newDirectoryStream(
@@ -90,17 +90,18 @@ public final class RunningProcesses {
    * socket takes data. Processor time would not do: a logical walsender uses all that it gets while
    * it waits for a silent client.
    */
-  public static String progress(ProcessInfo process) {
+  public static String readIoProgress(ProcessInfo process) {
     int pid = process.pid();
-    long pages = (counter(pid, "io", "rchar:") + counter(pid, "io", "wchar:")) / PAGE;
+    long pages = (readCounter(pid, "io", "rchar:") + readCounter(pid, "io", "wchar:")) / PAGE;
     // A long sync moves no bytes, but wakes the process whenever the disk has done a part.
-    long wakeUps = process.state() == 'D' ? counter(pid, "status", "voluntary_ctxt_switches:") : 0;
-    long unsent = title(pid).contains(" walsender ") ? unsentBytes(pid) / PAGE : 0;
+    long wakeUps =
+        process.state() == 'D' ? readCounter(pid, "status", "voluntary_ctxt_switches:") : 0;
+    long unsent = readTitle(pid).contains(" walsender ") ? readUnsentBytes(pid) / PAGE : 0;
     return pid + " " + pages + " " + wakeUps + " " + unsent;
   }
 
-  private static long counter(int pid, String file, String name) {
-    return text(pid, file)
+  private static long readCounter(int pid, String file, String name) {
+    return readProcFile(pid, file)
         .orElse("")
         .lines()
         .filter(line -> line.startsWith(name))
@@ -110,10 +111,10 @@ public final class RunningProcesses {
 
   /** Returns whether the peer of a TCP socket of this process is behind with reading. */
   public static boolean waitsForPeer(int pid) {
-    return unsentBytes(pid) >= PAGE;
+    return readUnsentBytes(pid) >= PAGE;
   }
 
-  private static long unsentBytes(int pid) {
+  private static long readUnsentBytes(int pid) {
     List<String> open = new ArrayList<>();
     try (DirectoryStream<Path> files = Files.newDirectoryStream(PROC.resolve(pid + "/fd"))) {
       for (Path file : files) {
@@ -123,7 +124,7 @@ public final class RunningProcesses {
       return 0; // it has closed a file, or has ended
     }
     return Stream.of("net/tcp", "net/tcp6")
-        .flatMap(table -> text(pid, table).orElse("").lines())
+        .flatMap(table -> readProcFile(pid, table).orElse("").lines())
         .map(line -> line.strip().split(" +", -1))
         .filter(row -> row.length > INODE && open.contains("socket:[" + row[INODE] + "]"))
         .mapToLong(row -> Long.parseLong(row[QUEUES].split(":", -1)[0], 16))
@@ -131,11 +132,11 @@ public final class RunningProcesses {
   }
 
   /** Returns the process title. PostgreSQL's child processes write their role there. */
-  public static String title(int pid) {
-    return text(pid, "cmdline").orElse("").replace('\0', ' ');
+  public static String readTitle(int pid) {
+    return readProcFile(pid, "cmdline").orElse("").replace('\0', ' ');
   }
 
-  public static Optional<Path> workingDirectory(int pid) {
+  public static Optional<Path> readWorkingDirectory(int pid) {
     try {
       return Optional.of(Files.readSymbolicLink(PROC.resolve(pid + "/cwd")));
     } catch (IOException e) {
@@ -143,7 +144,7 @@ public final class RunningProcesses {
     }
   }
 
-  public static Optional<String> text(int pid, String file) {
+  public static Optional<String> readProcFile(int pid, String file) {
     try {
       byte[] bytes = Files.readAllBytes(PROC.resolve(pid + "/" + file));
       return bytes.length == 0

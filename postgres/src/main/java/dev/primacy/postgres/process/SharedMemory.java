@@ -31,14 +31,14 @@ public record SharedMemory(long key, long id) {
   }
 
   public boolean isAttached() throws IOException {
-    return attached(Files.readAllLines(TABLE)) > 0;
+    return countAttachedProcesses(Files.readAllLines(TABLE)) > 0;
   }
 
   /**
    * Returns how many processes are attached, according to the kernel's table; 0 if the segment is
    * gone.
    */
-  long attached(List<String> table) {
+  long countAttachedProcesses(List<String> table) {
     String wanted = Long.toString(id);
     for (String row : table) {
       if (!row.contains(wanted)) {
@@ -58,12 +58,12 @@ public record SharedMemory(long key, long id) {
    * Returns the processes that have the segment mapped. This is slow, and is used only to kill
    * processes that outlived their postmaster.
    */
-  public List<Integer> holders() throws IOException {
+  public List<Integer> listAttachedPids() throws IOException {
     String mapping = "/SYSV%08x".formatted((int) key);
     List<Integer> holders = new ArrayList<>();
-    for (RunningProcesses.ProcessInfo process : RunningProcesses.all()) {
+    for (RunningProcesses.ProcessInfo process : RunningProcesses.listAll()) {
       boolean holds =
-          RunningProcesses.text(process.pid(), "maps").stream()
+          RunningProcesses.readProcFile(process.pid(), "maps").stream()
               .flatMap(String::lines)
               .anyMatch(l ->
                   l.contains(mapping) && SPACE.split(l.trim(), -1)[4].equals(Long.toString(id)));

@@ -25,8 +25,8 @@ public final class Checkpoints implements AutoCloseable {
   private record Done(long incarnation, long number) {}
 
   /**
-   * @param onCompleted called from the checkpoint's thread as soon as {@link #completed} has
-   *     changed
+   * @param onCompleted called from the checkpoint's thread as soon as {@link #lastCompletedNumber}
+   *     has changed
    */
   public Checkpoints(LocalServerSettings config, Runnable onCompleted) {
     this.config = config;
@@ -34,7 +34,7 @@ public final class Checkpoints implements AutoCloseable {
   }
 
   /** Returns the number of the newest checkpoint completed in this incarnation, or 0. */
-  public long completed(long incarnation) {
+  public long lastCompletedNumber(long incarnation) {
     Done newest = done;
     return newest.incarnation() == incarnation ? newest.number() : 0;
   }

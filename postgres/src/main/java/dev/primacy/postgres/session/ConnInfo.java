@@ -90,17 +90,17 @@ public record ConnInfo(Map<String, String> parameters) {
   /** Undoes {@link #asCascadeOf}. */
   public ConnInfo withoutCascade() {
     Map<String, String> changed = new LinkedHashMap<>(parameters);
-    primary().ifPresent(_ -> changed.keySet().removeAll(Set.of(OPTIONS, TARGET)));
+    findPrimaryAddress().ifPresent(_ -> changed.keySet().removeAll(Set.of(OPTIONS, TARGET)));
     return new ConnInfo(changed);
   }
 
-  private Optional<String> primary() {
+  private Optional<String> findPrimaryAddress() {
     return Optional.ofNullable(parameters.get(OPTIONS))
         .filter(options -> options.startsWith(PRIMARY_OPTION))
         .map(options -> options.substring(PRIMARY_OPTION.length()));
   }
 
-  public String text() {
+  public String format() {
     StringBuilder text = new StringBuilder();
     parameters.forEach((key, value) ->
         text.append(text.isEmpty() ? "" : " ")
@@ -114,7 +114,7 @@ public record ConnInfo(Map<String, String> parameters) {
   /**
    * Returns the upstream that a {@code primary_conninfo} names; empty only if the value is blank.
    */
-  public static Optional<Upstream> upstream(String primaryConninfo) {
+  public static Optional<Upstream> parseUpstream(String primaryConninfo) {
     if (primaryConninfo.isBlank()) {
       return Optional.empty();
     }
@@ -130,6 +130,6 @@ public record ConnInfo(Map<String, String> parameters) {
         new Upstream(
             address,
             parameters.getOrDefault("application_name", "walreceiver"),
-            conninfo.primary()));
+            conninfo.findPrimaryAddress()));
   }
 }

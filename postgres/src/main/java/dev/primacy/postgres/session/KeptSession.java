@@ -34,7 +34,7 @@ public final class KeptSession implements AutoCloseable {
    *
    * @param timeout time limit for each answer from now on
    */
-  public SuperuserSession of(long wanted, Duration timeout) throws SQLException {
+  public SuperuserSession getOrOpen(long wanted, Duration timeout) throws SQLException {
     if (incarnation != wanted) {
       close();
       incarnation = wanted;
@@ -42,14 +42,14 @@ public final class KeptSession implements AutoCloseable {
     SuperuserSession kept = session;
     if (kept == null || !kept.isKept()) {
       closeSession();
-      kept = next(timeout);
+      kept = openNext(timeout);
       session = kept;
     }
     kept.setTimeout(timeout);
     return kept;
   }
 
-  private SuperuserSession next(Duration timeout) throws SQLException {
+  private SuperuserSession openNext(Duration timeout) throws SQLException {
     if (slowLogin != null && !slowLogin.isDone()) {
       throw new SQLException("no answer a moment ago", "08006");
     }
@@ -93,7 +93,7 @@ public final class KeptSession implements AutoCloseable {
    * Ends a round of background work. If all such tasks kept a place of {@code max_wal_senders} on a
    * full server, none might be left for a standby, and commits would wait.
    */
-  public void endRound() {
+  public void finishRound() {
     SuperuserSession used = session;
     if (used != null && (used.isWalsender() || !used.isKept())) {
       closeSession();

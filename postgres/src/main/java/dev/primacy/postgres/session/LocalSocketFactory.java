@@ -23,7 +23,7 @@ public final class LocalSocketFactory extends SocketFactory {
     this.path = Path.of(argument.substring(colon + 1));
   }
 
-  static String argument(Path path, int timeoutMillis) {
+  static String formatArgument(Path path, int timeoutMillis) {
     return timeoutMillis + ":" + path;
   }
 
@@ -34,27 +34,27 @@ public final class LocalSocketFactory extends SocketFactory {
 
   @Override
   public Socket createSocket(String host, int port) throws IOException {
-    throw noNetwork();
+    throw buildNoNetworkFailure();
   }
 
   @Override
   public Socket createSocket(String host, int port, InetAddress from, int fromPort)
       throws IOException {
-    throw noNetwork();
+    throw buildNoNetworkFailure();
   }
 
   @Override
   public Socket createSocket(InetAddress host, int port) throws IOException {
-    throw noNetwork();
+    throw buildNoNetworkFailure();
   }
 
   @Override
   public Socket createSocket(InetAddress host, int port, InetAddress from, int fromPort)
       throws IOException {
-    throw noNetwork();
+    throw buildNoNetworkFailure();
   }
 
-  private static SocketException noNetwork() {
+  private static SocketException buildNoNetworkFailure() {
     return new SocketException("this factory knows one local socket only");
   }
 }

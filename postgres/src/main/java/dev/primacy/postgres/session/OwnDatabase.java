@@ -62,7 +62,7 @@ public final class OwnDatabase {
    *
    * @param connection a session in that database, with {@link SessionOptions}
    */
-  public static Optional<String> whyUntrusted(Connection connection) throws SQLException {
+  public static Optional<String> explainIfUntrusted(Connection connection) throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(FLAW);
         ResultSet flaws = statement.executeQuery()) {
       return flaws.next()

@@ -13,18 +13,18 @@ public final class Queries {
 
   private Queries() {}
 
-  public static <T> List<T> all(
+  public static <T> List<T> queryAll(
       Connection connection, String sql, Reader<T> reader, Object... arguments)
       throws SQLException {
     try (PreparedStatement statement = connection.prepareStatement(sql)) {
       for (int i = 0; i < arguments.length; i++) {
         statement.setObject(i + 1, arguments[i]);
       }
-      return all(statement, reader);
+      return queryAll(statement, reader);
     }
   }
 
-  static <T> List<T> all(PreparedStatement statement, Reader<T> reader) throws SQLException {
+  static <T> List<T> queryAll(PreparedStatement statement, Reader<T> reader) throws SQLException {
     List<T> rows = new ArrayList<>();
     try (ResultSet result = statement.executeQuery()) {
       while (result.next()) {

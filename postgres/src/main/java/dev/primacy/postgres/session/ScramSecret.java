@@ -31,7 +31,7 @@ public final class ScramSecret {
    *
    * @param stored {@code rolpassword} in {@code pg_authid}
    */
-  public static boolean fits(String stored, String password) {
+  public static boolean matches(String stored, String password) {
     Matcher parts = STORED.matcher(stored);
     if (!parts.matches()) {
       return false;

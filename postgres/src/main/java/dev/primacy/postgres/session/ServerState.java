@@ -126,25 +126,25 @@ public record ServerState(
       """;
 
   /** Returns whether the server receives WAL from another one. */
-  public boolean streaming() {
+  public boolean isStreaming() {
     return streamingReceiver.isPresent();
   }
 
   /** Returns whether the server may get more WAL from an archive. */
-  public boolean restores() {
+  public boolean mayRestoreFromArchive() {
     return !settings.restoreCommand().isBlank();
   }
 
   private record Row(ServerState state, Optional<Sender> walsender) {}
 
   public static ServerState read(SuperuserSession session) throws SQLException {
-    List<Row> rows = session.query(SQL, ServerState::row);
+    List<Row> rows = session.query(SQL, ServerState::readRow);
     List<Sender> walsenders = new ArrayList<>();
     rows.forEach(row -> row.walsender().ifPresent(walsenders::add));
-    return rows.getLast().state().with(walsenders);
+    return rows.getLast().state().withWalsenders(walsenders);
   }
 
-  private ServerState with(List<Sender> found) {
+  private ServerState withWalsenders(List<Sender> found) {
     return new ServerState(
         inRecovery,
         timeline,
@@ -160,7 +160,7 @@ public record ServerState(
         List.copyOf(found));
   }
 
-  private static Row row(ResultSet row) throws SQLException {
+  private static Row readRow(ResultSet row) throws SQLException {
     String timeline = row.getString("timeline");
     ServerState state =
         new ServerState(
@@ -168,60 +168,60 @@ public record ServerState(
             timeline == null
                 ? OptionalInt.empty()
                 : OptionalInt.of(Integer.parseUnsignedInt(timeline, 16)),
-            lsn(row, "flushed").orElse(Lsn.ZERO),
-            lsn(row, "received"),
-            lsn(row, "replayed").orElse(Lsn.ZERO),
+            readLsn(row, "flushed").orElse(Lsn.ZERO),
+            readLsn(row, "received"),
+            readLsn(row, "replayed").orElse(Lsn.ZERO),
             row.getLong("receivers") > 0,
             row.getObject("streaming_pid") instanceof Integer pid
                 ? OptionalInt.of(pid)
                 : OptionalInt.empty(),
-            age(row, "heard"),
-            lsn(row, "parked_at"),
+            readAgeMillis(row, "heard"),
+            readLsn(row, "parked_at"),
             Optional.ofNullable(row.getString("held_up")).map(ReplayBlockReason::valueOf),
             Settings.read(row),
             List.of());
     String name = row.getString("application_name");
-    return new Row(state, name == null ? Optional.empty() : Optional.of(sender(row, name)));
+    return new Row(state, name == null ? Optional.empty() : Optional.of(readSender(row, name)));
   }
 
-  private static Sender sender(ResultSet row, String name) throws SQLException {
+  private static Sender readSender(ResultSet row, String name) throws SQLException {
     return new Sender(
         row.getInt("pid"),
         row.getString("reply_time"),
         row.getInt("sync_priority") > 0,
-        walsender(row, name),
-        lag(row));
+        readWalsender(row, name),
+        readLag(row));
   }
 
-  private static LagTimes lag(ResultSet row) throws SQLException {
+  private static LagTimes readLag(ResultSet row) throws SQLException {
     LagTimes.Builder lag = LagTimes.newBuilder();
-    millis(row, "write_lag").ifPresent(lag::setWriteMillis);
-    millis(row, "flush_lag").ifPresent(lag::setFlushMillis);
-    millis(row, "replay_lag").ifPresent(lag::setReplayMillis);
+    readMillis(row, "write_lag").ifPresent(lag::setWriteMillis);
+    readMillis(row, "flush_lag").ifPresent(lag::setFlushMillis);
+    readMillis(row, "replay_lag").ifPresent(lag::setReplayMillis);
     return lag.build();
   }
 
-  private static Walsender walsender(ResultSet row, String name) throws SQLException {
+  private static Walsender readWalsender(ResultSet row, String name) throws SQLException {
     return new Walsender(
         name,
         "streaming".equals(row.getString("state")),
-        lsn(row, "write_lsn").orElse(Lsn.ZERO),
-        lsn(row, "flush_lsn").orElse(Lsn.ZERO),
-        lsn(row, "replay_lsn").orElse(Lsn.ZERO));
+        readLsn(row, "write_lsn").orElse(Lsn.ZERO),
+        readLsn(row, "flush_lsn").orElse(Lsn.ZERO),
+        readLsn(row, "replay_lsn").orElse(Lsn.ZERO));
   }
 
-  private static Optional<Lsn> lsn(ResultSet row, String column) throws SQLException {
+  private static Optional<Lsn> readLsn(ResultSet row, String column) throws SQLException {
     String text = row.getString(column);
     return text == null ? Optional.empty() : Optional.of(Lsn.parse(text));
   }
 
   /** Empty also after the host's clock was set back: then nobody knows how old the message is. */
-  private static Optional<Long> age(ResultSet row, String column) throws SQLException {
+  private static Optional<Long> readAgeMillis(ResultSet row, String column) throws SQLException {
     double millis = row.getDouble(column);
     return row.wasNull() || millis < 0 ? Optional.empty() : Optional.of((long) millis);
   }
 
-  private static Optional<Long> millis(ResultSet row, String column) throws SQLException {
+  private static Optional<Long> readMillis(ResultSet row, String column) throws SQLException {
     double millis = row.getDouble(column);
     return row.wasNull() ? Optional.empty() : Optional.of(Math.max(0, (long) millis));
   }

@@ -53,31 +53,31 @@ public final class SessionOptions {
 
   /** Returns the value for {@code options} of a connection, or for {@code PGOPTIONS}. */
   public static String forReplicationRole(LocalServerSettings config) throws IOException {
-    return text(forEveryRole(majorVersion(config)));
+    return format(forEveryRole(readMajorVersion(config)));
   }
 
   /** Returns the environment of a PostgreSQL program that logs in to another node. */
-  public static Map<String, String> environment(LocalServerSettings config, Address server)
+  public static Map<String, String> buildEnvironment(LocalServerSettings config, Address server)
       throws IOException {
     Map<String, String> variables = new TreeMap<>();
     variables.put("PGPASSFILE", config.passFile().toString());
     variables.put("PGOPTIONS", forReplicationRole(config));
     config
         .tlsDirectory()
-        .options(server)
+        .buildLibpqOptions(server)
         .forEach((key, value) ->
             variables.put("PG" + key.replace("_", "").toUpperCase(Locale.ROOT), value));
     return variables;
   }
 
   static String forSuperuser(LocalServerSettings config) throws IOException {
-    int version = majorVersion(config);
+    int version = readMajorVersion(config);
     List<String> settings = forEveryRole(version);
     settings.addAll(List.of("lc_messages=C", "temp_file_limit=-1"));
     if (version >= 17) {
       settings.add("event_triggers=off"); // from this version on, a login fires them too
     }
-    return text(settings);
+    return format(settings);
   }
 
   // A server refuses a login with a setting that it does not know.
@@ -92,15 +92,15 @@ public final class SessionOptions {
     return settings;
   }
 
-  private static int majorVersion(LocalServerSettings config) throws IOException {
+  private static int readMajorVersion(LocalServerSettings config) throws IOException {
     try {
-      return config.directory().majorVersion();
+      return config.directory().readMajorVersion();
     } catch (NoSuchFileException | NumberFormatException e) {
-      return InstalledVersion.major(config); // this node has no usable data
+      return InstalledVersion.readMajor(config); // this node has no usable data
     }
   }
 
-  private static String text(List<String> settings) {
+  private static String format(List<String> settings) {
     return "-c " + String.join(" -c ", settings);
   }
 }

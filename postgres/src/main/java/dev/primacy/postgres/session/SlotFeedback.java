@@ -30,7 +30,7 @@ public final class SlotFeedback {
         walsender.connection(),
         slot,
         position,
-        walsender.one("IDENTIFY_SYSTEM", row -> row.getString("xlogpos")));
+        walsender.queryOne("IDENTIFY_SYSTEM", row -> row.getString("xlogpos")));
   }
 
   /** Does the same on another server, over a replication connection. */
@@ -39,7 +39,7 @@ public final class SlotFeedback {
         walsender,
         slot,
         position,
-        Queries.all(walsender, "IDENTIFY_SYSTEM", row -> row.getString("xlogpos")).getFirst());
+        Queries.queryAll(walsender, "IDENTIFY_SYSTEM", row -> row.getString("xlogpos")).getFirst());
   }
 
   private static void send(Connection walsender, String slot, Lsn position, String end)
@@ -49,7 +49,8 @@ public final class SlotFeedback {
             .unwrap(PGConnection.class)
             .getCopyAPI()
             .copyDual(
-                "START_REPLICATION SLOT %s PHYSICAL %s".formatted(SqlText.identifier(slot), end));
+                "START_REPLICATION SLOT %s PHYSICAL %s"
+                    .formatted(SqlText.quoteIdentifier(slot), end));
     ByteBuffer status =
         ByteBuffer.allocate(STATUS_BYTES)
             .put((byte) 'r')

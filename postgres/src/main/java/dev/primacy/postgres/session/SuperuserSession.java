@@ -73,7 +73,7 @@ public final class SuperuserSession implements AutoCloseable {
   }
 
   /** Returns whether a session was refused because all connections are taken. */
-  public static boolean lacksRoom(SQLException refusal) {
+  public static boolean isOutOfConnections(SQLException refusal) {
     return TOO_MANY_CONNECTIONS.equals(refusal.getSQLState());
   }
 
@@ -93,7 +93,7 @@ public final class SuperuserSession implements AutoCloseable {
     try {
       return open(config, database, answer, Map.of());
     } catch (SQLException e) {
-      if (!lacksRoom(e)) {
+      if (!isOutOfConnections(e)) {
         throw e;
       }
       // Clients have taken every connection, perhaps the reserved ones, too. A walsender also
@@ -118,7 +118,7 @@ public final class SuperuserSession implements AutoCloseable {
     properties.setProperty("ApplicationName", "primacy");
     properties.setProperty("socketFactory", LocalSocketFactory.class.getName());
     properties.setProperty(
-        "socketFactoryArg", LocalSocketFactory.argument(config.socket(), millis));
+        "socketFactoryArg", LocalSocketFactory.formatArgument(config.socketPath(), millis));
     properties.setProperty("socketTimeout", Integer.toString(LocalSocket.LOGIN_SECONDS));
     properties.setProperty("sslmode", "disable");
     properties.setProperty("gssEncMode", "disable");
@@ -128,7 +128,7 @@ public final class SuperuserSession implements AutoCloseable {
       properties.setProperty("options", SessionOptions.forSuperuser(config));
     } catch (IOException e) {
       throw new SQLException(
-          "the version of PostgreSQL is unknown: " + FailureText.of(e), "08001", e);
+          "the version of PostgreSQL is unknown: " + FailureText.describe(e), "08001", e);
     }
     properties.putAll(more);
     // Any role with CREATEDB can name a database so that it would add parameters to the URL.
@@ -167,10 +167,10 @@ public final class SuperuserSession implements AutoCloseable {
       statement = connection.prepareStatement(sql);
       prepared.put(sql, statement);
     }
-    return Queries.all(statement, reader);
+    return Queries.queryAll(statement, reader);
   }
 
-  public <T> T one(String sql, Reader<T> reader) throws SQLException {
+  public <T> T queryOne(String sql, Reader<T> reader) throws SQLException {
     return query(sql, reader).getFirst();
   }
 

@@ -19,11 +19,11 @@ final class HistoryFileTimelineIds {
 
   private HistoryFileTimelineIds() {}
 
-  static String line(Timeline timeline) {
+  static String formatLine(Timeline timeline) {
     return "# primacy: timeline %d has the id %d\n".formatted(timeline.number(), timeline.id());
   }
 
-  static SortedMap<Integer, Long> read(String text) {
+  static SortedMap<Integer, Long> parse(String text) {
     SortedMap<Integer, Long> ids = new TreeMap<>();
     text.lines()
         .map(LINE::matcher)
@@ -34,10 +34,10 @@ final class HistoryFileTimelineIds {
   }
 
   /** Returns the text with its IDs replaced by these. */
-  static String write(String text, SortedMap<Integer, Long> ids) {
+  static String replaceIds(String text, SortedMap<Integer, Long> ids) {
     String lines =
         ids.entrySet().stream()
-            .map(id -> line(new Timeline(id.getKey(), id.getValue())))
+            .map(id -> formatLine(new Timeline(id.getKey(), id.getValue())))
             .collect(Collectors.joining());
     return lines
         + text.lines()
@@ -47,16 +47,16 @@ final class HistoryFileTimelineIds {
   }
 
   /** Returns the text without what was appended for later timelines, even a part of a line. */
-  static String withoutAppended(int own, String text) {
+  static String removeAppended(int own, String text) {
     int begin = text.lastIndexOf('\n', text.length() - 2) + 1;
     String last = text.substring(begin);
     boolean appended =
-        last.endsWith("\n") ? !read(last).tailMap(own + 1).isEmpty() : last.startsWith("#");
-    return appended ? withoutAppended(own, text.substring(0, begin)) : text;
+        last.endsWith("\n") ? !parse(last).tailMap(own + 1).isEmpty() : last.startsWith("#");
+    return appended ? removeAppended(own, text.substring(0, begin)) : text;
   }
 
   /** Returns the text without the IDs of timelines above {@code highest}. */
-  static String upTo(int highest, String text) {
-    return write(text, read(text).headMap(highest + 1));
+  static String removeIdsAbove(int highest, String text) {
+    return replaceIds(text, parse(text).headMap(highest + 1));
   }
 }

@@ -68,12 +68,12 @@ public record HistoryFiles(Path wal) {
   // promotion.
   private static volatile Parsed lastParsed = new Parsed("", List.of(), new TreeMap<>());
 
-  public static String name(int timeline) {
+  public static String fileName(int timeline) {
     return HEX.toHexDigits(timeline) + SUFFIX;
   }
 
   public Path file(int timeline) {
-    return wal.resolve(name(timeline));
+    return wal.resolve(fileName(timeline));
   }
 
   public boolean exists(int timeline) {
@@ -84,27 +84,28 @@ public record HistoryFiles(Path wal) {
    * Returns the ancestors of {@code timeline}, oldest first, each with its end; empty if there is
    * no history file.
    */
-  public List<Fork> forks(int timeline) throws IOException {
+  public List<Fork> readForks(int timeline) throws IOException {
     return parse(timeline).forks();
   }
 
   private Parsed parse(int timeline) throws IOException {
-    String text = text(timeline);
+    String text = readText(timeline);
     Parsed parsed = lastParsed;
     if (!parsed.text().equals(text)) {
       parsed =
-          new Parsed(text, List.copyOf(forks(timeline, text)), HistoryFileTimelineIds.read(text));
+          new Parsed(
+              text, List.copyOf(parseForks(timeline, text)), HistoryFileTimelineIds.parse(text));
       lastParsed = parsed;
     }
     return parsed;
   }
 
-  String text(int timeline) throws IOException {
+  String readText(int timeline) throws IOException {
     // The first timeline seldom has a file, and an exception at each observation would be slow.
     return timeline == FIRST && !exists(FIRST) ? "" : DurableFiles.read(file(timeline)).orElse("");
   }
 
-  private List<Fork> forks(int timeline, String text) throws IOException {
+  private List<Fork> parseForks(int timeline, String text) throws IOException {
     List<Fork> forks = new ArrayList<>();
     for (String line : text.lines().toList()) {
       String entry = line.strip();
@@ -113,7 +114,7 @@ public record HistoryFiles(Path wal) {
       }
       Matcher words = ENTRY.matcher(entry);
       if (!words.matches()) {
-        throw damaged(timeline);
+        throw buildDamagedFileFailure(timeline);
       }
       Fork fork = new Fork(Integer.parseInt(words.group(1)), Lsn.parse(words.group(2)));
       if (!fork.lsn().equals(Lsn.ZERO)) {
@@ -124,7 +125,7 @@ public record HistoryFiles(Path wal) {
   }
 
   /** An agent shows this problem, but it would end at any other exception. */
-  private IOException damaged(int timeline) {
+  private IOException buildDamagedFileFailure(int timeline) {
     return new IOException(
         file(timeline)
             + " is damaged; copy it from another node, or clone this one: primacy reinit");
@@ -137,17 +138,17 @@ public record HistoryFiles(Path wal) {
    * first WAL record, which contains the time in microseconds. So all nodes with this timeline
    * compute the same ID.
    */
-  public Lineage lineage(int timeline) throws IOException {
-    Parsed parsed = checked(timeline);
-    return withIds(timeline, parsed.forks(), findIds(timeline, parsed));
+  public Lineage readLineage(int timeline) throws IOException {
+    Parsed parsed = parseAndValidate(timeline);
+    return buildLineage(timeline, parsed.forks(), findIds(timeline, parsed));
   }
 
   /**
-   * Saves the IDs that {@link #lineage} computes, because PostgreSQL removes their records some
+   * Saves the IDs that {@link #readLineage} computes, because PostgreSQL removes their records some
    * day.
    */
   public void saveIds(int timeline) throws IOException {
-    Parsed parsed = checked(timeline);
+    Parsed parsed = parseAndValidate(timeline);
     save(timeline, parsed, findIds(timeline, parsed));
   }
 
@@ -157,30 +158,30 @@ public record HistoryFiles(Path wal) {
     for (int i = 1; i <= forks.size(); i++) {
       int number = i < forks.size() ? forks.get(i).timeline() : timeline;
       if (!found.containsKey(number)) {
-        idByHand(number, forks.get(i - 1)).ifPresent(id -> found.put(number, id));
+        findIdOfManualPromotion(number, forks.get(i - 1)).ifPresent(id -> found.put(number, id));
       }
     }
     return found;
   }
 
   /**
-   * Like {@link #lineage}, but a missing ID is always a hash of the ancestry: on servers that have
-   * run without an agent, only some may still have the first record.
+   * Like {@link #readLineage}, but a missing ID is always a hash of the ancestry: on servers that
+   * have run without an agent, only some may still have the first record.
    */
-  public Lineage observedLineage(int timeline) throws IOException {
-    Parsed parsed = checked(timeline);
-    return withIds(timeline, parsed.forks(), parsed.ids());
+  public Lineage readLineageWithoutSaving(int timeline) throws IOException {
+    Parsed parsed = parseAndValidate(timeline);
+    return buildLineage(timeline, parsed.forks(), parsed.ids());
   }
 
-  /** Makes {@link #lineage} return from now on what {@link #observedLineage} does. */
+  /** Makes {@link #readLineage} return from now on what {@link #readLineageWithoutSaving} does. */
   public void saveObservedIds() throws IOException {
     // The newest file may be that of an abandoned timeline, of which the server's own is no
     // ancestor.
-    TreeSet<Integer> left = new TreeSet<>(numbers());
+    TreeSet<Integer> left = new TreeSet<>(listNumbers());
     while (!left.isEmpty()) {
       int highest = left.removeLast();
-      List<Fork> forks = forks(highest);
-      Lineage lineage = observedLineage(highest);
+      List<Fork> forks = readForks(highest);
+      Lineage lineage = readLineageWithoutSaving(highest);
       SortedMap<Integer, Long> ids = new TreeMap<>();
       for (int depth = 1; depth <= forks.size(); depth++) {
         Timeline timeline =
@@ -200,46 +201,48 @@ public record HistoryFiles(Path wal) {
   private void save(int timeline, Parsed parsed, SortedMap<Integer, Long> ids) throws IOException {
     if (!ids.equals(parsed.ids())) {
       DurableFiles.write(
-          file(timeline), HistoryFileTimelineIds.write(parsed.text(), ids.headMap(timeline + 1)));
+          file(timeline),
+          HistoryFileTimelineIds.replaceIds(parsed.text(), ids.headMap(timeline + 1)));
     }
   }
 
-  private Parsed checked(int timeline) throws IOException {
+  private Parsed parseAndValidate(int timeline) throws IOException {
     Parsed parsed = parse(timeline);
     List<Fork> forks = parsed.forks();
     for (int i = 0; i < forks.size(); i++) {
       int next = i + 1 < forks.size() ? forks.get(i + 1).timeline() : timeline;
       if (forks.get(i).timeline() >= next) {
-        throw damaged(timeline);
+        throw buildDamagedFileFailure(timeline);
       }
     }
     return parsed;
   }
 
-  private static Lineage withIds(int timeline, List<Fork> forks, SortedMap<Integer, Long> found) {
+  private static Lineage buildLineage(
+      int timeline, List<Fork> forks, SortedMap<Integer, Long> found) {
     if (forks.isEmpty()) {
       return new Lineage(List.of(), new Timeline(timeline, 0));
     }
     List<Position> branches = new ArrayList<>();
     for (Fork fork : forks) {
-      branches.add(new Position(timeline(fork.timeline(), found, branches), fork.lsn()));
+      branches.add(new Position(buildTimeline(fork.timeline(), found, branches), fork.lsn()));
     }
-    return new Lineage(branches, timeline(timeline, found, branches));
+    return new Lineage(branches, buildTimeline(timeline, found, branches));
   }
 
-  private Optional<Long> idByHand(int number, Fork parent) throws IOException {
+  private Optional<Long> findIdOfManualPromotion(int number, Fork parent) throws IOException {
     Optional<Long> written =
-        Optional.ofNullable(HistoryFileTimelineIds.read(text(number)).get(number));
+        Optional.ofNullable(HistoryFileTimelineIds.parse(readText(number)).get(number));
     return written.isPresent()
         ? written
-        : new Segments(wal).recordAfter(number, parent.lsn()).map(HistoryFiles::hash);
+        : new Segments(wal).readRecordAfter(number, parent.lsn()).map(HistoryFiles::hash);
   }
 
   /**
    * Returns the timeline with its ID. If it has no ID and its first record is not available, the ID
    * is a hash of its ancestry.
    */
-  private static Timeline timeline(
+  private static Timeline buildTimeline(
       int number, SortedMap<Integer, Long> ids, List<Position> branches) {
     if (number == FIRST) {
       return Timeline.FIRST;
@@ -258,22 +261,22 @@ public record HistoryFiles(Path wal) {
   }
 
   /** Returns a timeline that this directory holds, with its ID. */
-  public Timeline timeline(int number) throws IOException {
-    return lineage(number).current();
+  public Timeline readTimeline(int number) throws IOException {
+    return readLineage(number).current();
   }
 
   /** Returns the history of the newest timeline in this directory. */
-  public Lineage newest() throws IOException {
-    return lineage(newestNumber());
+  public Lineage readNewestLineage() throws IOException {
+    return readLineage(findNewestNumber());
   }
 
   /** Returns all history files. */
-  public List<Path> files() throws IOException {
-    return numbers().stream().map(this::file).toList();
+  public List<Path> listFiles() throws IOException {
+    return listNumbers().stream().map(this::file).toList();
   }
 
   public boolean isNeutral(int timeline) throws IOException {
-    return exists(timeline) && forks(timeline).isEmpty();
+    return exists(timeline) && readForks(timeline).isEmpty();
   }
 
   /**
@@ -282,7 +285,7 @@ public record HistoryFiles(Path wal) {
    * killed in between, it continues on the parent, and the copied segment is meaningless.
    */
   boolean wasUsed(int timeline) throws IOException {
-    return timeline == FIRST || !forks(timeline).isEmpty();
+    return timeline == FIRST || !readForks(timeline).isEmpty();
   }
 
   /**
@@ -291,13 +294,13 @@ public record HistoryFiles(Path wal) {
    *
    * @param written the timeline on which the server's WAL ends
    */
-  public void prepare(int written, Timeline wanted, List<OrderedTimeline> skipped)
+  public void prepareForPromotion(int written, Timeline wanted, List<OrderedTimeline> skipped)
       throws IOException {
-    for (int parent : new TreeSet<>(List.of(written, newestNumber()))) {
+    for (int parent : new TreeSet<>(List.of(written, findNewestNumber()))) {
       restoreOriginal(parent);
-      renameMark(parent, READY, HELD);
+      renameStatusFile(parent, READY, HELD);
       // Appended without a sync: after a power cut, at worst a part of a comment is there.
-      Files.writeString(file(parent), HistoryFileTimelineIds.line(wanted), CREATE, APPEND);
+      Files.writeString(file(parent), HistoryFileTimelineIds.formatLine(wanted), CREATE, APPEND);
     }
     for (OrderedTimeline one : skipped) {
       Position fork = one.fork();
@@ -318,12 +321,12 @@ public record HistoryFiles(Path wal) {
   }
 
   /**
-   * Takes back what {@link #prepare} did to a parent's file. Returns whether that makes the file
-   * wait for the archiver again.
+   * Takes back what {@link #prepareForPromotion} did to a parent's file. Returns whether that makes
+   * the file wait for the archiver again.
    */
   public boolean restoreOriginal(int timeline) throws IOException {
-    String text = text(timeline);
-    String original = HistoryFileTimelineIds.withoutAppended(timeline, text);
+    String text = readText(timeline);
+    String original = HistoryFileTimelineIds.removeAppended(timeline, text);
     if (timeline == FIRST && original.isEmpty()) {
       Files.deleteIfExists(file(FIRST));
     } else if (!original.equals(text)) {
@@ -332,12 +335,13 @@ public record HistoryFiles(Path wal) {
         channel.truncate(TextWithAnyBytes.encode(original).length);
       }
     }
-    return renameMark(timeline, HELD, READY);
+    return renameStatusFile(timeline, HELD, READY);
   }
 
-  private boolean renameMark(int timeline, String from, String to) throws IOException {
+  private boolean renameStatusFile(int timeline, String from, String to) throws IOException {
     try {
-      DurableFiles.moveWithoutSync(mark(file(timeline), from), mark(file(timeline), to));
+      DurableFiles.moveWithoutSync(
+          statusFile(file(timeline), from), statusFile(file(timeline), to));
       return true;
     } catch (NoSuchFileException e) {
       return false;
@@ -348,39 +352,40 @@ public record HistoryFiles(Path wal) {
    * Returns the file that the promotion to this timeline wrote, or would have written; empty if
    * that is not known. See {@code writeTimeLineHistory} in PostgreSQL.
    */
-  public Optional<String> asPromoted(int timeline) throws IOException {
-    String text = text(timeline);
+  public Optional<String> reconstructPromotedFile(int timeline) throws IOException {
+    String text = readText(timeline);
     if (wasUsed(timeline)) {
-      return Optional.of(HistoryFileTimelineIds.withoutAppended(timeline, text));
+      return Optional.of(HistoryFileTimelineIds.removeAppended(timeline, text));
     }
     Matcher order = STANDS_FOR_LINE.matcher(text);
     if (!order.find() || Integer.parseInt(order.group(2)) >= timeline) {
       return Optional.empty();
     }
     int parent = Integer.parseInt(order.group(2));
-    String id = HistoryFileTimelineIds.line(new Timeline(timeline, Long.parseLong(order.group(1))));
+    String id =
+        HistoryFileTimelineIds.formatLine(new Timeline(timeline, Long.parseLong(order.group(1))));
     String entry = "\n%d\t%s\tno recovery target specified\n".formatted(parent, order.group(3));
-    return asPromoted(parent).map(copied -> copied + id + entry);
+    return reconstructPromotedFile(parent).map(copied -> copied + id + entry);
   }
 
   /** Whether a file from elsewhere describes the same timeline as this directory's file. */
   public boolean agreesWith(int timeline, String other) throws IOException {
-    Timeline own = timeline(timeline);
-    Long id = HistoryFileTimelineIds.read(other).get(timeline);
+    Timeline own = readTimeline(timeline);
+    Long id = HistoryFileTimelineIds.parse(other).get(timeline);
     // A timeline that was begun by hand gets its ID later, so a copy may lack it.
     return (id == null ? !own.isOrdered() : id == own.id())
-        && entries(other).equals(entries(text(timeline)));
+        && parseEntries(other).equals(parseEntries(readText(timeline)));
   }
 
   /** Returns the lines of a text that name an ancestor. */
-  public static List<String> entries(String text) {
+  public static List<String> parseEntries(String text) {
     return text.lines().map(String::strip).filter(ENTRY.asMatchPredicate()).toList();
   }
 
   /** Removes the files and IDs that were prepared for a promotion that did not happen. */
   public void forgetPreparations() throws IOException {
-    int own = newestNumber();
-    for (int timeline : numbers()) {
+    int own = findNewestNumber();
+    for (int timeline : listNumbers()) {
       if (timeline > own && isNeutral(timeline)) {
         delete(file(timeline));
       }
@@ -389,8 +394,8 @@ public record HistoryFiles(Path wal) {
   }
 
   /** Returns the highest timeline that has a history other than a neutral file. */
-  public int newestNumber() throws IOException {
-    for (int timeline : numbers().stream().sorted(Comparator.reverseOrder()).toList()) {
+  public int findNewestNumber() throws IOException {
+    for (int timeline : listNumbers().stream().sorted(Comparator.reverseOrder()).toList()) {
       if (timeline > FIRST && wasUsed(timeline)) {
         return timeline;
       }
@@ -398,25 +403,25 @@ public record HistoryFiles(Path wal) {
     return FIRST;
   }
 
-  private List<Integer> numbers() throws IOException {
-    return DurableFiles.names(wal).stream()
+  private List<Integer> listNumbers() throws IOException {
+    return DurableFiles.listNames(wal).stream()
         .filter(WalFileNames::isHistory)
-        .map(WalFileNames::timelineOf)
+        .map(WalFileNames::parseTimeline)
         .toList();
   }
 
   /** Deletes a history file, and the request to archive it. */
   public void delete(Path file) throws IOException {
-    DurableFiles.delete(mark(file, READY));
+    DurableFiles.delete(statusFile(file, READY));
     DurableFiles.delete(file);
   }
 
   /** Returns the mark that exists while the file waits for the archiver. */
-  public Path readyMark(int timeline) {
-    return mark(file(timeline), READY);
+  public Path readyFile(int timeline) {
+    return statusFile(file(timeline), READY);
   }
 
-  private Path mark(Path file, String suffix) {
+  private Path statusFile(Path file, String suffix) {
     return wal.resolve("archive_status").resolve(file.getFileName() + suffix);
   }
 }

@@ -34,7 +34,8 @@ public record Segments(Path wal) {
   private record Segment(int timeline, long number) {
 
     static Segment of(String name, long segmentBytes) {
-      return new Segment(WalFileNames.timelineOf(name), WalFileNames.numberOf(name, segmentBytes));
+      return new Segment(
+          WalFileNames.parseTimeline(name), WalFileNames.parseSegmentNumber(name, segmentBytes));
     }
   }
 
@@ -43,19 +44,19 @@ public record Segments(Path wal) {
    * history and a segment file at this position. But a timeline that begins only at or after {@code
    * end} has no WAL of its own there yet; then its parent is returned.
    */
-  public OptionalInt timelineOf(Lsn end, long segmentBytes) throws IOException {
+  public OptionalInt findTimelineOf(Lsn end, long segmentBytes) throws IOException {
     // An end on a segment boundary belongs to the segment before it.
     long number = Long.divideUnsigned(end.value() - 1, segmentBytes);
     HistoryFiles history = new HistoryFiles(wal);
-    String ending = WalFileNames.segment(0, number, segmentBytes).substring(8);
+    String ending = WalFileNames.formatSegmentName(0, number, segmentBytes).substring(8);
     List<Integer> there =
-        names(ending).stream()
-            .map(WalFileNames::timelineOf)
+        listNames(ending).stream()
+            .map(WalFileNames::parseTimeline)
             .sorted(Comparator.reverseOrder())
             .toList();
     for (int timeline : there) {
       if (history.wasUsed(timeline)) {
-        return OptionalInt.of(holding(end, timeline));
+        return OptionalInt.of(findTimelineHolding(end, timeline));
       }
     }
     return OptionalInt.empty();
@@ -65,9 +66,9 @@ public record Segments(Path wal) {
    * Returns where the WAL begins that exists without a gap up to {@code end}, on any timeline; zero
    * if the file with the end is missing.
    */
-  public Lsn oldestBefore(Lsn end, long segmentBytes) throws IOException {
+  public Lsn findOldestBefore(Lsn end, long segmentBytes) throws IOException {
     Set<Long> there = new HashSet<>();
-    for (String name : names()) {
+    for (String name : listNames()) {
       there.add(Segment.of(name, segmentBytes).number());
     }
     long oldest = Long.divideUnsigned(end.value() - 1, segmentBytes) + 1;
@@ -84,10 +85,10 @@ public record Segments(Path wal) {
    * Returns the newest timeline that has WAL, and where that WAL begins; {@code known} if there is
    * no later one.
    */
-  public Fork newestAfter(Fork known) throws IOException {
+  public Fork findNewestTimelineAfter(Fork known) throws IOException {
     HistoryFiles history = new HistoryFiles(wal);
     Fork newest = known;
-    for (String name : names().stream().sorted().toList()) {
+    for (String name : listNames().stream().sorted().toList()) {
       long bytes = Files.size(wal.resolve(name));
       Segment segment = Segment.of(name, bytes);
       if (segment.timeline() > newest.timeline() && history.wasUsed(segment.timeline())) {
@@ -98,15 +99,15 @@ public record Segments(Path wal) {
   }
 
   /** Returns the last file of a timeline; empty if it has none. */
-  public Optional<Path> lastOf(int timeline) throws IOException {
-    return names().stream()
-        .filter(name -> WalFileNames.timelineOf(name) == timeline)
+  public Optional<Path> findLastFile(int timeline) throws IOException {
+    return listNames().stream()
+        .filter(name -> WalFileNames.parseTimeline(name) == timeline)
         .max(Comparator.naturalOrder())
         .map(wal::resolve);
   }
 
   /** Returns the position at which the next file begins. */
-  public Lsn endOf(Path file) throws IOException {
+  public Lsn computeEndLsn(Path file) throws IOException {
     long bytes = Files.size(file);
     return new Lsn((Segment.of(String.valueOf(file.getFileName()), bytes).number() + 1) * bytes);
   }
@@ -115,8 +116,8 @@ public record Segments(Path wal) {
    * Returns where the record at {@code start} ends, and so where the next record may begin. Empty
    * if the file is missing.
    */
-  public Optional<Lsn> endOfRecord(int timeline, Lsn start) throws IOException {
-    Optional<Path> file = fileOf(timeline, start);
+  public Optional<Lsn> findEndOfRecord(int timeline, Lsn start) throws IOException {
+    Optional<Path> file = findFile(timeline, start);
     if (file.isEmpty()) {
       return Optional.empty();
     }
@@ -128,24 +129,25 @@ public record Segments(Path wal) {
         return Optional.empty();
       }
     }
-    return Optional.of(new Lsn(WholeRecords.endOf(start.value(), length.getInt(0), segmentBytes)));
+    return Optional.of(
+        new Lsn(WholeRecords.computeRecordEnd(start.value(), length.getInt(0), segmentBytes)));
   }
 
   /** Returns whether this timeline's own file has an intact record behind {@code end}. */
   public boolean hasRecordAt(int timeline, Lsn end) throws IOException {
-    Optional<Path> file = fileOf(timeline, end);
+    Optional<Path> file = findFile(timeline, end);
     return file.isPresent()
         && new WholeRecords(wal, Files.size(file.get()))
-            .intactUpTo(timeline, end, new Lsn(end.value() + 1))
+            .findIntactEnd(timeline, end, new Lsn(end.value() + 1))
             .isAfter(end);
   }
 
-  /** See {@link WholeRecords#recordAfter}. Also empty if the file is missing. */
-  Optional<byte[]> recordAfter(int timeline, Lsn end) throws IOException {
-    Optional<Path> file = fileOf(timeline, end);
+  /** See {@link WholeRecords#readRecordAfter}. Also empty if the file is missing. */
+  Optional<byte[]> readRecordAfter(int timeline, Lsn end) throws IOException {
+    Optional<Path> file = findFile(timeline, end);
     return file.isEmpty()
         ? Optional.empty()
-        : new WholeRecords(wal, Files.size(file.get())).recordAfter(timeline, end);
+        : new WholeRecords(wal, Files.size(file.get())).readRecordAfter(timeline, end);
   }
 
   /**
@@ -154,21 +156,21 @@ public record Segments(Path wal) {
    *
    * @param beforeChange keeps a copy of a file
    */
-  public void complete(Position held, Consumer<Path> beforeChange) throws IOException {
-    Optional<Path> source = fileOf(held.timeline().number(), held.lsn());
+  public void fillForkSegments(Position held, Consumer<Path> beforeChange) throws IOException {
+    Optional<Path> source = findFile(held.timeline().number(), held.lsn());
     if (source.isEmpty()) {
       return;
     }
     long segmentBytes = Files.size(source.get());
     long known = held.lsn().value() % segmentBytes;
-    for (String name : names()) {
+    for (String name : listNames()) {
       Segment segment = Segment.of(name, segmentBytes);
       boolean later =
           segment.number() == held.lsn().value() / segmentBytes
               && segment.timeline() > held.timeline().number()
-              && new HistoryFiles(wal).lineage(segment.timeline()).contains(held);
+              && new HistoryFiles(wal).readLineage(segment.timeline()).contains(held);
       Path file = wal.resolve(name);
-      if (later && !beginAlike(source.get(), file, known)) {
+      if (later && !haveSamePrefix(source.get(), file, known)) {
         beforeChange.accept(file);
         copyHead(source.get(), file, known);
       }
@@ -184,16 +186,16 @@ public record Segments(Path wal) {
    */
   public boolean isStartSkipped(Position end, Lsn awaited) throws IOException {
     HistoryFiles history = new HistoryFiles(wal);
-    Optional<Path> source = fileOf(end.timeline().number(), end.lsn());
+    Optional<Path> source = findFile(end.timeline().number(), end.lsn());
     if (source.isEmpty()
-        || awaited.isBefore(endOf(source.get()))
+        || awaited.isBefore(computeEndLsn(source.get()))
         || !history
-            .forks(history.newestNumber())
+            .readForks(history.findNewestNumber())
             .contains(new Fork(end.timeline().number(), end.lsn()))) {
       return false;
     }
     long bytes = Files.size(source.get());
-    return names().stream()
+    return listNames().stream()
         .map(name -> Segment.of(name, bytes))
         .noneMatch(segment ->
             segment.number() == end.lsn().value() / bytes
@@ -208,7 +210,7 @@ public record Segments(Path wal) {
    * @param beforeChange keeps a copy of a file
    */
   public void removeIncomplete(Position end, Consumer<Path> beforeChange) throws IOException {
-    Path file = fileOf(end.timeline().number(), end.lsn()).orElseThrow();
+    Path file = findFile(end.timeline().number(), end.lsn()).orElseThrow();
     beforeChange.accept(file);
     long bytes = Files.size(file);
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
@@ -220,7 +222,7 @@ public record Segments(Path wal) {
   }
 
   // Compares piece by piece, because a segment may be larger than the agent's whole memory.
-  private static boolean beginAlike(Path one, Path other, long length) throws IOException {
+  private static boolean haveSamePrefix(Path one, Path other, long length) throws IOException {
     try (InputStream left = Files.newInputStream(one);
         InputStream right = Files.newInputStream(other)) {
       byte[] mine = new byte[PIECE];
@@ -252,9 +254,9 @@ public record Segments(Path wal) {
   }
 
   /** Returns the file of this timeline that contains the position; empty if it is missing. */
-  public Optional<Path> fileOf(int timeline, Lsn lsn) throws IOException {
-    for (String name : names()) {
-      if (WalFileNames.timelineOf(name) != timeline) {
+  public Optional<Path> findFile(int timeline, Lsn lsn) throws IOException {
+    for (String name : listNames()) {
+      if (WalFileNames.parseTimeline(name) != timeline) {
         continue;
       }
       Path file = wal.resolve(name);
@@ -271,14 +273,14 @@ public record Segments(Path wal) {
    * PostgreSQL renames old files for later use; these are skipped, because the position in their
    * first page does not match.
    */
-  public List<Path> from(Fork divergence, long segmentBytes) throws IOException {
+  public List<Path> listFilesFrom(Fork divergence, long segmentBytes) throws IOException {
     long first = Long.divideUnsigned(divergence.lsn().value(), segmentBytes);
     List<Path> files = new ArrayList<>();
-    for (String name : names()) {
+    for (String name : listNames()) {
       Segment segment = Segment.of(name, segmentBytes);
       boolean wanted = segment.timeline() >= divergence.timeline() && segment.number() >= first;
       Path file = wal.resolve(name);
-      if (wanted && beginsAt(file) == segment.number() * segmentBytes) {
+      if (wanted && readStartPosition(file) == segment.number() * segmentBytes) {
         files.add(file);
       }
     }
@@ -286,7 +288,7 @@ public record Segments(Path wal) {
   }
 
   /** Returns the position that the first page of the file contains. */
-  private static long beginsAt(Path file) throws IOException {
+  private static long readStartPosition(Path file) throws IOException {
     ByteBuffer head = ByteBuffer.allocate(PAGE_ADDRESS + Long.BYTES).order(ByteOrder.nativeOrder());
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
       while (head.hasRemaining() && channel.read(head) >= 0) {
@@ -296,9 +298,9 @@ public record Segments(Path wal) {
     return head.hasRemaining() ? -1 : head.getLong(PAGE_ADDRESS);
   }
 
-  private int holding(Lsn end, int highest) throws IOException {
+  private int findTimelineHolding(Lsn end, int highest) throws IOException {
     int timeline = highest;
-    for (Fork parent : new HistoryFiles(wal).forks(highest).reversed()) {
+    for (Fork parent : new HistoryFiles(wal).readForks(highest).reversed()) {
       if (parent.lsn().isBefore(end)) {
         break;
       }
@@ -307,12 +309,12 @@ public record Segments(Path wal) {
     return timeline;
   }
 
-  private List<String> names() throws IOException {
-    return names("");
+  private List<String> listNames() throws IOException {
+    return listNames("");
   }
 
-  private List<String> names(String ending) throws IOException {
-    return DurableFiles.names(wal).stream()
+  private List<String> listNames(String ending) throws IOException {
+    return DurableFiles.listNames(wal).stream()
         .filter(name -> name.endsWith(ending) && WalFileNames.isSegment(name))
         .toList();
   }

@@ -34,26 +34,27 @@ public final class TwinTimelines {
    * timeline then has an ID of its own, so the standby counts as diverged. Returns whether it has
    * changed the file.
    */
-  public boolean expose(int timeline, Consumer<Path> beforeChange) throws IOException {
+  public boolean correctHistory(int timeline, Consumer<Path> beforeChange) throws IOException {
     history.saveIds(timeline);
-    List<Timeline> twins = amongAncestors(timeline);
+    List<Timeline> twins = findAmongAncestors(timeline);
     if (twins.isEmpty()) {
       return false;
     }
     int twin = twins.getFirst().number();
     history.saveIds(twin);
     // It takes the twin's ID. A hash of its own first record would be the same as on other nodes.
-    Timeline own = new Timeline(timeline, history.timeline(twin).id());
-    StringBuilder text = new StringBuilder(HistoryFileTimelineIds.upTo(twin, history.text(twin)));
-    for (HistoryFiles.Fork fork : history.forks(timeline)) {
+    Timeline own = new Timeline(timeline, history.readTimeline(twin).id());
+    StringBuilder text =
+        new StringBuilder(HistoryFileTimelineIds.removeIdsAbove(twin, history.readText(twin)));
+    for (HistoryFiles.Fork fork : history.readForks(timeline)) {
       if (fork.timeline() >= twin) {
         text.append(
             "%d\t%s\tcontinued with WAL of another history\n"
                 .formatted(fork.timeline(), fork.lsn()));
       }
     }
-    String corrected = text + HistoryFileTimelineIds.line(own);
-    if (!corrected.equals(history.text(timeline))) {
+    String corrected = text + HistoryFileTimelineIds.formatLine(own);
+    if (!corrected.equals(history.readText(timeline))) {
       beforeChange.accept(history.file(timeline));
       DurableFiles.write(history.file(timeline), corrected);
       return true;
@@ -67,10 +68,11 @@ public final class TwinTimelines {
    */
   public void forget(int timeline) throws IOException {
     history.saveIds(timeline);
-    for (Timeline ancestor : amongAncestors(timeline)) {
+    for (Timeline ancestor : findAmongAncestors(timeline)) {
       int number = ancestor.number();
       DurableFiles.write(
-          history.file(number), history.text(number) + HistoryFileTimelineIds.line(ancestor));
+          history.file(number),
+          history.readText(number) + HistoryFileTimelineIds.formatLine(ancestor));
     }
   }
 
@@ -79,10 +81,10 @@ public final class TwinTimelines {
    * they were begun by hand or are no part of the history {@code wanted}. The standby would ask its
    * next upstream for them, and would not fetch the files of their twins.
    */
-  public List<Path> unreached(int reached, Lineage wanted) throws IOException {
+  public List<Path> listUnreachedHistoryFiles(int reached, Lineage wanted) throws IOException {
     List<Path> files = new ArrayList<>();
-    for (int number = history.newestNumber(); number > reached; number--) {
-      if (history.wasUsed(number) && !isPartOf(history.timeline(number), wanted)) {
+    for (int number = history.findNewestNumber(); number > reached; number--) {
+      if (history.wasUsed(number) && !isPartOf(history.readTimeline(number), wanted)) {
         files.add(history.file(number));
       }
     }
@@ -96,12 +98,12 @@ public final class TwinTimelines {
   }
 
   /** Returns the ancestors whose own history file belongs to a twin, oldest first. */
-  private List<Timeline> amongAncestors(int timeline) throws IOException {
+  private List<Timeline> findAmongAncestors(int timeline) throws IOException {
     if (timeline == checked) {
       return List.of();
     }
     List<Timeline> twins = new ArrayList<>();
-    for (Position branch : history.lineage(timeline).branches()) {
+    for (Position branch : history.readLineage(timeline).branches()) {
       Timeline ancestor = branch.timeline();
       if (ancestor.number() >= checked && hasFileOfTwin(ancestor)) {
         twins.add(ancestor);
@@ -119,15 +121,17 @@ public final class TwinTimelines {
    */
   private boolean hasFileOfTwin(Timeline ancestor) throws IOException {
     int number = ancestor.number();
-    String text = history.text(number);
-    return !text.contains(HistoryFileTimelineIds.line(ancestor))
-        && (ancestor.isOrdered() || HistoryFileTimelineIds.read(text).containsKey(number))
+    String text = history.readText(number);
+    return !text.contains(HistoryFileTimelineIds.formatLine(ancestor))
+        && (ancestor.isOrdered() || HistoryFileTimelineIds.parse(text).containsKey(number))
         && history.wasUsed(number);
   }
 
   /** Returns whether another node's history file for this number belongs to a twin of ours. */
   public boolean isTwin(int timeline, String otherFile) throws IOException {
-    Long other = HistoryFileTimelineIds.read(otherFile).get(timeline);
-    return other != null && history.wasUsed(timeline) && other != history.timeline(timeline).id();
+    Long other = HistoryFileTimelineIds.parse(otherFile).get(timeline);
+    return other != null
+        && history.wasUsed(timeline)
+        && other != history.readTimeline(timeline).id();
   }
 }

@@ -20,22 +20,22 @@ public final class WalFileNames {
     return name.endsWith(".history") && HISTORY.matcher(name).matches();
   }
 
-  public static int timelineOf(String name) {
+  public static int parseTimeline(String name) {
     return HexFormat.fromHexDigits(name, 0, 8);
   }
 
-  public static long numberOf(String name, long segmentBytes) {
-    return Long.parseLong(name, 8, 16, 16) * perFourGigabytes(segmentBytes)
+  public static long parseSegmentNumber(String name, long segmentBytes) {
+    return Long.parseLong(name, 8, 16, 16) * segmentsPerFourGigabytes(segmentBytes)
         + Long.parseLong(name, 16, 24, 16);
   }
 
-  public static String segment(int timeline, long number, long segmentBytes) {
+  public static String formatSegmentName(int timeline, long number, long segmentBytes) {
     return HEX.toHexDigits(timeline)
-        + HEX.toHexDigits((int) (number / perFourGigabytes(segmentBytes)))
-        + HEX.toHexDigits((int) (number % perFourGigabytes(segmentBytes)));
+        + HEX.toHexDigits((int) (number / segmentsPerFourGigabytes(segmentBytes)))
+        + HEX.toHexDigits((int) (number % segmentsPerFourGigabytes(segmentBytes)));
   }
 
-  private static long perFourGigabytes(long segmentBytes) {
+  private static long segmentsPerFourGigabytes(long segmentBytes) {
     return (1L << 32) / segmentBytes;
   }
 }

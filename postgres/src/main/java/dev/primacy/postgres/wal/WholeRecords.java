@@ -78,20 +78,21 @@ public final class WholeRecords {
    * @param timeline number of the timeline that {@code upTo} lies on
    * @return empty if the files do not show it, because they were removed or have not arrived yet
    */
-  public Optional<Lsn> endBefore(int timeline, Lsn upTo) throws IOException {
-    long page = lastWritten(timeline, (upTo.value() - 1) / PAGE * PAGE);
+  public Optional<Lsn> findEndBefore(int timeline, Lsn upTo) throws IOException {
+    long page = findLastWrittenPage(timeline, (upTo.value() - 1) / PAGE * PAGE);
     for (int i = 0; i < MOST_PAGES && page >= 0; i++) {
-      if (page + headerOf(page) <= upTo.value()) {
-        OptionalLong known = firstEndIn(timeline, page);
+      if (page + headerSizeOf(page) <= upTo.value()) {
+        OptionalLong known = findFirstEndIn(timeline, page);
         if (known.isEmpty()) {
           return Optional.empty();
         }
         if (known.getAsLong() <= Math.min(upTo.value(), page + PAGE)) {
-          return Optional.of(new Lsn(walk(timeline, known.getAsLong(), upTo.value())));
+          return Optional.of(
+              new Lsn(walkToLastRecordEnd(timeline, known.getAsLong(), upTo.value())));
         }
       }
       // The segment before this one may end with empty pages.
-      page = page == 0 ? -1 : lastWritten(timeline, page - PAGE);
+      page = page == 0 ? -1 : findLastWrittenPage(timeline, page - PAGE);
     }
     return Optional.empty();
   }
@@ -100,7 +101,7 @@ public final class WholeRecords {
    * Returns the last page with WAL at or before {@code page}. After a WAL switch the rest of the
    * segment is zeros without page headers.
    */
-  private long lastWritten(int timeline, long page) throws IOException {
+  private long findLastWrittenPage(int timeline, long page) throws IOException {
     if (!isEmpty(timeline, page)) {
       return page;
     }
@@ -125,27 +126,27 @@ public final class WholeRecords {
    * Returns the end of the record that continues in this page, which may be beyond the page. If no
    * record continues here, returns the start of the page.
    */
-  private OptionalLong firstEndIn(int timeline, long page) throws IOException {
+  private OptionalLong findFirstEndIn(int timeline, long page) throws IOException {
     Optional<ByteBuffer> header = read(timeline, page, PAGE_HEADER);
     if (header.isEmpty()) {
       return OptionalLong.empty();
     }
     boolean inside = (header.get().getShort(PAGE_FLAGS) & BEGINS_INSIDE_A_RECORD) != 0;
     return OptionalLong.of(
-        inside ? page + headerOf(page) + align(header.get().getInt(PAGE_REMAINING)) : page);
+        inside ? page + headerSizeOf(page) + align(header.get().getInt(PAGE_REMAINING)) : page);
   }
 
   /** Walks from the end of one whole record to the end of the last one. */
-  private long walk(int timeline, long from, long upTo) throws IOException {
+  private long walkToLastRecordEnd(int timeline, long from, long upTo) throws IOException {
     long end = from;
     while (end < upTo) {
-      long start = startAfter(end);
+      long start = skipPageHeader(end);
       OptionalLong next =
-          start + Integer.BYTES <= upTo ? endOf(timeline, start) : OptionalLong.empty();
+          start + Integer.BYTES <= upTo ? findEndOf(timeline, start) : OptionalLong.empty();
       if (next.isEmpty() || next.getAsLong() > upTo) {
         return end;
       }
-      end = behind(timeline, start, next.getAsLong());
+      end = findNextRecordStart(timeline, start, next.getAsLong());
     }
     return end;
   }
@@ -154,24 +155,24 @@ public final class WholeRecords {
    * Returns where the next record may begin. After a WAL switch that is the next segment, because
    * the empty rest of the file belongs to the switch.
    */
-  private long behind(int timeline, long start, long end) throws IOException {
+  private long findNextRecordStart(int timeline, long start, long end) throws IOException {
     boolean isSwitch =
-        byteOf(timeline, start, RECORD_MANAGER) == 0
-            && (byteOf(timeline, start, RECORD_INFO) & INFO_OF_MANAGER) == SWITCH;
+        readHeaderByte(timeline, start, RECORD_MANAGER) == 0
+            && (readHeaderByte(timeline, start, RECORD_INFO) & INFO_OF_MANAGER) == SWITCH;
     return isSwitch ? (end + segmentBytes - 1) / segmentBytes * segmentBytes : end;
   }
 
-  private long startAfter(long end) {
-    return end % PAGE == 0 ? end + headerOf(end) : end;
+  private long skipPageHeader(long end) {
+    return end % PAGE == 0 ? end + headerSizeOf(end) : end;
   }
 
   /** Returns the end of the record that begins at {@code start}; empty if there is none. */
-  private OptionalLong endOf(int timeline, long start) throws IOException {
+  private OptionalLong findEndOf(int timeline, long start) throws IOException {
     // Records begin at multiples of eight bytes, so the length field is never split across pages.
     Optional<ByteBuffer> length = read(timeline, start, Integer.BYTES);
     return length.isEmpty() || length.get().getInt(0) < RECORD_HEADER
         ? OptionalLong.empty()
-        : OptionalLong.of(endOf(start, length.get().getInt(0), segmentBytes));
+        : OptionalLong.of(computeRecordEnd(start, length.get().getInt(0), segmentBytes));
   }
 
   /**
@@ -179,15 +180,15 @@ public final class WholeRecords {
    * incomplete. After the newest WAL, a reused file still contains old records. They are recognized
    * by their link to the record before them.
    */
-  Optional<byte[]> recordAfter(int timeline, Lsn end) throws IOException {
-    long start = startAfter(end.value());
+  Optional<byte[]> readRecordAfter(int timeline, Lsn end) throws IOException {
+    long start = skipPageHeader(end.value());
     Optional<ByteBuffer> header = read(timeline, start, RECORD_PREVIOUS + Long.BYTES);
     if (header.isEmpty()) {
       return Optional.empty();
     }
     long previous = header.get().getLong(RECORD_PREVIOUS);
     return previous > 0 && previous < end.value() && endsAt(timeline, previous, end.value())
-        ? record(timeline, start, header.get().getInt(0))
+        ? readRecord(timeline, start, header.get().getInt(0))
         : Optional.empty();
   }
 
@@ -197,7 +198,7 @@ public final class WholeRecords {
    * @param end the end of the record before it
    */
   public boolean continuesInNextSegment(int timeline, Lsn end) throws IOException {
-    long start = startAfter(end.value());
+    long start = skipPageHeader(end.value());
     Optional<ByteBuffer> header = read(timeline, start, RECORD_PREVIOUS + Long.BYTES);
     if (header.isEmpty() || header.get().getInt(0) < RECORD_HEADER) {
       return false;
@@ -206,27 +207,27 @@ public final class WholeRecords {
     return previous > 0
         && previous < end.value()
         && endsAt(timeline, previous, end.value())
-        && endOf(start, header.get().getInt(0), segmentBytes)
+        && computeRecordEnd(start, header.get().getInt(0), segmentBytes)
             > (start / segmentBytes + 1) * segmentBytes;
   }
 
   /** Returns where recovery from the checkpoint record at {@code start} begins. */
-  public Lsn redoOf(int timeline, Lsn start) throws IOException {
+  public Lsn readRedoLsn(int timeline, Lsn start) throws IOException {
     int length = read(timeline, start.value(), Integer.BYTES).map(b -> b.getInt(0)).orElse(0);
     byte[] record =
-        record(timeline, start.value(), length)
+        readRecord(timeline, start.value(), length)
             .orElseThrow(
                 () -> new IOException("the checkpoint record at " + start + " is damaged"));
     return new Lsn(ByteBuffer.wrap(record).order(ByteOrder.nativeOrder()).getLong(CHECKPOINT_REDO));
   }
 
   private boolean endsAt(int timeline, long start, long end) throws IOException {
-    OptionalLong its = endOf(timeline, start);
-    return its.isPresent() && behind(timeline, start, its.getAsLong()) == end;
+    OptionalLong its = findEndOf(timeline, start);
+    return its.isPresent() && findNextRecordStart(timeline, start, its.getAsLong()) == end;
   }
 
   /** Returns a record without the page headers inside it; empty if it is damaged. */
-  private Optional<byte[]> record(int timeline, long start, int length) throws IOException {
+  private Optional<byte[]> readRecord(int timeline, long start, int length) throws IOException {
     if (length < RECORD_HEADER || length > LONGEST_READ) {
       return Optional.empty();
     }
@@ -242,15 +243,15 @@ public final class WholeRecords {
    *
    * @param from the end of a record
    */
-  public Lsn intactUpTo(int timeline, Lsn from, Lsn upTo) throws IOException {
+  public Lsn findIntactEnd(int timeline, Lsn from, Lsn upTo) throws IOException {
     long end = from.value();
     while (end < upTo.value()) {
-      long start = startAfter(end);
+      long start = skipPageHeader(end);
       int length = read(timeline, start, Integer.BYTES).map(b -> b.getInt(0)).orElse(0);
       if (length < RECORD_HEADER || !isIntact(timeline, start, length, _ -> {})) {
         break;
       }
-      end = behind(timeline, start, endOf(start, length, segmentBytes));
+      end = findNextRecordStart(timeline, start, computeRecordEnd(start, length, segmentBytes));
     }
     return new Lsn(end);
   }
@@ -266,7 +267,7 @@ public final class WholeRecords {
     ByteBuffer header = ByteBuffer.allocate(RECORD_HEADER).order(ByteOrder.nativeOrder());
     CRC32C sum = new CRC32C();
     int left = length;
-    for (long from = start; left > 0; from += headerOf(from)) {
+    for (long from = start; left > 0; from += headerSizeOf(from)) {
       long page = from / PAGE * PAGE;
       int size = (int) Math.min(page + PAGE - from, left);
       Optional<ByteBuffer> piece = read(timeline, from, size);
@@ -285,14 +286,14 @@ public final class WholeRecords {
   }
 
   /** Returns one byte of a record's header, which may continue after the next page header. */
-  private int byteOf(int timeline, long start, int offset) throws IOException {
+  private int readHeaderByte(int timeline, long start, int offset) throws IOException {
     long room = PAGE - start % PAGE;
-    long at = offset < room ? start + offset : start + offset + headerOf(start + room);
+    long at = offset < room ? start + offset : start + offset + headerSizeOf(start + room);
     return read(timeline, at, 1).map(b -> b.get(0) & 0xFF).orElse(-1);
   }
 
   /** Returns where the record at {@code start} ends, and so where the next record may begin. */
-  public static long endOf(long start, int length, long segmentBytes) {
+  public static long computeRecordEnd(long start, int length, long segmentBytes) {
     long at = start;
     long left = length;
     while (true) {
@@ -306,7 +307,7 @@ public final class WholeRecords {
     }
   }
 
-  private long headerOf(long page) {
+  private long headerSizeOf(long page) {
     return page % segmentBytes == 0 ? FIRST_PAGE_HEADER : PAGE_HEADER;
   }
 
@@ -317,7 +318,7 @@ public final class WholeRecords {
   private Optional<ByteBuffer> read(int timeline, long at, int length) throws IOException {
     int offset = (int) (at % PAGE);
     if (last.timeline() != timeline || last.start() != at - offset) {
-      last = new Page(timeline, at - offset, load(timeline, at - offset));
+      last = new Page(timeline, at - offset, loadPage(timeline, at - offset));
     }
     return offset + length <= last.bytes().limit()
         ? Optional.of(last.bytes().slice(offset, length).order(ByteOrder.nativeOrder()))
@@ -325,11 +326,12 @@ public final class WholeRecords {
   }
 
   /** Reads a page and the first bytes of the next one, as far as they exist. */
-  private ByteBuffer load(int timeline, long at) throws IOException {
+  private ByteBuffer loadPage(int timeline, long at) throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(PAGE + RECORD_HEADER).order(ByteOrder.nativeOrder());
     // Files from before a fork have the number of an earlier timeline.
     for (int number = timeline; number > 0; number--) {
-      Path file = wal.resolve(WalFileNames.segment(number, at / segmentBytes, segmentBytes));
+      Path file =
+          wal.resolve(WalFileNames.formatSegmentName(number, at / segmentBytes, segmentBytes));
       try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
         if (number == timeline || isAncestor(number, timeline)) {
           channel.read(bytes, at % segmentBytes);
@@ -345,7 +347,7 @@ public final class WholeRecords {
   /** An interrupted promotion leaves a segment of a timeline that is no ancestor. */
   private boolean isAncestor(int number, int timeline) throws IOException {
     if (ancestorsOf != timeline) {
-      ancestors = new HistoryFiles(wal).forks(timeline);
+      ancestors = new HistoryFiles(wal).readForks(timeline);
       ancestorsOf = timeline;
     }
     return ancestors.stream().anyMatch(fork -> fork.timeline() == number);

@@ -63,7 +63,7 @@ final class AgentFileTest {
   void aCloneTakesNoFileOfTheAgentForOneOfTheHost(@TempDir Path data) throws IOException {
     createAll(Place.DATA, data);
 
-    assertThat(DataFiles.ofHost(data)).isEmpty();
+    assertThat(DataFiles.listHostFiles(data)).isEmpty();
   }
 
   @Test
@@ -76,7 +76,7 @@ final class AgentFileTest {
 
       AgentFile.deleteStale(operation, Place.STATE, state);
 
-      assertThat(DurableFiles.names(state))
+      assertThat(DurableFiles.listNames(state))
           .doesNotContain("delete-old-data", "backup-taken")
           .contains("promise.*", "lease");
     }
@@ -123,7 +123,7 @@ final class AgentFileTest {
 
   private static void createAll(Place place, Path directory) throws IOException {
     for (AgentFile file : filesIn(place)) {
-      Files.createDirectories(file.in(directory));
+      Files.createDirectories(file.pathIn(directory));
     }
   }
 }

@@ -29,18 +29,18 @@ class AutoConfTest {
           a hash inside             | port = 'a#b'            | a#b
           """)
   void readsOneAssignment(String why, String line, String value) {
-    assertThat(AutoConf.parse(line).value("port")).hasValue(value);
+    assertThat(AutoConf.parse(line).getValue("port")).hasValue(value);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"", "# port = 1", "ports = 1", "por = 1", "port"})
   void whatIsNoAssignmentOfTheNameHasNoValue(String line) {
-    assertThat(AutoConf.parse(line).value("port")).isEmpty();
+    assertThat(AutoConf.parse(line).getValue("port")).isEmpty();
   }
 
   @Test
   void theLastAssignmentWins() {
-    assertThat(AutoConf.parse("port = 1\nport = 2\n").value("port")).hasValue("2");
+    assertThat(AutoConf.parse("port = 1\nport = 2\n").getValue("port")).hasValue("2");
   }
 
   @Test
@@ -49,7 +49,7 @@ class AutoConfTest {
     AutoConf edited =
         AutoConf.parse(foreign + "Primary_Conninfo = 'host=a'\n")
             .with(new TreeMap<>(Map.of("primary_conninfo", "", "restore_command", "cp '%p'")));
-    assertThat(edited.text())
+    assertThat(edited.format())
         .isEqualTo(foreign + "primary_conninfo = ''\nrestore_command = 'cp ''%p'''\n");
   }
 
@@ -63,7 +63,7 @@ class AutoConfTest {
   @ValueSource(strings = {"", "plain", "it's", "back\\slash", "'", "\\'", "ANY 1 (\"n-2_e7\")"})
   void whatIsWrittenIsReadBack(String value) {
     AutoConf written = AutoConf.parse("").with(Map.of("x", value));
-    assertThat(AutoConf.parse(written.text()).value("x")).hasValue(value);
+    assertThat(AutoConf.parse(written.format()).getValue("x")).hasValue(value);
   }
 
   @Test

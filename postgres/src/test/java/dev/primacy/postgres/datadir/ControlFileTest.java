@@ -50,11 +50,13 @@ class ControlFileTest {
   void aPrimaryThatWasStoppedCleanlyEndsBehindItsLastCheckpoint() throws IOException {
     long checkpoint = 3L * SEGMENT + 0x28;
     DataDirectory data = walWithRecordAt(checkpoint);
-    assertThat(control(SHUT_DOWN, checkpoint).end(data))
+    assertThat(control(SHUT_DOWN, checkpoint).findCleanWalEnd(data))
         .contains(new Position(new Timeline(5, 0), new Lsn(checkpoint + 120)));
-    assertThat(control(IN_PRODUCTION, checkpoint).end(data)).isEmpty();
-    assertThat(control(SHUT_DOWN_AS_STANDBY, checkpoint).end(data)).isEmpty();
-    assertThat(control(SHUT_DOWN, 9L * SEGMENT + 0x28).end(data)).as("its file is gone").isEmpty();
+    assertThat(control(IN_PRODUCTION, checkpoint).findCleanWalEnd(data)).isEmpty();
+    assertThat(control(SHUT_DOWN_AS_STANDBY, checkpoint).findCleanWalEnd(data)).isEmpty();
+    assertThat(control(SHUT_DOWN, 9L * SEGMENT + 0x28).findCleanWalEnd(data))
+        .as("its file is gone")
+        .isEmpty();
   }
 
   @ParameterizedTest(name = "{0}")
@@ -68,6 +70,6 @@ class ControlFileTest {
           over the end of a segment: a longer header       | 1048536 | 114 | 1048696
           """)
   void aRecordIsCutByTheHeadersOfPages(String why, long start, int length, long end) {
-    assertThat(WholeRecords.endOf(start, length, SEGMENT)).as(why).isEqualTo(end);
+    assertThat(WholeRecords.computeRecordEnd(start, length, SEGMENT)).as(why).isEqualTo(end);
   }
 }

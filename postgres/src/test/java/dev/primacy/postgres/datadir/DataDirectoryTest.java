@@ -18,24 +18,25 @@ class DataDirectoryTest {
 
   @Test
   void aMissingOrEmptyDirectoryIsNothing() throws IOException {
-    assertThat(new DataDirectory(root.resolve("none")).contents())
+    assertThat(new DataDirectory(root.resolve("none")).inspectContents())
         .isEqualTo(new DataDirectory.Contents.Nothing());
-    assertThat(new DataDirectory(root).contents()).isEqualTo(new DataDirectory.Contents.Nothing());
+    assertThat(new DataDirectory(root).inspectContents())
+        .isEqualTo(new DataDirectory.Contents.Nothing());
   }
 
   @Test
   void anythingElseIsForeign() throws IOException {
     Files.createFile(root.resolve("holiday.jpg"));
-    assertThat(new DataDirectory(root).contents())
+    assertThat(new DataDirectory(root).inspectContents())
         .isInstanceOf(DataDirectory.Contents.Foreign.class);
-    assertThat(new DataDirectory(root.resolve("holiday.jpg")).contents())
+    assertThat(new DataDirectory(root.resolve("holiday.jpg")).inspectContents())
         .isInstanceOf(DataDirectory.Contents.Foreign.class);
   }
 
   @Test
   void halfADataDirectoryIsForeign() throws IOException {
     Files.writeString(root.resolve("PG_VERSION"), "15\n");
-    assertThat(new DataDirectory(root).contents())
+    assertThat(new DataDirectory(root).inspectContents())
         .isInstanceOf(DataDirectory.Contents.Foreign.class);
   }
 
@@ -49,19 +50,19 @@ class DataDirectoryTest {
             .putLong(7711098432298747547L)
             .array();
     Files.write(root.resolve("global/pg_control"), control);
-    assertThat(new DataDirectory(root).contents())
+    assertThat(new DataDirectory(root).inspectContents())
         .isEqualTo(new DataDirectory.Contents.Data(7711098432298747547L));
-    assertThat(new DataDirectory(root).majorVersion()).isEqualTo(15);
+    assertThat(new DataDirectory(root).readMajorVersion()).isEqualTo(15);
   }
 
   @Test
   void aBrandIsReadBackAndASpoiledOneIsNone() throws IOException {
     DataDirectory directory = new DataDirectory(root);
-    assertThat(directory.token()).isEmpty();
+    assertThat(directory.readToken()).isEmpty();
     directory.writeToken(17);
-    assertThat(directory.token()).hasValue(17);
+    assertThat(directory.readToken()).hasValue(17);
     Files.writeString(root.resolve("primacy.token"), "seventeen");
-    assertThat(directory.token()).isEmpty();
+    assertThat(directory.readToken()).isEmpty();
   }
 
   @Test
@@ -85,8 +86,8 @@ class DataDirectoryTest {
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
         .isEqualTo("rw-------");
     assertThat(root).isDirectoryNotContaining("glob:**draft");
-    assertThat(DurableFiles.ensure(file, "two")).isFalse();
-    assertThat(DurableFiles.ensure(file, "three")).isTrue();
+    assertThat(DurableFiles.writeIfChanged(file, "two")).isFalse();
+    assertThat(DurableFiles.writeIfChanged(file, "three")).isTrue();
   }
 
   @Test

@@ -18,7 +18,7 @@ final class RewindJournalTest {
   private static final int PIECE = 32 * 1024;
   private static final String SEGMENT = "000000010000000000000002";
 
-  private final Deadline inTime = Deadline.in(Duration.ofMinutes(10));
+  private final Deadline inTime = Deadline.after(Duration.ofMinutes(10));
   @TempDir private Path root;
 
   @Test

@@ -18,11 +18,12 @@ class DataMountCheckTest {
   @Test
   void aSavedMountPointWithoutItsFileSystemIsMissing() throws IOException {
     DataMountCheck volumes = new DataMountCheck(Files.writeString(root.resolve("note"), "/proc\n"));
-    assertThat(volumes.missing()).isEmpty();
+    assertThat(volumes.findMissingMount()).isEmpty();
     for (String point : List.of("/etc", "/etc/no/such/directory")) {
       Files.writeString(volumes.note(), "/proc\n" + point + "\n");
-      volumes.remember(new DataDirectory(root)); // without their WAL, the data change no note
-      assertThat(volumes.missing().orElseThrow()).contains("mounted at " + point + ",");
+      volumes.saveMountPoints(
+          new DataDirectory(root)); // without their WAL, the data change no note
+      assertThat(volumes.findMissingMount().orElseThrow()).contains("mounted at " + point + ",");
     }
   }
 
@@ -32,10 +33,12 @@ class DataMountCheckTest {
         Files.writeString(
             root.resolve("fstab"),
             "#a /usr ext4\n\nb / ext4\nproc /proc proc\nc\t/etc  xfs nofail\n");
-    assertThat(DataMountCheck.unmounted(List.of(Path.of("/proc/sys"), Path.of("/usr/data")), fstab))
+    assertThat(
+            DataMountCheck.findUnmounted(
+                List.of(Path.of("/proc/sys"), Path.of("/usr/data")), fstab))
         .isEmpty();
     Path link = Files.createSymbolicLink(root.resolve("link"), Path.of("/etc"));
-    assertThat(DataMountCheck.unmounted(List.of(link.resolve("data")), fstab).orElseThrow())
+    assertThat(DataMountCheck.findUnmounted(List.of(link.resolve("data")), fstab).orElseThrow())
         .contains("mounted at /etc,");
   }
 }

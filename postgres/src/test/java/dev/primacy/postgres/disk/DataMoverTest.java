@@ -35,11 +35,11 @@ class DataMoverTest {
   void makeDataWithRelativeLinks() throws IOException {
     live = new DataDirectory(root.resolve("data"));
     mover = new DataMover(new ReplacementPaths(live.path()));
-    away = new DataDirectory(mover.paths().rewind(1));
+    away = new DataDirectory(mover.paths().rewindDirectory(1));
     for (String name : OF_HOST) {
       write(root.resolve(name));
     }
-    Files.createSymbolicLink(live.wal(), Path.of("../wal"));
+    Files.createSymbolicLink(live.walDirectory(), Path.of("../wal"));
     Files.createSymbolicLink(
         Files.createDirectory(live.path().resolve("pg_tblspc")).resolve("7"),
         Path.of("../../space"));
@@ -54,11 +54,11 @@ class DataMoverTest {
     List<Path> before = files();
     boolean stepsLeft = true;
     for (int done = 1; stepsLeft; done++) {
-      stepsLeft = crashAfter(done, mover.planOut(away, DataMover.Purpose.REWIND));
+      stepsLeft = crashAfter(done, mover.planMoveOut(away, DataMover.Purpose.REWIND));
       assertNoData();
       mover.recover();
       assertThat(DATA).allSatisfy(name -> assertThat(away.path().resolve(name)).exists());
-      if (crashAfter(done, mover.planIn(away))) {
+      if (crashAfter(done, mover.planMoveIn(away))) {
         stepsLeft = true;
         assertNoData();
       }
@@ -71,15 +71,15 @@ class DataMoverTest {
 
   @Test
   void aMoveThatHasNotBegunIsForgottenBecauseAServerMayRunAgain() throws IOException {
-    crashAfter(0, mover.planOut(away, DataMover.Purpose.REWIND));
+    crashAfter(0, mover.planMoveOut(away, DataMover.Purpose.REWIND));
     mover.recover();
-    assertThat(live.contents()).isInstanceOf(DataDirectory.Contents.Data.class);
+    assertThat(live.inspectContents()).isInstanceOf(DataDirectory.Contents.Data.class);
   }
 
   @Test
   void aMoveIsNotCompletedWithoutOneOfItsDisks() throws IOException {
     mover.moveOut(away.path(), DataMover.Purpose.REWIND);
-    crashAfter(1, mover.planIn(away));
+    crashAfter(1, mover.planMoveIn(away));
     Files.move(root.resolve("space"), root.resolve("unmounted"));
     Files.createDirectory(root.resolve("space"));
     assertThatThrownBy(mover::recover).hasMessageContaining("mount its disk");
@@ -88,23 +88,23 @@ class DataMoverTest {
 
   @Test
   void deletesNothingOfTheHost() throws IOException {
-    mover.moveOut(mover.paths().old(), DataMover.Purpose.DELETE);
+    mover.moveOut(mover.paths().oldDataDirectory(), DataMover.Purpose.DELETE);
     mover.deleteReplaced();
     assertThat(files())
-        .filteredOn(file -> Files.isRegularFile(file) && !file.equals(mover.log().file()))
+        .filteredOn(file -> Files.isRegularFile(file) && !file.equals(mover.openMoveLog().file()))
         .containsExactlyInAnyOrderElementsOf(OF_HOST.stream().map(root::resolve).toList());
   }
 
   @Test
   void aRestoredLinkToTheNodesOwnFilesIsNotFollowed() throws IOException {
-    Files.delete(live.wal());
+    Files.delete(live.walDirectory());
     Files.createSymbolicLink(
-        live.wal(), Files.move(root.resolve("wal"), root.resolve("primacy-wal-1")));
+        live.walDirectory(), Files.move(root.resolve("wal"), root.resolve("primacy-wal-1")));
     List<Path> before = files();
     Files.createSymbolicLink(
         Files.createDirectories(away.path().resolve("pg_tblspc")).resolve("7"),
         root.resolve("space"));
-    Files.createSymbolicLink(away.wal(), live.wal().toRealPath());
+    Files.createSymbolicLink(away.walDirectory(), live.walDirectory().toRealPath());
     Files.writeString(away.path().resolve("PG_VERSION"), "15\n");
     mover.deleteReplaced();
     assertThat(files()).isEqualTo(before);
@@ -112,7 +112,7 @@ class DataMoverTest {
 
   /** Returns whether steps are left. */
   private boolean crashAfter(int done, List<MoveLog.Step> steps) throws IOException {
-    mover.log().write(steps);
+    mover.openMoveLog().write(steps);
     for (MoveLog.Step step : steps.stream().limit(done).toList()) {
       step.run();
     }
@@ -121,7 +121,7 @@ class DataMoverTest {
 
   private void assertNoData() throws IOException {
     assertThat(live.path().resolve("PG_VERSION")).doesNotExist();
-    assertThat(live.contents()).isEqualTo(new DataDirectory.Contents.Nothing());
+    assertThat(live.inspectContents()).isEqualTo(new DataDirectory.Contents.Nothing());
   }
 
   private List<Path> files() throws IOException {

@@ -24,20 +24,20 @@ class ChangeGateTest {
     gate.setMode(AgentMode.MANAGED);
     Runnable meanwhile =
         () -> {
-          assertThat(gate.unfinishedChange()).isEmpty();
+          assertThat(gate.findUnfinishedChange()).isEmpty();
           assertThat(gate.callUnchecked(ChangeKind.SLOTS, () -> "another")).isPresent();
           assertThat(gate.callUnchecked(ChangeKind.ROLE, () -> "promoted")).isPresent();
           gate.setMode(AgentMode.PAUSED);
           assertThat(gate.callUnchecked(ChangeKind.FENCE, () -> "stopped")).isPresent();
           assertThat(gate.callUnchecked(ChangeKind.SLOTS, () -> "dropped")).isEmpty();
-          assertThat(gate.unfinishedChange()).hasValue(ChangeKind.SLOTS);
+          assertThat(gate.findUnfinishedChange()).hasValue(ChangeKind.SLOTS);
         };
     assertThat(
             gate.run(
                 ChangeKind.SLOTS,
                 () -> CompletableFuture.runAsync(meanwhile).orTimeout(1, TimeUnit.MINUTES).join()))
         .isTrue();
-    assertThat(gate.unfinishedChange()).isEmpty();
+    assertThat(gate.findUnfinishedChange()).isEmpty();
   }
 
   @Test
@@ -51,7 +51,7 @@ class ChangeGateTest {
                 }))
         .hasMessage("full");
     gate.setMode(AgentMode.OBSERVED);
-    assertThat(gate.unfinishedChange()).isEmpty();
+    assertThat(gate.findUnfinishedChange()).isEmpty();
   }
 
   @Test

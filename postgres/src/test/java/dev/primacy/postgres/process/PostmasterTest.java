@@ -71,10 +71,10 @@ class PostmasterTest {
             "  -1234567          3   600                    56   100   200      0   101",
             "   1234567          3   600                    56   100   200      6   101",
             "   1234567          4   600                    56   100   200      9   101");
-    assertThat(new SharedMemory(1234567, 3).attached(table)).isEqualTo(6);
-    assertThat(new SharedMemory(1234567, 5).attached(table)).isZero();
-    assertThat(new SharedMemory(4293732729L, 3).attached(table)).isZero();
-    assertThat(new SharedMemory(7, 3).attached(table)).isZero();
+    assertThat(new SharedMemory(1234567, 3).countAttachedProcesses(table)).isEqualTo(6);
+    assertThat(new SharedMemory(1234567, 5).countAttachedProcesses(table)).isZero();
+    assertThat(new SharedMemory(4293732729L, 3).countAttachedProcesses(table)).isZero();
+    assertThat(new SharedMemory(7, 3).countAttachedProcesses(table)).isZero();
   }
 
   @Test
@@ -88,7 +88,9 @@ class PostmasterTest {
   void theOwnProcessIsSeen() throws IOException {
     int own = Math.toIntExact(ProcessHandle.current().pid());
     assertThat(RunningProcesses.find(own)).isPresent();
-    assertThat(RunningProcesses.all()).extracting(RunningProcesses.ProcessInfo::pid).contains(own);
-    assertThat(RunningProcesses.title(own)).contains("java");
+    assertThat(RunningProcesses.listAll())
+        .extracting(RunningProcesses.ProcessInfo::pid)
+        .contains(own);
+    assertThat(RunningProcesses.readTitle(own)).contains("java");
   }
 }

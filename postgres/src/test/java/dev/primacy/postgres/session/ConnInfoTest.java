@@ -28,13 +28,13 @@ class ConnInfoTest {
           nothing of use         | nonsense                                               | :5432        | walreceiver
           """)
   void saysWhereAStandbyStreamsFrom(String why, String text, String address, String name) {
-    assertThat(ConnInfo.upstream(text)).hasValue(new Upstream(address, name));
+    assertThat(ConnInfo.parseUpstream(text)).hasValue(new Upstream(address, name));
   }
 
   @Test
   void anEmptyOneLeadsNowhere() {
-    assertThat(ConnInfo.upstream("")).isEmpty();
-    assertThat(ConnInfo.upstream("  ")).isEmpty();
+    assertThat(ConnInfo.parseUpstream("")).isEmpty();
+    assertThat(ConnInfo.parseUpstream("  ")).isEmpty();
   }
 
   @Test
@@ -43,6 +43,6 @@ class ConnInfoTest {
     words.put("host", "::1");
     words.put("passfile", "/var/lib/o'brien\\x/ pgpass");
     words.put("application_name", "");
-    assertThat(ConnInfo.parse(new ConnInfo(words).text()).parameters()).isEqualTo(words);
+    assertThat(ConnInfo.parse(new ConnInfo(words).format()).parameters()).isEqualTo(words);
   }
 }

@@ -8,13 +8,13 @@ final class SqlTextTest {
 
   @Test
   void aBackslashIsOneCharacterInTheLiteralToo() {
-    assertThat(SqlText.literal("plain")).isEqualTo("'plain'");
-    assertThat(SqlText.literal("it's")).isEqualTo("'it''s'");
-    assertThat(SqlText.literal("a\\b")).isEqualTo("E'a\\\\b'");
+    assertThat(SqlText.quoteLiteral("plain")).isEqualTo("'plain'");
+    assertThat(SqlText.quoteLiteral("it's")).isEqualTo("'it''s'");
+    assertThat(SqlText.quoteLiteral("a\\b")).isEqualTo("E'a\\\\b'");
   }
 
   @Test
   void quotesInNamesAreDoubled() {
-    assertThat(SqlText.identifier("a\"b")).isEqualTo("\"a\"\"b\"");
+    assertThat(SqlText.quoteIdentifier("a\"b")).isEqualTo("\"a\"\"b\"");
   }
 }

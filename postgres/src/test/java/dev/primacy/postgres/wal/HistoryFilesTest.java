@@ -39,7 +39,7 @@ class HistoryFilesTest {
 
         3\t1/A0\tbefore 2026
         """);
-    assertThat(history.lineage(5))
+    assertThat(history.readLineage(5))
         .isEqualTo(
             new Lineage(
                 List.of(
@@ -52,13 +52,13 @@ class HistoryFilesTest {
   void whatSomebodyBeganByHandHasTheSameIdForEverybodyWhoHasIt() throws IOException {
     String byHand = "1\t0/3000000\tno recovery target specified\n";
     write(2, byHand);
-    Timeline found = history.timeline(2);
+    Timeline found = history.readTimeline(2);
     history.saveIds(2);
     assertThat(found.id()).isPositive();
     write(2, "# another comment\n" + byHand);
-    assertThat(history.timeline(2)).isEqualTo(found);
+    assertThat(history.readTimeline(2)).isEqualTo(found);
     write(2, "1\t0/3000028\tno recovery target specified\n");
-    assertThat(history.timeline(2)).as("begun elsewhere").isNotEqualTo(found);
+    assertThat(history.readTimeline(2)).as("begun elsewhere").isNotEqualTo(found);
   }
 
   /**
@@ -74,59 +74,59 @@ class HistoryFilesTest {
       }
     }
     write(201, "1\t0/100\tabandoned\n200\t0/200\tabandoned\n");
-    Lineage observed = history.observedLineage(200);
+    Lineage observed = history.readLineageWithoutSaving(200);
     history.saveObservedIds();
-    assertThat(HistoryFileTimelineIds.read(history.text(200))).hasSize(199);
-    assertThat(history.lineage(200)).isEqualTo(observed);
-    assertThat(history.text(199))
-        .contains(HistoryFileTimelineIds.line(observed.branches().getLast().timeline()));
-    history.prepare(200, new Timeline(202, 30), List.of());
-    write(202, history.text(200) + "\n200\tFF/0\tby order\n");
-    assertThat(history.lineage(202))
-        .isEqualTo(observed.forkedAt(Lsn.parse("FF/0"), new Timeline(202, 30)));
+    assertThat(HistoryFileTimelineIds.parse(history.readText(200))).hasSize(199);
+    assertThat(history.readLineage(200)).isEqualTo(observed);
+    assertThat(history.readText(199))
+        .contains(HistoryFileTimelineIds.formatLine(observed.branches().getLast().timeline()));
+    history.prepareForPromotion(200, new Timeline(202, 30), List.of());
+    write(202, history.readText(200) + "\n200\tFF/0\tby order\n");
+    assertThat(history.readLineage(202))
+        .isEqualTo(observed.forkAt(Lsn.parse("FF/0"), new Timeline(202, 30)));
   }
 
   @Test
   void aTimelineHasOneIdInEveryFile() throws IOException {
     write(2, "1\t0/3000000\tby hand\n");
     write(3, "1\t0/3000000\tby hand\n2\t0/4000000\tby hand\n");
-    Lineage newest = history.newest();
-    assertThat(newest.branches().getLast().timeline()).isEqualTo(history.timeline(2));
-    assertThat(newest.current().id()).isPositive().isNotEqualTo(history.timeline(2).id());
+    Lineage newest = history.readNewestLineage();
+    assertThat(newest.branches().getLast().timeline()).isEqualTo(history.readTimeline(2));
+    assertThat(newest.current().id()).isPositive().isNotEqualTo(history.readTimeline(2).id());
   }
 
   @Test
   void theIdOfTheNextTimelineIsInTheFileThatPostgresqlCopies() throws IOException {
     write(2, "# primacy: timeline 2 has the id 20\n1\t0/3000000\tby order\n");
-    history.prepare(2, new Timeline(3, 29), List.of());
-    history.prepare(2, new Timeline(3, 30), List.of());
+    history.prepareForPromotion(2, new Timeline(3, 29), List.of());
+    history.prepareForPromotion(2, new Timeline(3, 30), List.of());
     write(3, Files.readString(history.file(2)) + "\n2\t0/4000000\tby order\n");
-    assertThat(history.newest().current()).isEqualTo(new Timeline(3, 30));
-    assertThat(history.timeline(2)).isEqualTo(new Timeline(2, 20));
+    assertThat(history.readNewestLineage().current()).isEqualTo(new Timeline(3, 30));
+    assertThat(history.readTimeline(2)).isEqualTo(new Timeline(2, 20));
   }
 
   @Test
   void theIdForAPromotionThatDidNotHappenIsRemoved() throws IOException {
-    history.prepare(1, new Timeline(2, 20), List.of());
+    history.prepareForPromotion(1, new Timeline(2, 20), List.of());
     history.forgetPreparations();
-    write(2, history.text(1) + "1\t0/3000000\tby hand\n");
-    assertThat(history.timeline(2).id()).isNotEqualTo(20);
+    write(2, history.readText(1) + "1\t0/3000000\tby hand\n");
+    assertThat(history.readTimeline(2).id()).isNotEqualTo(20);
   }
 
   @Test
   void aTimelineWithoutAFileHasNoAncestors() throws IOException {
-    assertThat(history.lineage(1)).isEqualTo(Lineage.FIRST);
+    assertThat(history.readLineage(1)).isEqualTo(Lineage.FIRST);
   }
 
   @Test
   void neutralEntriesAreNoAncestry() throws IOException {
     write(5, "1\t0/0\tnumber not used\n1\t0/3000000\tno recovery target specified\n");
-    assertThat(history.forks(5)).containsExactly(fork(1, "0/3000000"));
+    assertThat(history.readForks(5)).containsExactly(fork(1, "0/3000000"));
   }
 
   @Test
   void everyNumberBetweenIsTakenOutOfUse() throws IOException {
-    history.prepare(2, new Timeline(5, 4711), List.of());
+    history.prepareForPromotion(2, new Timeline(5, 4711), List.of());
     assertThat(wal).isDirectoryContaining("glob:**00000003.history");
     assertThat(wal).isDirectoryContaining("glob:**00000004.history");
     assertThat(history.exists(5)).isFalse();
@@ -139,31 +139,31 @@ class HistoryFilesTest {
     String original =
         "# primacy: timeline 2 has the id 20\n\n1\t0/100\tx\n# primacy: timeline 3 has the id 30\n\n2\t0/200\tx\n";
     write(3, original + "# primacy: timel");
-    Files.createFile(history.readyMark(3));
+    Files.createFile(history.readyFile(3));
 
-    history.prepare(3, new Timeline(4, 40), List.of());
-    assertThat(history.readyMark(3)).doesNotExist();
+    history.prepareForPromotion(3, new Timeline(4, 40), List.of());
+    assertThat(history.readyFile(3)).doesNotExist();
 
     history.forgetPreparations();
     assertThat(Files.readString(history.file(3))).isEqualTo(original);
-    assertThat(history.readyMark(3)).exists();
+    assertThat(history.readyFile(3)).exists();
   }
 
   @Test
   void aHistoryThatIsThereStays() throws IOException {
     write(2, "1\t0/3000000\tno recovery target specified\n");
-    history.prepare(1, new Timeline(4, 4711), List.of());
-    assertThat(history.forks(2)).containsExactly(fork(1, "0/3000000"));
+    history.prepareForPromotion(1, new Timeline(4, 4711), List.of());
+    assertThat(history.readForks(2)).containsExactly(fork(1, "0/3000000"));
     assertThat(wal.resolve("archive_status/00000002.history.ready")).doesNotExist();
     assertThat(history.isNeutral(3)).isTrue();
   }
 
   @Test
   void leftoversOfAFailedPromotionGoAndTheOthersStay() throws IOException {
-    history.prepare(1, new Timeline(4, 4711), List.of());
+    history.prepareForPromotion(1, new Timeline(4, 4711), List.of());
     write(4, "1\t0/3000000\tno recovery target specified\n");
-    history.prepare(4, new Timeline(7, 4711), List.of());
-    assertThat(history.newestNumber()).isEqualTo(4);
+    history.prepareForPromotion(4, new Timeline(7, 4711), List.of());
+    assertThat(history.findNewestNumber()).isEqualTo(4);
     history.forgetPreparations();
     assertThat(history.exists(2)).isTrue();
     assertThat(history.exists(4)).isTrue();
@@ -173,17 +173,17 @@ class HistoryFilesTest {
 
   @Test
   void aSegmentWithoutAHistoryMakesNoTimelineOurOwn() throws IOException {
-    history.prepare(1, new Timeline(4, 4711), List.of());
+    history.prepareForPromotion(1, new Timeline(4, 4711), List.of());
     segment("000000030000000000000003");
     segment("000000040000000000000003");
-    assertThat(history.newestNumber()).isEqualTo(1);
+    assertThat(history.findNewestNumber()).isEqualTo(1);
     write(4, "1\t0/3000100\treason\n");
-    assertThat(history.newestNumber()).isEqualTo(4);
+    assertThat(history.findNewestNumber()).isEqualTo(4);
   }
 
   @Test
   void anEndLiesOnNoTimelineThatHasASegmentAloneOrANeutralHistory() throws IOException {
-    history.prepare(1, new Timeline(4, 4711), List.of());
+    history.prepareForPromotion(1, new Timeline(4, 4711), List.of());
     segment("000000010000000000000003");
     segment("000000030000000000000003");
     segment("000000040000000000000003");
@@ -223,11 +223,11 @@ class HistoryFilesTest {
   void positionsAboveFourGigabytesFindTheirSegment() throws IOException {
     segment("0000000100000002000000FF");
     assertThat(timelineOf("2/FF000028")).isEqualTo(1);
-    assertThat(new Segments(wal).timelineOf(Lsn.parse("1/FF000028"), SEGMENT)).isEmpty();
+    assertThat(new Segments(wal).findTimelineOf(Lsn.parse("1/FF000028"), SEGMENT)).isEmpty();
   }
 
   private int timelineOf(String end) throws IOException {
-    return new Segments(wal).timelineOf(Lsn.parse(end), SEGMENT).orElseThrow();
+    return new Segments(wal).findTimelineOf(Lsn.parse(end), SEGMENT).orElseThrow();
   }
 
   private void write(int timeline, String text) throws IOException {

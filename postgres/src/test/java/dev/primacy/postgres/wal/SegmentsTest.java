@@ -54,12 +54,13 @@ final class SegmentsTest {
     segment("000000010000000000000004", 4 * BYTES);
     segment("000000020000000000000005", 5 * BYTES);
     segment("000000020000000000000007", 3 * BYTES); // renamed for later use
-    assertThat(new Segments(wal).oldestBefore(Lsn.parse("0/5000140"), BYTES))
+    assertThat(new Segments(wal).findOldestBefore(Lsn.parse("0/5000140"), BYTES))
         .isEqualTo(Lsn.parse("0/4000000"));
     // The next file does not exist yet.
-    assertThat(new Segments(wal).oldestBefore(Lsn.parse("0/6000000"), BYTES))
+    assertThat(new Segments(wal).findOldestBefore(Lsn.parse("0/6000000"), BYTES))
         .isEqualTo(Lsn.parse("0/4000000"));
-    assertThat(new Segments(wal).oldestBefore(Lsn.parse("0/6000001"), BYTES)).isEqualTo(Lsn.ZERO);
+    assertThat(new Segments(wal).findOldestBefore(Lsn.parse("0/6000001"), BYTES))
+        .isEqualTo(Lsn.ZERO);
   }
 
   /** A receiver that begins a new timeline writes its current segment again from the beginning. */
@@ -74,7 +75,8 @@ final class SegmentsTest {
     Files.writeString(wal.resolve("00000003.history"), "1\t0/3000200\tno recovery target\n");
     Files.writeString(wal.resolve("00000004.history"), "1\t0/30000A0\tno recovery target\n");
 
-    new Segments(wal).complete(new Position(Timeline.FIRST, Lsn.parse("0/3000140")), this::keep);
+    new Segments(wal)
+        .fillForkSegments(new Position(Timeline.FIRST, Lsn.parse("0/3000140")), this::keep);
 
     byte[] completed = Arrays.copyOf(Arrays.copyOf(parent, 0x140), parent.length);
     assertThat(wal.resolve("000000030000000000000300")).hasBinaryContent(completed);
@@ -122,8 +124,8 @@ final class SegmentsTest {
     Position held = new Position(Timeline.FIRST, Lsn.parse("0/3FF0000"));
     long before = allocated();
 
-    segments.complete(held, _ -> {});
-    segments.complete(held, _ -> {}); // there is nothing left to copy, only to compare
+    segments.fillForkSegments(held, _ -> {});
+    segments.fillForkSegments(held, _ -> {}); // there is nothing left to copy, only to compare
 
     assertThat(allocated() - before).as("an agent has 48 MiB in all").isLessThan(2 * MEGABYTE);
     assertThat(wal.resolve("000000020000000000000003"))
@@ -137,7 +139,8 @@ final class SegmentsTest {
 
   @Test
   void nothingIsHeldOfASegmentThatIsGone() throws IOException {
-    new Segments(wal).complete(new Position(Timeline.FIRST, Lsn.parse("0/3000140")), this::keep);
+    new Segments(wal)
+        .fillForkSegments(new Position(Timeline.FIRST, Lsn.parse("0/3000140")), this::keep);
     assertThat(wal).isEmptyDirectory();
   }
 
@@ -157,7 +160,7 @@ final class SegmentsTest {
 
   private List<String> from(int timeline, String lsn) throws IOException {
     return new Segments(wal)
-        .from(new HistoryFiles.Fork(timeline, Lsn.parse(lsn)), BYTES).stream()
+        .listFilesFrom(new HistoryFiles.Fork(timeline, Lsn.parse(lsn)), BYTES).stream()
             .map(file -> file.getFileName().toString())
             .sorted()
             .toList();

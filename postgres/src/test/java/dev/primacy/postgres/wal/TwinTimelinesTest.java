@@ -19,21 +19,25 @@ final class TwinTimelinesTest {
   void anUnreachedOrderedTimelineIsGivenUpOnlyIfThePrimaryLacksIt() throws IOException {
     HistoryFiles history = new HistoryFiles(wal);
     Timeline ordered = new Timeline(2, 4702);
-    Files.writeString(history.file(2), HistoryFileTimelineIds.line(ordered) + "1\t0/100\tx\n");
+    Files.writeString(
+        history.file(2), HistoryFileTimelineIds.formatLine(ordered) + "1\t0/100\tx\n");
     TwinTimelines twins = new TwinTimelines(history);
 
-    assertThat(twins.unreached(1, through(ordered))).isEmpty();
-    assertThat(twins.unreached(1, Lineage.FIRST.forkedAt(Lsn.parse("0/100"), ordered))).isEmpty();
+    assertThat(twins.listUnreachedHistoryFiles(1, through(ordered))).isEmpty();
     assertThat(
-            twins.unreached(1, Lineage.FIRST.forkedAt(Lsn.parse("0/100"), new Timeline(3, 4703))))
+            twins.listUnreachedHistoryFiles(1, Lineage.FIRST.forkAt(Lsn.parse("0/100"), ordered)))
+        .isEmpty();
+    assertThat(
+            twins.listUnreachedHistoryFiles(
+                1, Lineage.FIRST.forkAt(Lsn.parse("0/100"), new Timeline(3, 4703))))
         .containsExactly(history.file(2));
-    assertThat(twins.unreached(1, through(new Timeline(2, Long.MAX_VALUE))))
+    assertThat(twins.listUnreachedHistoryFiles(1, through(new Timeline(2, Long.MAX_VALUE))))
         .containsExactly(history.file(2));
   }
 
   private static Lineage through(Timeline second) {
     return Lineage.FIRST
-        .forkedAt(Lsn.parse("0/100"), second)
-        .forkedAt(Lsn.parse("0/200"), new Timeline(3, 4703));
+        .forkAt(Lsn.parse("0/100"), second)
+        .forkAt(Lsn.parse("0/200"), new Timeline(3, 4703));
   }
 }

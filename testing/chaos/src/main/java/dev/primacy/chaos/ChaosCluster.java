@@ -51,19 +51,19 @@ public final class ChaosCluster extends LocalCluster {
     startManagers(progress);
     startNodes(settings, progress);
     awaitSteady(limit, progress);
-    makeApplication(progress);
+    createApplicationDatabase(progress);
   }
 
   /** Explains the last change of primary. */
   public ExplainResponse explain() {
     ExplainRequest last = ExplainRequest.newBuilder().setCluster(plan().cluster().name()).build();
-    return ask(operator -> operator.explain(last));
+    return queryManagers(operator -> operator.explain(last));
   }
 
   /** Does what {@code primacy resume} does; returns how many failovers had been counted. */
   public int resumeFailovers() {
     ResumeRequest request = ResumeRequest.newBuilder().setCluster(plan().cluster().name()).build();
-    return ask(operator -> operator.resume(request)).getCounted();
+    return queryManagers(operator -> operator.resume(request)).getCounted();
   }
 
   /** Does what {@code primacy reinit} does. */
@@ -73,13 +73,13 @@ public final class ChaosCluster extends LocalCluster {
             .setCluster(plan().cluster().name())
             .setNode(node.name())
             .build();
-    var _ = ask(operator -> operator.reinitNode(request));
+    var _ = queryManagers(operator -> operator.reinitNode(request));
   }
 
   /** Returns what would prevent a switchover, and what it would cost. */
   public SwitchoverResponse wouldSwitchover(NodeId to) {
-    SwitchoverRequest request = switchoverTo(to).setDryRun(true).build();
-    return ask(operator -> operator.switchover(request));
+    SwitchoverRequest request = buildSwitchoverRequest(to).setDryRun(true).build();
+    return queryManagers(operator -> operator.switchover(request));
   }
 
   /** Waits until a running manager says that it is the leader; false if that takes too long. */
@@ -101,7 +101,7 @@ public final class ChaosCluster extends LocalCluster {
   /** Whether this manager says that it is the leader; false while it does not answer. */
   private boolean leads(PlannedManager manager) {
     try (ManagerClient one =
-        new ManagerClient(List.of(manager.api()), ANSWER, plan().certificate())) {
+        new ManagerClient(List.of(manager.api()), ANSWER, plan().openOperatorCertificate())) {
       return one
           .query(operator -> operator.status(StatusRequest.getDefaultInstance()))
           .getManagersList()
@@ -133,7 +133,7 @@ public final class ChaosCluster extends LocalCluster {
 
   /** Returns the process of a node's agent; empty if it does not run. */
   public Optional<ProcessHandle> agent(NodeId node) {
-    return processes().agent(node).handle();
+    return processes().agent(node).findProcess();
   }
 
   public void startAgent(NodeId node) {
@@ -146,26 +146,27 @@ public final class ChaosCluster extends LocalCluster {
 
   /** Kills the agent and all processes of its server, as if the host had crashed. */
   public void killHost(NodeId node) {
-    List<ProcessHandle> server = server(node).processes();
+    List<ProcessHandle> server = server(node).listProcesses();
     processes().agent(node).kill();
     server.forEach(ProcessHandle::destroyForcibly);
   }
 
   /** Freezes the agent and all processes of its server, until the result is closed. */
   public FrozenProcesses freezeHost(NodeId node) {
-    List<ProcessHandle> all = new ArrayList<>(processes().agent(node).handle().stream().toList());
-    all.addAll(server(node).processes());
+    List<ProcessHandle> all =
+        new ArrayList<>(processes().agent(node).findProcess().stream().toList());
+    all.addAll(server(node).listProcesses());
     return FrozenProcesses.of(all);
   }
 
   /** Freezes only the PostgreSQL server. */
   public FrozenProcesses freezeServer(NodeId node) {
-    return FrozenProcesses.of(server(node).processes());
+    return FrozenProcesses.of(server(node).listProcesses());
   }
 
   /** Freezes only the agent. */
   public FrozenProcesses freezeAgent(NodeId node) {
-    return FrozenProcesses.of(processes().agent(node).handle().stream().toList());
+    return FrozenProcesses.of(processes().agent(node).findProcess().stream().toList());
   }
 
   /** Returns the process IDs of the running managers. */
@@ -180,7 +181,7 @@ public final class ChaosCluster extends LocalCluster {
 
   private static List<Long> pids(List<RestartableProcess> children) {
     return children.stream()
-        .flatMap(child -> child.handle().map(ProcessHandle::pid).stream())
+        .flatMap(child -> child.findProcess().map(ProcessHandle::pid).stream())
         .toList();
   }
 }

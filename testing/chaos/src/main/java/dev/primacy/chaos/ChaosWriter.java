@@ -14,34 +14,34 @@ import java.util.function.BooleanSupplier;
 public final class ChaosWriter extends AcknowledgedWriter {
   private static final Duration LONGEST_COMPARISON = Duration.ofSeconds(60);
 
-  private Duration longestPause = Duration.ZERO; // guarded by this
+  private Duration longestInterval = Duration.ZERO; // guarded by this
 
-  private ChaosWriter(ConnectionString target, Duration pause, Duration timeout) {
-    super(target, pause, timeout);
+  private ChaosWriter(ConnectionString target, Duration interval, Duration timeout) {
+    super(target, interval, timeout);
   }
 
   /** Creates the table and starts to write, with this time between two rows. */
-  public static ChaosWriter start(ConnectionString target, Duration pause) throws SQLException {
-    return start(target, pause, LONGEST_CALL);
+  public static ChaosWriter start(ConnectionString target, Duration interval) throws SQLException {
+    return start(target, interval, LONGEST_CALL);
   }
 
   /** The same, with a time limit for each call. With a long one, a slow server causes no error. */
-  public static ChaosWriter start(ConnectionString target, Duration pause, Duration timeout)
+  public static ChaosWriter start(ConnectionString target, Duration interval, Duration timeout)
       throws SQLException {
-    ChaosWriter writer = new ChaosWriter(target, pause, timeout);
+    ChaosWriter writer = new ChaosWriter(target, interval, timeout);
     writer.begin();
     return writer;
   }
 
   @Override
   protected synchronized void onAcknowledged(Duration sinceLastRow) {
-    longestPause = sinceLastRow.compareTo(longestPause) > 0 ? sinceLastRow : longestPause;
+    longestInterval = sinceLastRow.compareTo(longestInterval) > 0 ? sinceLastRow : longestInterval;
     notifyAll();
   }
 
   /** Returns the longest time between two acknowledgements so far, with or without an error. */
   public synchronized Duration longestPause() {
-    return longestPause;
+    return longestInterval;
   }
 
   /** Waits until the gap with this number (from 0) has ended; empty if that takes too long. */
@@ -53,8 +53,8 @@ public final class ChaosWriter extends AcknowledgedWriter {
 
   /** Waits until so many more rows are acknowledged; returns false if that takes too long. */
   public synchronized boolean awaitMore(int rows, Duration limit) {
-    int before = count();
-    return await(() -> count() >= before + rows, limit);
+    int before = countAcknowledged();
+    return await(() -> countAcknowledged() >= before + rows, limit);
   }
 
   private synchronized boolean await(BooleanSupplier preferred, Duration limit) {
@@ -82,7 +82,7 @@ public final class ChaosWriter extends AcknowledgedWriter {
    * calls itself primary for a moment, and lacks the newer rows.
    */
   public Comparison compare() throws SQLException {
-    Rows rows = rows();
+    Rows rows = snapshotRows();
     return compare(
         rows.numbers(),
         target.addresses().stream()
@@ -94,6 +94,6 @@ public final class ChaosWriter extends AcknowledgedWriter {
 
   /** Compares the acknowledged rows with the table on another server, such as a restored backup. */
   public Comparison compareOn(Address server) throws SQLException {
-    return compare(rows().numbers(), List.of(server), LONGEST_COMPARISON);
+    return compare(snapshotRows().numbers(), List.of(server), LONGEST_COMPARISON);
   }
 }

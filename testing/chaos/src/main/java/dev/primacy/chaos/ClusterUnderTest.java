@@ -86,7 +86,7 @@ public record ClusterUnderTest(ChaosCluster cluster, Optional<HostNetworkNamespa
 
   @Override
   public long epoch() {
-    return cluster.status().orElseThrow().getClusters(0).getEpoch();
+    return cluster.fetchStatus().orElseThrow().getClusters(0).getEpoch();
   }
 
   @Override
@@ -95,16 +95,16 @@ public record ClusterUnderTest(ChaosCluster cluster, Optional<HostNetworkNamespa
   }
 
   ManagerId leader() {
-    return LocalCluster.leader(cluster.status().orElseThrow()).orElseThrow();
+    return LocalCluster.findLeader(cluster.fetchStatus().orElseThrow()).orElseThrow();
   }
 
   public boolean isLeaderBesidePrimary() {
-    return cluster.managerBeside(cluster.primary()).filter(leader()::equals).isPresent();
+    return cluster.managerBeside(cluster.findPrimary()).filter(leader()::equals).isPresent();
   }
 
   /** Returns a node that is not the primary and that satisfies {@code preferred}. */
   public NodeId standby(Predicate<NodeId> preferred) {
-    NodeId primary = cluster.primary();
+    NodeId primary = cluster.findPrimary();
     return cluster.plan().nodes().stream()
         .map(node -> node.id())
         .filter(node -> !node.equals(primary))
@@ -166,7 +166,7 @@ public record ClusterUnderTest(ChaosCluster cluster, Optional<HostNetworkNamespa
   }
 
   public Repair moveTo(NodeId next) {
-    cluster.switchover(next);
+    cluster.startSwitchover(next);
     return HEALS_BY_ITSELF;
   }
 

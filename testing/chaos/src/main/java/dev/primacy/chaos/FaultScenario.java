@@ -12,7 +12,7 @@ public enum FaultScenario {
   CRASH {
     @Override
     public Repair inject(ClusterUnderTest testbed) {
-      return testbed.crash(testbed.cluster().primary());
+      return testbed.crash(testbed.cluster().findPrimary());
     }
   },
 
@@ -23,7 +23,7 @@ public enum FaultScenario {
   PROCESSES_KILLED {
     @Override
     public Repair inject(ClusterUnderTest testbed) {
-      return testbed.killHost(testbed.cluster().primary());
+      return testbed.killHost(testbed.cluster().findPrimary());
     }
   },
 
@@ -31,7 +31,7 @@ public enum FaultScenario {
   PROCESSES_KILLED_WITH_LEADER(Stage.LEADER_BESIDE_PRIMARY) {
     @Override
     public Repair inject(ClusterUnderTest testbed) {
-      return testbed.killHost(testbed.cluster().primary());
+      return testbed.killHost(testbed.cluster().findPrimary());
     }
   },
 
@@ -40,7 +40,7 @@ public enum FaultScenario {
     @Override
     public Repair inject(ClusterUnderTest testbed) {
       // Read this first: after the leader's end, another manager may report an older state.
-      NodeId primary = testbed.cluster().primary();
+      NodeId primary = testbed.cluster().findPrimary();
       Repair manager = testbed.killManagers(List.of(testbed.leader()));
       Repair _ = testbed.crash(primary);
       return manager;
@@ -51,7 +51,7 @@ public enum FaultScenario {
   POWER_LOST(Stage.NETWORKS) {
     @Override
     public Repair inject(ClusterUnderTest testbed) {
-      return testbed.cutPower(testbed.cluster().primary());
+      return testbed.cutPower(testbed.cluster().findPrimary());
     }
   },
 
@@ -59,7 +59,7 @@ public enum FaultScenario {
   POWER_LOST_WITH_LEADER(Stage.NETWORKS_AND_LEADER) {
     @Override
     public Repair inject(ClusterUnderTest testbed) {
-      return testbed.cutPower(testbed.cluster().primary());
+      return testbed.cutPower(testbed.cluster().findPrimary());
     }
   },
 
@@ -67,7 +67,7 @@ public enum FaultScenario {
   PARTITION(Stage.NETWORKS) {
     @Override
     public Repair inject(ClusterUnderTest testbed) {
-      return testbed.partition(testbed.cluster().primary(), Direction.BOTH);
+      return testbed.partition(testbed.cluster().findPrimary(), Direction.BOTH);
     }
   },
 
@@ -75,7 +75,7 @@ public enum FaultScenario {
   PARTITION_INBOUND(Stage.NETWORKS) {
     @Override
     public Repair inject(ClusterUnderTest testbed) {
-      return testbed.partition(testbed.cluster().primary(), Direction.IN);
+      return testbed.partition(testbed.cluster().findPrimary(), Direction.IN);
     }
   },
 
@@ -83,7 +83,7 @@ public enum FaultScenario {
   PARTITION_OUTBOUND(Stage.NETWORKS) {
     @Override
     public Repair inject(ClusterUnderTest testbed) {
-      return testbed.partition(testbed.cluster().primary(), Direction.OUT);
+      return testbed.partition(testbed.cluster().findPrimary(), Direction.OUT);
     }
   },
 
@@ -91,7 +91,7 @@ public enum FaultScenario {
   FREEZE {
     @Override
     public Repair inject(ClusterUnderTest testbed) {
-      return testbed.freeze(testbed.cluster().primary());
+      return testbed.freeze(testbed.cluster().findPrimary());
     }
   },
 

@@ -132,13 +132,13 @@ public final class HostNetworkNamespaces implements HostPlacement, AutoCloseable
   }
 
   @Override
-  public List<String> prefix(int host) {
+  public List<String> commandPrefix(int host) {
     return List.of("nsenter", "--net=/proc/" + holders.get(host).pid() + "/ns/net", "--");
   }
 
   /** Drops a host's packets in the given direction, except those within the host. */
   public Cut cut(int host, Direction direction) {
-    List<String> command = new ArrayList<>(prefix(host));
+    List<String> command = new ArrayList<>(commandPrefix(host));
     command.addAll(List.of("nft", "-f", "-"));
     SetupCommand.require(command, "table inet cut {\n" + direction.chains + "\n}\n");
     return () -> at(host, "nft", "delete", "table", "inet", "cut");
@@ -209,7 +209,7 @@ public final class HostNetworkNamespaces implements HostPlacement, AutoCloseable
   }
 
   private void at(int host, String... command) {
-    List<String> whole = new ArrayList<>(prefix(host));
+    List<String> whole = new ArrayList<>(commandPrefix(host));
     whole.addAll(List.of(command));
     SetupCommand.require(whole, "");
   }

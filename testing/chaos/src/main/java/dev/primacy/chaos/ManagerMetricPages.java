@@ -25,7 +25,7 @@ public record ManagerMetricPages(List<String> lines) {
   private static final int TIMEOUT_MILLIS = 20_000;
 
   public static ManagerMetricPages of(ChaosCluster cluster) throws IOException {
-    Optional<TlsFiles> tls = cluster.plan().certificate();
+    Optional<TlsFiles> tls = cluster.plan().openOperatorCertificate();
     List<String> lines = new ArrayList<>();
     for (PlannedManager manager : cluster.plan().managers()) {
       String server =
@@ -35,7 +35,7 @@ public record ManagerMetricPages(List<String> lines) {
       request.setReadTimeout(TIMEOUT_MILLIS);
       if (request instanceof HttpsURLConnection secure) {
         secure.setSSLSocketFactory(
-            tls.orElseThrow().context(Set.of(CertificateRole.MANAGER)).getSocketFactory());
+            tls.orElseThrow().createSslContext(Set.of(CertificateRole.MANAGER)).getSocketFactory());
       }
       try (InputStream page = request.getInputStream()) {
         new String(page.readAllBytes(), StandardCharsets.UTF_8).lines().forEach(lines::add);

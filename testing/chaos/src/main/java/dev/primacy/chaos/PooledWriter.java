@@ -19,7 +19,7 @@ import javax.sql.DataSource;
  * failovers.
  */
 public final class PooledWriter implements AutoCloseable {
-  private static final Duration PAUSE = Duration.ofMillis(10);
+  private static final Duration INTERVAL = Duration.ofMillis(10);
 
   /**
    * The server that acknowledged the last write, and since when it does, in milliseconds since
@@ -52,7 +52,7 @@ public final class PooledWriter implements AutoCloseable {
       } catch (SQLException e) {
         // It tries again.
       }
-      LockSupport.parkNanos(PAUSE.toNanos());
+      LockSupport.parkNanos(INTERVAL.toNanos());
     }
   }
 
@@ -63,7 +63,7 @@ public final class PooledWriter implements AutoCloseable {
       if (deadline - System.nanoTime() < 0) {
         throw new CommandFailure(Exit.FAILED, "an application does not write again");
       }
-      LockSupport.parkNanos(PAUSE.toNanos());
+      LockSupport.parkNanos(INTERVAL.toNanos());
     }
     return target.sinceMillis();
   }

@@ -21,7 +21,7 @@ import java.util.Optional;
  */
 public final class Trial implements AutoCloseable {
 
-  private static final Duration WRITE_PAUSE = Duration.ofMillis(1);
+  private static final Duration WRITE_INTERVAL = Duration.ofMillis(1);
   private static final int ROWS_BEFORE = 200;
   private static final int ROWS_WITHOUT = 1000;
   private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -61,7 +61,7 @@ public final class Trial implements AutoCloseable {
   }
 
   public static Trial prepare(FailoverCluster cluster) throws SQLException {
-    return new Trial(cluster, ChaosWriter.start(cluster.connectionString(), WRITE_PAUSE));
+    return new Trial(cluster, ChaosWriter.start(cluster.connectionString(), WRITE_INTERVAL));
   }
 
   /** Waits until all is well, with the primary on the host where the scenario needs it. */

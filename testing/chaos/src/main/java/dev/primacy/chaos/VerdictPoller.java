@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 /** Polls the managers' verdict on the primary, and counts how often it changes. */
 public final class VerdictPoller implements AutoCloseable {
 
-  private static final Duration PAUSE = Duration.ofMillis(50);
+  private static final Duration INTERVAL = Duration.ofMillis(50);
 
   private static final Set<Verdict> FAILURE_VERDICTS =
       EnumSet.of(
@@ -49,8 +49,8 @@ public final class VerdictPoller implements AutoCloseable {
 
   private void watch() {
     while (isWatching) {
-      cluster.status().map(VerdictPoller::verdict).ifPresent(this::saw);
-      LockSupport.parkNanos(PAUSE.toNanos());
+      cluster.fetchStatus().map(VerdictPoller::verdict).ifPresent(this::saw);
+      LockSupport.parkNanos(INTERVAL.toNanos());
     }
   }
 

@@ -161,7 +161,7 @@ class AdoptionIT {
    * A lock holds the primary's agent in the middle of its work, while it and the leader are killed.
    */
   private void interruptAnAdoption() throws IOException {
-    Process session = cluster.server(N1).session();
+    Process session = cluster.server(N1).startPsql();
     try (var statements = session.outputWriter(UTF_8)) {
       statements.write("begin; lock pg_authid in share mode; select 'locked';\n");
       statements.flush();
@@ -203,7 +203,7 @@ class AdoptionIT {
     cluster.startAgent(N1);
     var _ = CLUSTER.awaitSteady();
     awaitWrites(writer);
-    String file = sql(cluster.primary(), "select pg_walfile_name(pg_switch_wal())");
+    String file = sql(cluster.findPrimary(), "select pg_walfile_name(pg_switch_wal())");
     await().atMost(RealCluster.SOON).until(() -> Files.exists(byHand.archive().resolve(file)));
   }
 
@@ -221,7 +221,7 @@ class AdoptionIT {
   }
 
   private void restartWithoutPrimacy(ChaosWriter writer) throws IOException {
-    NodeId primary = cluster.primary();
+    NodeId primary = cluster.findPrimary();
     NODES.forEach(cluster::killAgent);
     for (NodeId node : NODES) {
       DirectoryTree.remove(cluster.plan().node(node).stateDir());
@@ -264,12 +264,12 @@ class AdoptionIT {
 
   private List<Long> postmasters() {
     return NODES.stream()
-        .map(node -> cluster.server(node).postmaster().orElseThrow().pid())
+        .map(node -> cluster.server(node).findPostmaster().orElseThrow().pid())
         .toList();
   }
 
   private String sql(NodeId node, String statement) {
-    return cluster.server(node).sql(statement);
+    return cluster.server(node).executeSql(statement);
   }
 
   private String run(int exit, String... arguments) {

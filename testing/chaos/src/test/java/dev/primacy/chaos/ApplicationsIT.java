@@ -89,7 +89,7 @@ class ApplicationsIT {
   /** The old primary still answers HAProxy and clients, but reaches no other host. */
   @Test
   void haProxyLeavesAPrimaryThatDoesNotKnowOfItsSuccessor() throws Exception {
-    PlannedNode old = cluster.plan().node(cluster.primary());
+    PlannedNode old = cluster.plan().node(cluster.findPrimary());
     try (OtherProgram _ = haProxy("1s")) {
       awaitProxyLeadsTo(old.id());
       for (String method : List.of("GET", "HEAD", "OPTIONS")) {
@@ -117,7 +117,7 @@ class ApplicationsIT {
 
   @Test
   void aPrimaryPassesItsCheckWithoutManagersOrWithoutStandbys() throws Exception {
-    NodeId primary = cluster.primary();
+    NodeId primary = cluster.findPrimary();
     String check = cluster.plan().node(primary).http() + "/primary";
     assertPassesWhile(
         check,
@@ -143,7 +143,7 @@ class ApplicationsIT {
   @Test
   void haProxyChecksAllServersAtItsStart() throws IOException {
     try (OtherProgram _ = haProxy("1h")) {
-      awaitProxyLeadsTo(cluster.primary());
+      awaitProxyLeadsTo(cluster.findPrimary());
     }
   }
 
@@ -164,7 +164,7 @@ class ApplicationsIT {
           .atMost(RealCluster.SOON)
           .untilAsserted(
               () -> assertThat(adapter.saidOnError()).anyMatch(line -> line.contains("leads to")));
-      NodeId old = cluster.primary();
+      NodeId old = cluster.findPrimary();
       var _ = cluster.server(old).kill();
       awaitProxyLeadsTo(awaitSuccessor(old));
 
@@ -183,8 +183,8 @@ class ApplicationsIT {
     try (OtherProgram driver = OtherProgram.start(cluster, "chromedriver")) {
       Browser browser = Browser.on(driver);
       browser.open("http://" + cluster.plan().managers().getFirst().http());
-      browser.awaitText(cluster.primary() + " is primary", "No problem found");
-      NodeId old = cluster.primary();
+      browser.awaitText(cluster.findPrimary() + " is primary", "No problem found");
+      NodeId old = cluster.findPrimary();
       // Without the standbys' agents, the failover cannot end.
       List<FrozenProcesses> agents =
           cluster.plan().nodes().stream()
@@ -211,7 +211,7 @@ class ApplicationsIT {
                 .getFirst();
         browser.open(address);
         browser.awaitText(
-            cluster.primary() + " is primary",
+            cluster.findPrimary() + " is primary",
             "The primary %s failed".formatted(old),
             "was chosen");
         assertThat(Run.of(cluster, "cluster", "create", "wages").exit()).isZero();
@@ -252,8 +252,8 @@ class ApplicationsIT {
                 cluster.plan().managerAddresses().getFirst().toString());
         Run.Started shell = Run.start(cluster, "topology", "--watch", "--output", "json")) {
       python.awaitOutput("epoch");
-      NodeId old = cluster.primary();
-      cluster.switchover(CLUSTER.testbed().standby(_ -> true));
+      NodeId old = cluster.findPrimary();
+      cluster.startSwitchover(CLUSTER.testbed().standby(_ -> true));
       Address next = cluster.plan().node(awaitSuccessor(old)).postgres();
       awaitHealth();
 
@@ -265,13 +265,14 @@ class ApplicationsIT {
                   .anyMatch(line -> line.matches("\\{.*" + next + "\",\"certain\":true.*}")));
       assertThat(server(jdbc)).isEqualTo(next.host());
       assertThat(
-              OtherProgram.start(cluster, "psql", before.uri(), "-c", "select inet_server_addr()")
+              OtherProgram.start(cluster, "psql", before.toUri(), "-c", "select inet_server_addr()")
                   .awaitSuccess())
           .contains(next.host());
       String script =
           "import sqlalchemy as s, sys; print(s.create_engine(sys.argv[1]).connect().scalar(s.text('select inet_server_addr()')))";
       assertThat(
-              OtherProgram.start(cluster, PYTHON, "-c", script, before.sqlAlchemy()).awaitSuccess())
+              OtherProgram.start(cluster, PYTHON, "-c", script, before.toSqlAlchemyUrl())
+                  .awaitSuccess())
           .contains(next.host());
     }
   }
@@ -343,7 +344,7 @@ class ApplicationsIT {
   }
 
   private NodeId awaitSuccessor(NodeId old) {
-    return await().atMost(RealCluster.SOON).until(cluster::primary, now -> !now.equals(old));
+    return await().atMost(RealCluster.SOON).until(cluster::findPrimary, now -> !now.equals(old));
   }
 
   /** HAProxy takes its servers in turn, so three connections show all that it uses. */

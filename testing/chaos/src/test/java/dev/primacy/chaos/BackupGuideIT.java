@@ -46,7 +46,8 @@ class BackupGuideIT {
     assertThat(withoutBackup.sentence()).contains("no backup was restored", "no backup set found");
     assertThat(Run.of(cluster, "check").out())
         .anyMatch(line -> line.matches("problem.*the last verification failed.*"));
-    assertThat(cluster.status().orElseThrow().toString()).doesNotContain("no backup set found");
+    assertThat(cluster.fetchStatus().orElseThrow().toString())
+        .doesNotContain("no backup set found");
 
     String backup = guide.next();
     onPrimary(backup);
@@ -142,7 +143,7 @@ class BackupGuideIT {
 
   private void interruptAndLoseTheNode() {
     Verification success =
-        cluster.status().orElseThrow().getClusters(0).getBackup().getLastSuccess();
+        cluster.fetchStatus().orElseThrow().getClusters(0).getBackup().getLastSuccess();
     NodeId node = new NodeId(success.getNode());
     Path copy = Path.of(success.getDirectory());
     asOperator(
@@ -150,7 +151,7 @@ class BackupGuideIT {
     try (Run.Started command = Run.start(cluster, "backup", "verify")) {
       await(() -> Files.exists(copy.resolve("data/begun")) && !command.saidOnError().isEmpty());
       command.terminate();
-      await(() -> !cluster.status().orElseThrow().getClusters(0).getBackup().hasRunning());
+      await(() -> !cluster.fetchStatus().orElseThrow().getClusters(0).getBackup().hasRunning());
       assertThat(copy).doesNotExist();
     }
 
@@ -266,7 +267,7 @@ class BackupGuideIT {
             .formatted(node.directory(), node.postgres().port());
     ProgramRunner.Ended ended =
         ProgramRunner.run(
-            cluster.plan().user().run(List.of("sh", "-ec", host + commands)),
+            cluster.plan().user().wrapCommand(List.of("sh", "-ec", host + commands)),
             "",
             RealCluster.RECOVERY_TIMEOUT);
     assertThat(ended.succeeded()).as("%s%n%s", commands, ended.output()).isTrue();

@@ -60,7 +60,7 @@ class BadInputIT {
 
   @Test
   void theSecondAgentOfANameIsRefusedAndTheFirstIsNotDisturbed() throws IOException {
-    String primary = cluster.primary().name();
+    String primary = cluster.findPrimary().name();
     NewHost host = host("second").configured("demo", primary);
     SortedMap<String, String> before = host.tree();
     SortedSet<String> seen = new TreeSet<>();
@@ -70,7 +70,7 @@ class BadInputIT {
           .pollInterval(Duration.ofMillis(50))
           .until(() -> {
             NodeStatus first =
-                cluster.status().orElseThrow().getClusters(0).getNodesList().stream()
+                cluster.fetchStatus().orElseThrow().getClusters(0).getNodesList().stream()
                     .filter(node -> node.getName().equals(primary))
                     .findFirst()
                     .orElseThrow();
@@ -97,7 +97,7 @@ class BadInputIT {
     assertThat(run.sentence())
         .contains(
             "the data directory belongs to another cluster",
-            "that of demo is " + cluster.status().orElseThrow().getClusters(0).getSystemId(),
+            "that of demo is " + cluster.fetchStatus().orElseThrow().getClusters(0).getSystemId(),
             "(agent.postgres.data_dir)",
             "--adopt");
     assertUntouched(host, before);

@@ -44,8 +44,8 @@ class BusyCoresIT {
                 "the lead to move",
                 RealCluster.RECOVERY_TIMEOUT,
                 s ->
-                    LocalCluster.leader(s).filter(leader::equals).isEmpty()
-                        && LocalCluster.leader(s).isPresent());
+                    LocalCluster.findLeader(s).filter(leader::equals).isEmpty()
+                        && LocalCluster.findLeader(s).isPresent());
 
     assertThat(testbed.isLeaderBesidePrimary()).isFalse();
     assertThat(CLUSTER.epoch()).isEqualTo(epoch);

@@ -44,10 +44,10 @@ class ByHandIT {
 
   @Test
   void aStandbyThatWasPromotedByHandNeverPassesForTheNextPrimary() {
-    NodeId primary = cluster.primary();
+    NodeId primary = cluster.findPrimary();
     NodePostgres promoted = cluster.server(CLUSTER.testbed().standby(_ -> true));
     List<FrozenProcesses> managers =
-        cluster.status().orElseThrow().getManagersList().stream()
+        cluster.fetchStatus().orElseThrow().getManagersList().stream()
             .map(m -> cluster.freezeManager(new ManagerId(m.getId())))
             .toList();
     try {
@@ -63,7 +63,7 @@ class ByHandIT {
 
   @Test
   void aStandbyThatWasPromotedByHandAMomentAgoIsNoReasonToLoseARow() {
-    NodeId primary = cluster.primary();
+    NodeId primary = cluster.findPrimary();
     promoteByHand(cluster.server(CLUSTER.testbed().standby(_ -> true)));
     var _ = cluster.server(primary).kill();
     assertThat(writer.awaitMore(SOME_ROWS, RealCluster.SOON)).isTrue();
@@ -72,15 +72,16 @@ class ByHandIT {
   /** The agent ends, instead of taking its server for a failed one. */
   @Test
   void anAgentThatCanOpenNoFilesCausesNoFailover() throws Exception {
-    NodeId primary = cluster.primary();
+    NodeId primary = cluster.findPrimary();
     ProcessHandle agent = cluster.agent(primary).orElseThrow();
     List<String> limit = List.of("prlimit", "--pid", Long.toString(agent.pid()), "--nofile=20:");
-    Process limited = new ProcessBuilder(cluster.plan().user().run(limit)).inheritIO().start();
+    Process limited =
+        new ProcessBuilder(cluster.plan().user().wrapCommand(limit)).inheritIO().start();
     assertThat(limited.waitFor()).isZero();
     await().atMost(RealCluster.SOON).until(() -> !agent.isAlive());
     cluster.startAgent(primary);
     assertThat(writer.awaitMore(SOME_ROWS, RealCluster.SOON)).isTrue();
-    assertThat(cluster.primary()).isEqualTo(primary);
+    assertThat(cluster.findPrimary()).isEqualTo(primary);
   }
 
   /** As an upgrade of packages does, if every host has the same timer. */
@@ -94,7 +95,7 @@ class ByHandIT {
       List<String> restart =
           List.of(program, "restart", "-D", data, "-m", "fast", "-l", "/dev/null");
       restarts.add(
-          new ProcessBuilder(plan.user().run(restart))
+          new ProcessBuilder(plan.user().wrapCommand(restart))
               .directory(new File("/"))
               .inheritIO()
               .start());
@@ -107,7 +108,7 @@ class ByHandIT {
 
   private static void promoteByHand(NodePostgres standby) {
     String before = newestHistory(standby);
-    assertThat(standby.sql("select pg_promote(false)")).isEqualTo("t");
+    assertThat(standby.executeSql("select pg_promote(false)")).isEqualTo("t");
     await()
         .atMost(RealCluster.SOON)
         .ignoreExceptions()
@@ -115,11 +116,11 @@ class ByHandIT {
   }
 
   private static String newestHistory(NodePostgres server) {
-    return server.sql(
+    return server.executeSql(
         "select coalesce(max(name), '') from pg_ls_dir('pg_wal') name where name ~ 'history$'");
   }
 
   private static boolean isStandby(NodePostgres server) {
-    return server.sql("select pg_is_in_recovery()").equals("t");
+    return server.executeSql("select pg_is_in_recovery()").equals("t");
   }
 }

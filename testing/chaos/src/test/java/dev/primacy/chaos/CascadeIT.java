@@ -44,7 +44,7 @@ class CascadeIT {
       run(0, "adopt", "--yes");
       awaitCascade();
       try (FrozenProcesses _ = cluster.freezeHost(N1)) {
-        eventually(() -> assertThat(cluster.primary()).isEqualTo(N2));
+        eventually(() -> assertThat(cluster.findPrimary()).isEqualTo(N2));
         assertThat(writer.awaitMore(20, RealCluster.SOON)).isTrue();
         assertThat(sql(N2, RULE)).contains("n3");
       }
@@ -72,7 +72,7 @@ class CascadeIT {
     NODES.forEach(cluster::startAgent);
     eventually(() -> assertThat(run(1, "adopt", "--dry-run")).contains("set agent.tags.upstream"));
 
-    Path file = cluster.plan().node(N3).config();
+    Path file = cluster.plan().node(N3).configFile();
     Files.writeString(
         file, Files.readString(file).replace("agent:\n", "agent:\n  tags: {upstream: n2}\n"));
     Libc.kill(Math.toIntExact(cluster.agent(N3).orElseThrow().pid()), Libc.SIGHUP);
@@ -146,7 +146,7 @@ class CascadeIT {
   }
 
   private NodeStatus node(NodeId id) {
-    return cluster.status().orElseThrow().getClusters(0).getNodes(NODES.indexOf(id));
+    return cluster.fetchStatus().orElseThrow().getClusters(0).getNodes(NODES.indexOf(id));
   }
 
   private List<String> slots(NodeId node) {
@@ -154,7 +154,7 @@ class CascadeIT {
   }
 
   private String sql(NodeId node, String statement) {
-    return cluster.server(node).sql(statement);
+    return cluster.server(node).executeSql(statement);
   }
 
   private String run(int exit, String... arguments) {

@@ -71,7 +71,7 @@ class ChangeDataCaptureIT {
 
   private void failOver(int round) {
     long epoch = CLUSTER.epoch();
-    NodeId old = cluster.primary();
+    NodeId old = cluster.findPrimary();
     ClusterUnderTest.Repair repair =
         switch (round) {
           case 2, 7 -> CLUSTER.testbed().freeze(old);
@@ -93,7 +93,7 @@ class ChangeDataCaptureIT {
   }
 
   private ClusterUnderTest.Repair crashWithACommitOfItsOwn(NodeId primary, int round) {
-    List<ProcessHandle> senders = cluster.server(primary).processes(" streaming ");
+    List<ProcessHandle> senders = cluster.server(primary).listProcesses(" streaming ");
     senders.forEach(sender -> Libc.kill((int) sender.pid(), Libc.SIGSTOP));
     try {
       var _ =
@@ -108,14 +108,14 @@ class ChangeDataCaptureIT {
 
   private void awaitCopies() {
     var _ = CLUSTER.awaitSteady();
-    NodeId primary = cluster.primary();
+    NodeId primary = cluster.findPrimary();
     cluster.plan().nodes().stream()
         .map(node -> node.id())
         .filter(id -> !id.equals(primary))
         .forEach(id ->
             await("copies on " + id)
                 .atMost(RealCluster.SOON)
-                .until(() -> cluster.server(id).sql(READY).equals("2")));
+                .until(() -> cluster.server(id).executeSql(READY).equals("2")));
   }
 
   private void subscribe() {
@@ -149,7 +149,7 @@ class ChangeDataCaptureIT {
   }
 
   private String onPrimary(String sql) {
-    return cluster.server(cluster.primary()).sql("\\c app\n" + sql);
+    return cluster.server(cluster.findPrimary()).executeSql("\\c app\n" + sql);
   }
 
   private String onSubscriber(String sql) {

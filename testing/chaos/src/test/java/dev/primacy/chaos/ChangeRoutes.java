@@ -44,7 +44,7 @@ final class ChangeRoutes {
           | java.sql.(Prepared)?Statement.execute(Update|Batch)?
           | java.lang.ProcessHandle.destroy.*
           | .*(Libc.kill.* | Postmaster.signal | SuperuserSession.execute | ChangeGate.Change.*run)
-          | .*DurableFiles.(write|edit|ensure|copy|move|delete|create).*
+          | .*DurableFiles.(write|copy|move|delete|create).*
           """,
           Pattern.COMMENTS);
   private static final Pattern CHANGING_SQL =

@@ -36,7 +36,7 @@ final class ConnectionFlood implements AutoCloseable {
 
   /** Clients that may take the reserved ones as well. */
   static ConnectionFlood at(ChaosCluster cluster, NodeId node) {
-    cluster.server(node).sql("create role crowd superuser login password 'crowd'");
+    cluster.server(node).executeSql("create role crowd superuser login password 'crowd'");
     Address address = cluster.plan().node(node).postgres();
     ConnectionFlood flood =
         new ConnectionFlood(new ConnectionString(List.of(address), "crowd", "postgres", "crowd"));

@@ -89,7 +89,7 @@ final class ContainerHost implements AutoCloseable {
         .forEach(path -> command.add("--volume=%1$s:%1$s:ro".formatted(path)));
     command.addAll(List.of(name, "/usr/sbin/chroot", "/host"));
     command.addAll(cluster.plan().node(node).prefix());
-    command.addAll(cluster.plan().user().run(inside));
+    command.addAll(cluster.plan().user().wrapCommand(inside));
     SetupCommand.require(command, "", RealCluster.SOON);
   }
 

@@ -100,34 +100,35 @@ class DataSourceIT {
 
   @Test
   void aCommitCountsOnlyWhenAStandbyHasItAndThenAlsoOnTheNextPrimary() throws Exception {
-    NodeId primary = cluster.primary();
+    NodeId primary = cluster.findPrimary();
     UnansweredCommitException lost;
     try (Connection client = source.getConnection();
-        FrozenProcesses _ = FrozenProcesses.of(cluster.server(primary).processes("walsender"))) {
+        FrozenProcesses _ =
+            FrozenProcesses.of(cluster.server(primary).listProcesses("walsender"))) {
       client.setAutoCommit(false);
       String pid = select(client, "insert into orders values (1) returning pg_backend_pid()");
       FutureTask<UnansweredCommitException> commit = commitThatWaits(client);
-      String _ = cluster.server(primary).sql("select pg_cancel_backend(" + pid + ")");
+      String _ = cluster.server(primary).executeSql("select pg_cancel_backend(" + pid + ")");
       lost = commit.get(1, TimeUnit.MINUTES);
       assertThat(lost.outcome(Duration.ofSeconds(1))).isEqualTo(CommitOutcome.UNKNOWN);
     }
     assertThat(lost.outcome(RealCluster.SOON)).isEqualTo(CommitOutcome.COMMITTED);
 
     NodeId next = CLUSTER.testbed().standby(_ -> true);
-    cluster.switchover(next);
+    cluster.startSwitchover(next);
     // Each attempt during the switchover waits, and none fails.
     await()
         .atMost(RealCluster.SOON)
         .until(() -> {
           source.getConnection().close();
-          return cluster.primary().equals(next);
+          return cluster.findPrimary().equals(next);
         });
     assertThat(lost.outcome(RealCluster.SOON)).isEqualTo(CommitOutcome.COMMITTED);
   }
 
   @Test
   void noSettingHidesThatTheWaitOfACommitWasCancelled() throws Exception {
-    NodePostgres server = cluster.server(cluster.primary());
+    NodePostgres server = cluster.server(cluster.findPrimary());
     String hide =
         "insert into orders values (null) returning set_config('client_min_messages', 'error', %s)";
     source.setOptions("-c client_min_messages=error");
@@ -147,14 +148,14 @@ class DataSourceIT {
             });
     for (ThrowingConsumer<Connection> commit : commits) {
       try (Connection client = source.getConnection();
-          FrozenProcesses _ = FrozenProcesses.of(server.processes("walsender"))) {
+          FrozenProcesses _ = FrozenProcesses.of(server.listProcesses("walsender"))) {
         String cancel =
             "select pg_cancel_backend(pid) from pg_stat_activity where wait_event = 'SyncRep' and pid = "
                 + select(client, "select pg_backend_pid()");
         FutureTask<Throwable> failure =
             new FutureTask<>(() -> catchThrowable(() -> commit.acceptThrows(client)));
         Thread.startVirtualThread(failure);
-        await().until(() -> server.sql(cancel).equals("t"));
+        await().until(() -> server.executeSql(cancel).equals("t"));
         assertThat(failure.get(1, TimeUnit.MINUTES)).isInstanceOf(UnansweredCommitException.class);
       }
     }
@@ -168,7 +169,7 @@ class DataSourceIT {
       try (Connection reader = readers.getConnection();
           Connection writer = source.getConnection()) {
         NodeId slow = nodeOf(reader);
-        String _ = cluster.server(slow).sql("select pg_wal_replay_pause()");
+        String _ = cluster.server(slow).executeSql("select pg_wal_replay_pause()");
         try {
           String _ =
               select(
@@ -176,7 +177,7 @@ class DataSourceIT {
                   "select pg_logical_emit_message(true, 'x', repeat('x', 600000)) from generate_series(1, 3)");
           await().atMost(RealCluster.SOON).until(() -> !reader.isValid(0));
         } finally {
-          String _ = cluster.server(slow).sql("select pg_wal_replay_resume()");
+          String _ = cluster.server(slow).executeSql("select pg_wal_replay_resume()");
         }
         await().atMost(RealCluster.SOON).until(() -> reader.isValid(0));
       }
@@ -220,7 +221,7 @@ class DataSourceIT {
         new FutureTask<>(
             () -> catchThrowableOfType(UnansweredCommitException.class, client::commit));
     Thread.startVirtualThread(commit);
-    await().until(() -> server.sql(waits).equals("SyncRep"));
+    await().until(() -> server.executeSql(waits).equals("SyncRep"));
     return commit;
   }
 

@@ -22,16 +22,16 @@ class FailoverBudgetIT {
   void aCrashedPrimaryComesBackInPlaceAndALostHostIsReplacedAfterADelay() throws SQLException {
     ChaosWriter writer = CLUSTER.startWriter();
     ChaosCluster cluster = CLUSTER.cluster();
-    NodeId first = cluster.primary();
+    NodeId first = cluster.findPrimary();
     var _ = cluster.server(first).kill();
     var _ = cluster.await("a failover", LIMIT, s -> isConfirmed(s, 2));
-    NodeId second = cluster.primary();
+    NodeId second = cluster.findPrimary();
     assertThat(second).isNotEqualTo(first);
     assertThat(CLUSTER.awaitSteady().getFailoverBudget().getUsed()).isEqualTo(1);
 
     var _ = cluster.server(second).kill();
     var _ = cluster.await("a restart in place", LIMIT, s -> isConfirmed(s, 3));
-    assertThat(cluster.primary()).isEqualTo(second);
+    assertThat(cluster.findPrimary()).isEqualTo(second);
     var _ = CLUSTER.awaitSteady();
 
     cluster.killHost(second);
@@ -45,7 +45,7 @@ class FailoverBudgetIT {
 
     var _ =
         cluster.await("another primary", LIMIT, s -> isConfirmed(s, 4) && !isPrimary(s, second));
-    assertThat(cluster.primary()).isNotEqualTo(second);
+    assertThat(cluster.findPrimary()).isNotEqualTo(second);
     assertThat(cluster.resumeFailovers()).isGreaterThanOrEqualTo(3);
     cluster.startAgent(second);
     CLUSTER.requireAllRows(writer);

@@ -52,7 +52,7 @@ class FailoverIT {
   @Test
   @Tag("basic")
   void aCrashedPrimaryIsReplacedByOneOfItsStandbys() throws InterruptedException {
-    NodeId old = cluster.primary();
+    NodeId old = cluster.findPrimary();
     long epoch = CLUSTER.epoch();
     var _ = cluster.server(old).kill();
     assertThat(writer.awaitGap(0, GAP)).isPresent();
@@ -93,8 +93,8 @@ class FailoverIT {
   @Test
   @Tag("basic")
   void theNextLeaderFinishesWhenOneDiesTogetherWithThePrimary() throws InterruptedException {
-    NodeId old = cluster.primary();
-    ManagerId leader = LocalCluster.leader(cluster.status().orElseThrow()).orElseThrow();
+    NodeId old = cluster.findPrimary();
+    ManagerId leader = LocalCluster.findLeader(cluster.fetchStatus().orElseThrow()).orElseThrow();
     var _ = cluster.server(old).kill();
     cluster.killManager(leader);
     assertThat(writer.awaitGap(0, GAP)).isPresent();
@@ -104,7 +104,7 @@ class FailoverIT {
 
   @Test
   void aHostOfWhichOnlyTheKernelIsLeftIsReplaced() throws InterruptedException {
-    NodeId old = cluster.primary();
+    NodeId old = cluster.findPrimary();
     cluster.killHost(old);
     assertThat(writer.awaitGap(0, GAP)).isPresent();
     OperationRecord operation = CLUSTER.operation();
@@ -119,7 +119,7 @@ class FailoverIT {
   void aFrozenPrimaryIsReplacedAndAcknowledgesNothingWhenItThaws() throws SQLException {
     writer.close();
     writer = CLUSTER.startWriter(); // a patient one would wait ten seconds for the frozen server
-    NodeId old = cluster.primary();
+    NodeId old = cluster.findPrimary();
     OperationRecord operation;
     try (FrozenProcesses _ = cluster.freezeHost(old)) {
       assertThat(writer.awaitGap(0, GAP)).isPresent();
@@ -133,7 +133,7 @@ class FailoverIT {
 
   @Test
   void aFrozenServerWhoseAgentRunsIsReplaced() throws InterruptedException {
-    NodeId old = cluster.primary();
+    NodeId old = cluster.findPrimary();
     try (FrozenProcesses _ = cluster.freezeServer(old)) {
       assertThat(writer.awaitGap(0, GAP)).isPresent();
     }
@@ -143,15 +143,15 @@ class FailoverIT {
 
   @Test
   void aFrozenAgentAloneIsNoReasonForAFailover() {
-    NodeId primary = cluster.primary();
+    NodeId primary = cluster.findPrimary();
     long epoch = CLUSTER.epoch();
     try (FrozenProcesses _ = cluster.freezeAgent(primary)) {
       cluster.await(
           "the verdict that the agent is silent",
           GAP,
           s -> s.getClusters(0).getVerdict() == Verdict.VERDICT_AGENT_SILENT);
-      int before = writer.count();
-      await().atMost(GAP).until(() -> writer.count() > before + 1000);
+      int before = writer.countAcknowledged();
+      await().atMost(GAP).until(() -> writer.countAcknowledged() > before + 1000);
     }
     assertThat(writer.gaps()).isEmpty();
     assertThat(CLUSTER.epoch()).isEqualTo(epoch);
@@ -159,26 +159,26 @@ class FailoverIT {
 
   @Test
   void clientsThatTakeEveryConnectionAreNoReasonForAFailover() throws SQLException {
-    NodeId primary = cluster.primary();
+    NodeId primary = cluster.findPrimary();
     long epoch = CLUSTER.epoch();
     try (BusyCores _ = BusyCores.start();
         VerdictPoller seen = VerdictPoller.of(cluster);
         ConnectionFlood crowd = ConnectionFlood.at(cluster, primary)) {
       await().atMost(GAP).until(() -> crowd.refused() > 10);
-      int before = writer.count();
+      int before = writer.countAcknowledged();
       cluster.killAgent(primary);
       cluster.startAgent(primary); // what it had open is taken by others
       await()
           .during(LONGER_THAN_SILENCE)
           .atMost(GAP)
-          .until(() -> cluster.status().map(s -> epoch(s) == epoch).orElse(true));
+          .until(() -> cluster.fetchStatus().map(s -> epoch(s) == epoch).orElse(true));
       System.out.printf(
           "%d connections held, %d refused, verdicts %s%n",
           crowd.held(), crowd.refused(), seen.times());
       assertThat(crowd.trouble()).isEmpty();
       assertThat(crowd.held()).isGreaterThanOrEqualTo(40);
       assertThat(seen.failureVerdicts()).isEmpty();
-      assertThat(writer.count()).isGreaterThan(before + 100);
+      assertThat(writer.countAcknowledged()).isGreaterThan(before + 100);
     }
     assertThat(writer.awaitMore(100, GAP)).isTrue();
     assertThat(writer.gaps()).isEmpty();
@@ -194,22 +194,22 @@ class FailoverIT {
 
   @Test
   void aSecondCrashDuringTheRecoveryFromTheFirstLosesNothing() throws InterruptedException {
-    NodeId first = cluster.primary();
+    NodeId first = cluster.findPrimary();
     long epoch = CLUSTER.epoch();
     var _ = cluster.server(first).kill();
     // As soon as another node is primary, before the first one has rejoined.
     await()
         .atMost(GAP)
         .pollInterval(Duration.ofMillis(5))
-        .until(() -> !cluster.primary().equals(first));
-    var _ = cluster.server(cluster.primary()).kill();
+        .until(() -> !cluster.findPrimary().equals(first));
+    var _ = cluster.server(cluster.findPrimary()).kill();
     assertThat(CLUSTER.awaitSteady().getEpoch()).isGreaterThanOrEqualTo(epoch + 2);
     assertThat(writer.awaitGap(0, GAP)).isPresent();
   }
 
   @Test
   void aDeadStandbyLeavesTheRuleAndComesBack() {
-    NodeId primary = cluster.primary();
+    NodeId primary = cluster.findPrimary();
     NodeId standby = CLUSTER.testbed().standby(_ -> true);
     cluster.killAgent(standby); // this server is not started again
     var _ = cluster.server(standby).kill();
@@ -219,30 +219,30 @@ class FailoverIT {
         s ->
             s.getClusters(0).getDurability().getSyncStandbysList().size() == 1
                 && !syncStandbys(s).contains(standby.name()));
-    int before = writer.count();
-    await().atMost(GAP).until(() -> writer.count() > before + 100);
+    int before = writer.countAcknowledged();
+    await().atMost(GAP).until(() -> writer.countAcknowledged() > before + 100);
     cluster.startAgent(standby);
     cluster.await(
         "the standby to be synchronous again",
         RealCluster.RECOVERY_TIMEOUT,
         s -> syncStandbys(s).contains(standby.name()));
-    assertThat(cluster.primary()).isEqualTo(primary);
+    assertThat(cluster.findPrimary()).isEqualTo(primary);
   }
 
   @Test
   void writesGoOnWhileAllManagersAreGone() {
-    NodeId primary = cluster.primary();
+    NodeId primary = cluster.findPrimary();
     List<ManagerId> managers =
-        cluster.status().orElseThrow().getManagersList().stream()
+        cluster.fetchStatus().orElseThrow().getManagersList().stream()
             .map(m -> new ManagerId(m.getId()))
             .toList();
     managers.forEach(cluster::killManager);
-    int before = writer.count();
-    await().atMost(GAP).until(() -> writer.count() > before + 1000);
+    int before = writer.countAcknowledged();
+    await().atMost(GAP).until(() -> writer.countAcknowledged() > before + 1000);
     assertThat(writer.gaps()).isEmpty();
     managers.forEach(cluster::startManager);
     var _ = CLUSTER.awaitSteady();
-    assertThat(cluster.primary()).isEqualTo(primary);
+    assertThat(cluster.findPrimary()).isEqualTo(primary);
     assertThat(writer.gaps()).isEmpty();
   }
 

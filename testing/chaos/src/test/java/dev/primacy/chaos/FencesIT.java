@@ -40,11 +40,11 @@ class FencesIT {
       watchdog = Optional.of(new StandInWatchdog(plan.directory().resolve("hardware")));
       container = Optional.of(new ContainerHost(plan.directory()));
       append(
-          plan.node(GUARDED).config(),
+          plan.node(GUARDED).configFile(),
           "  watchdog: {device: \"%s\"}".formatted(watchdog.get().device()));
       for (var manager : plan.managers()) {
         append(
-            manager.config(),
+            manager.configFile(),
             "  fences: [{cluster: %s, node: %s, %s}]"
                 .formatted(plan.cluster(), CONTAINED, container.get().fence()));
       }
@@ -83,7 +83,7 @@ class FencesIT {
         .atMost(RealCluster.SOON)
         .until(() -> !agent.isAlive() && watchdog.events().getLast().equals("disarmed"));
     assertThat(output("explain")).doesNotContain("backs its lease");
-    assertThat(cluster.server(GUARDED).postmaster()).isPresent();
+    assertThat(cluster.server(GUARDED).findPostmaster()).isPresent();
     assertThat(CLUSTER.epoch()).isEqualTo(epoch);
     cluster.startAgent(GUARDED);
     awaitOutput("explain", "of n1 backs its lease");
@@ -114,11 +114,11 @@ class FencesIT {
     Repair network = CLUSTER.testbed().partition(GUARDED, Direction.BOTH);
     try {
       await().atMost(RealCluster.SOON).until(() -> watchdog.events().contains("fired"));
-      assertThat(cluster.server(GUARDED).postmaster())
+      assertThat(cluster.server(GUARDED).findPostmaster())
           .as("nothing else has stopped it")
           .isPresent();
       cluster.killHost(GUARDED); // the stand-in resets nothing
-      await().atMost(RealCluster.SOON).until(() -> !cluster.primary().equals(GUARDED));
+      await().atMost(RealCluster.SOON).until(() -> !cluster.findPrimary().equals(GUARDED));
       assertThat(output("explain")).contains("the watchdog has reset its host");
     } finally {
       cluster.killHost(GUARDED);
@@ -135,7 +135,7 @@ class FencesIT {
     container.take(cluster, CONTAINED);
     await()
         .atMost(RealCluster.SOON)
-        .until(() -> cluster.server(CONTAINED).postmaster().isPresent());
+        .until(() -> cluster.server(CONTAINED).findPostmaster().isPresent());
     makePrimary(CONTAINED);
     awaitOutput("check", "the fence command of n3 works on m1, m2 and m3");
     Files.createFile(container.broken());
@@ -144,15 +144,15 @@ class FencesIT {
     Repair network = CLUSTER.testbed().partition(CONTAINED, Direction.BOTH);
     try {
       awaitOutput("explain", "fence_container with action=off exited with 1");
-      assertThat(cluster.primary()).isEqualTo(CONTAINED);
-      assertThat(cluster.server(CONTAINED).postmaster()).isPresent();
+      assertThat(cluster.findPrimary()).isEqualTo(CONTAINED);
+      assertThat(cluster.server(CONTAINED).findPostmaster()).isPresent();
 
       Files.delete(container.broken());
-      await().atMost(RealCluster.SOON).until(() -> !cluster.primary().equals(CONTAINED));
+      await().atMost(RealCluster.SOON).until(() -> !cluster.findPrimary().equals(CONTAINED));
       assertThat(container.isRunning()).isFalse();
       await()
           .atMost(RealCluster.SOON)
-          .until(() -> cluster.server(CONTAINED).postmaster().isEmpty());
+          .until(() -> cluster.server(CONTAINED).findPostmaster().isEmpty());
       assertThat(output("explain")).contains("the fence command confirmed that its host is off");
     } finally {
       network.apply();
@@ -163,8 +163,8 @@ class FencesIT {
 
   private void makePrimary(NodeId node) {
     if (!CLUSTER.awaitSteady().getPrimary().equals(node.name())) {
-      cluster.switchover(node);
-      await().atMost(RealCluster.SOON).until(() -> cluster.primary().equals(node));
+      cluster.startSwitchover(node);
+      await().atMost(RealCluster.SOON).until(() -> cluster.findPrimary().equals(node));
       var _ = CLUSTER.awaitSteady();
     }
   }

@@ -70,7 +70,7 @@ class FirewallIT {
 
   private HostNetworkNamespaces.Cut shutPortDuringSwitchover(NodeId next) throws SQLException {
     try (FrozenSession _ = new FrozenSession(writer)) {
-      CLUSTER.cluster().switchover(next);
+      CLUSTER.cluster().startSwitchover(next);
       var _ =
           CLUSTER
               .cluster()

@@ -31,13 +31,13 @@ class ForcedFailoverIT {
   void theOperatorIsToldWhatToTypeAndLaterWhatWasLost() throws SQLException {
     ChaosCluster cluster = CLUSTER.cluster();
     var _ = CLUSTER.awaitSteady();
-    NodeId old = cluster.primary();
+    NodeId old = cluster.findPrimary();
     List<NodeId> standbys =
         cluster.plan().nodes().stream().map(n -> n.id()).filter(n -> !n.equals(old)).toList();
     NodeId left = standbys.getFirst();
     NodeId lost = standbys.getLast();
     try (ChaosWriter writer = ChaosWriter.start(cluster.connectionString(), Duration.ofMillis(2))) {
-      await().atMost(SOON).until(() -> writer.count() > 100);
+      await().atMost(SOON).until(() -> writer.countAcknowledged() > 100);
       cluster.killHost(lost);
       cluster.killHost(old);
     }
@@ -52,7 +52,7 @@ class ForcedFailoverIT {
     System.out.println(requested.sentence());
     assertThat(requested.exit()).as("nobody is left to acknowledge").isEqualTo(4);
     cluster.startAgent(lost);
-    await().atMost(SOON).until(() -> cluster.primary().equals(left));
+    await().atMost(SOON).until(() -> cluster.findPrimary().equals(left));
     OperationRecord forced = CLUSTER.operation();
     assertThat(forced.getForced().getFromIsDown()).isTrue();
     assertThat(RealCluster.fences(forced))

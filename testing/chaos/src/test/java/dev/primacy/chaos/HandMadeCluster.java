@@ -42,7 +42,7 @@ record HandMadeCluster(ChaosCluster cluster) {
     startOnHighTimeline(node);
     cluster
         .server(node)
-        .sql(
+        .executeSql(
             """
             create role replicator replication login;
             create role app login password '%s';
@@ -99,7 +99,7 @@ record HandMadeCluster(ChaosCluster cluster) {
 
   /** Leaves parameters and client rules to the server's own files, as the guide does. */
   void shortenHostFile(NodeId node) throws IOException {
-    Path file = cluster.plan().node(node).config();
+    Path file = cluster.plan().node(node).configFile();
     Files.writeString(file, Files.readString(file).replaceAll("(?m)^ +(parameters|hba):.*\n", ""));
   }
 
@@ -129,7 +129,7 @@ record HandMadeCluster(ChaosCluster cluster) {
             "%P %s %T@\\n")
         + cluster
             .server(node)
-            .sql(
+            .executeSql(
                 """
                 select pg_postmaster_start_time(), pg_conf_load_time(), pg_current_snapshot(),
                   array(select slot_name from pg_replication_slots order by 1)
@@ -150,7 +150,8 @@ record HandMadeCluster(ChaosCluster cluster) {
 
   private String run(String... command) {
     ProgramRunner.Ended ended =
-        ProgramRunner.run(cluster.plan().user().run(List.of(command)), "", RealCluster.SOON);
+        ProgramRunner.run(
+            cluster.plan().user().wrapCommand(List.of(command)), "", RealCluster.SOON);
     assertThat(ended.succeeded()).as("%s: %s", List.of(command), ended.output()).isTrue();
     return ended.output();
   }

@@ -52,12 +52,12 @@ class HostFileIT {
   @Order(1) // the other test leaves a setting that overrides the file
   void changedFilesApplyByAReloadAndTheRestByARollingRestart() throws IOException {
     for (PlannedNode node : cluster.plan().nodes()) {
-      String text = Files.readString(node.config());
+      String text = Files.readString(node.configFile());
       Files.writeString(
-          node.config(),
+          node.configFile(),
           text.replace("max_connections: \"50\"", "max_connections: \"60\", work_mem: 7MB"));
     }
-    assertThat(succeed("reload").out()).contains(cluster.primary() + ": reloaded");
+    assertThat(succeed("reload").out()).contains(cluster.findPrimary() + ": reloaded");
     awaitOnAll("work_mem", "7MB");
     awaitFindings(findings -> findings.stream().anyMatch(HostFileIT::isPending));
     Run run = Run.of(cluster, "restart", "--rolling", "--yes");
@@ -69,7 +69,7 @@ class HostFileIT {
   @Test
   @Order(2)
   void theNodesCheckAChangeAndARollingRestartLowersAndRaisesLimits() {
-    NodeId primary = cluster.primary();
+    NodeId primary = cluster.findPrimary();
     Run refused =
         Run.of(
             cluster,
@@ -91,10 +91,10 @@ class HostFileIT {
     assertThat(set.toString())
         .contains("a restart is needed for max_wal_senders, max_worker_processes");
     assertThat(cluster.plan().nodes())
-        .allMatch(n -> cluster.server(n.id()).sql("show temp_buffers").equals("9MB"));
+        .allMatch(n -> cluster.server(n.id()).executeSql("show temp_buffers").equals("9MB"));
     succeed("restart", "--rolling", "--yes");
 
-    assertThat(cluster.primary()).isEqualTo(primary);
+    assertThat(cluster.findPrimary()).isEqualTo(primary);
     awaitOnAll("max_wal_senders", "8");
     awaitOnAll("max_worker_processes", "9");
     awaitFindings(List::isEmpty);
@@ -115,9 +115,12 @@ class HostFileIT {
             .filter(n -> n.id().equals(late))
             .findFirst()
             .orElseThrow()
-            .config();
+            .configFile();
     String text = Files.readString(file);
-    var _ = cluster.server(cluster.primary()).sql("create unlogged table public.cart (i int)");
+    var _ =
+        cluster
+            .server(cluster.findPrimary())
+            .executeSql("create unlogged table public.cart (i int)");
     try {
       reload(
           file,
@@ -130,8 +133,8 @@ class HostFileIT {
           .atMost(RealCluster.SOON)
           .until(() ->
               !cluster
-                  .server(cluster.primary())
-                  .sql("show synchronous_standby_names")
+                  .server(cluster.findPrimary())
+                  .executeSql("show synchronous_standby_names")
                   .contains(late.name()));
       awaitCheck(
           1,
@@ -141,15 +144,15 @@ class HostFileIT {
       reload(file, text);
     }
     awaitCheck(0, "a failover would work now", "public.cart (0 kB)");
-    var _ = cluster.server(cluster.primary()).sql("drop table public.cart");
+    var _ = cluster.server(cluster.findPrimary()).executeSql("drop table public.cart");
   }
 
   @Test
   void aDelayedStandbyPassesItsWalOnAndThenAcknowledgesForTheNewPrimary() throws IOException {
-    NodeId primary = cluster.primary();
+    NodeId primary = cluster.findPrimary();
     NodeId late = CLUSTER.testbed().standby(_ -> true);
     NodeId next = CLUSTER.testbed().standby(node -> !node.equals(late));
-    Path file = cluster.plan().node(late).config();
+    Path file = cluster.plan().node(late).configFile();
     String text = Files.readString(file);
     try {
       reload(
@@ -158,7 +161,7 @@ class HostFileIT {
       String sender =
           cluster
               .server(primary)
-              .sql(
+              .executeSql(
                   "select pid from pg_stat_replication where application_name ~ '^%s_'"
                       .formatted(next));
       Libc.kill(Integer.parseInt(sender), Libc.SIGSTOP); // it continues with its host
@@ -167,7 +170,7 @@ class HostFileIT {
       try (FrozenProcesses _ = cluster.freezeHost(primary)) {
         assertThat(onlyOnLate).isTrue();
         assertThat(writer.awaitMore(SOME_ROWS, RealCluster.RECOVERY_TIMEOUT)).isTrue();
-        await().atMost(RealCluster.SOON).until(() -> cluster.primary().equals(next));
+        await().atMost(RealCluster.SOON).until(() -> cluster.findPrimary().equals(next));
         assertThat(CLUSTER.operation().toString()).contains("STANDING_WAL_SOURCE");
         awaitDelay(late, "1h");
       }
@@ -180,7 +183,8 @@ class HostFileIT {
   private void awaitDelay(NodeId node, String delay) {
     await()
         .atMost(RealCluster.SOON)
-        .until(() -> cluster.server(node).sql("show recovery_min_apply_delay").equals(delay));
+        .until(
+            () -> cluster.server(node).executeSql("show recovery_min_apply_delay").equals(delay));
   }
 
   private void reload(Path file, String text) throws IOException {
@@ -202,8 +206,8 @@ class HostFileIT {
   @Test
   @Tag("nightly")
   void aFailoverWorksAlthoughOnlyThePrimaryAllowsMoreConnections() {
-    NodeId primary = cluster.primary();
-    var _ = cluster.server(primary).sql("alter system set max_connections = 90");
+    NodeId primary = cluster.findPrimary();
+    var _ = cluster.server(primary).executeSql("alter system set max_connections = 90");
     moveTo(CLUSTER.testbed().standby(_ -> true));
     moveTo(primary);
     awaitFindings(
@@ -215,8 +219,8 @@ class HostFileIT {
 
   private void moveTo(NodeId node) {
     var _ = CLUSTER.awaitSteady();
-    cluster.switchover(node);
-    await().atMost(RealCluster.SOON).until(() -> cluster.primary().equals(node));
+    cluster.startSwitchover(node);
+    await().atMost(RealCluster.SOON).until(() -> cluster.findPrimary().equals(node));
   }
 
   private void awaitOnAll(String name, String value) {
@@ -225,14 +229,14 @@ class HostFileIT {
         .ignoreExceptions()
         .until(() ->
             cluster.plan().nodes().stream()
-                .allMatch(n -> cluster.server(n.id()).sql("show " + name).equals(value)));
+                .allMatch(n -> cluster.server(n.id()).executeSql("show " + name).equals(value)));
   }
 
   private void awaitFindings(Predicate<List<ServerFinding>> wanted) {
     await()
         .atMost(RealCluster.SOON)
         .until(() -> {
-          ClusterStatus status = cluster.status().orElseThrow().getClusters(0);
+          ClusterStatus status = cluster.fetchStatus().orElseThrow().getClusters(0);
           return status.getNodesList().stream()
               .map(node -> node.getDetails().getFindingsList())
               .allMatch(wanted);

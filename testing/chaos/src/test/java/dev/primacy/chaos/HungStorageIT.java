@@ -54,7 +54,8 @@ class HungStorageIT {
   @Test
   @Tag("nightly")
   void aLeadingManagerWhoseDiskHangsDoesNotHoldUpAFailover() {
-    ManagerId leader = LocalCluster.leader(CLUSTER.cluster().status().orElseThrow()).orElseThrow();
+    ManagerId leader =
+        LocalCluster.findLeader(CLUSTER.cluster().fetchStatus().orElseThrow()).orElseThrow();
     NodeId old = CLUSTER.primary();
     long epoch = CLUSTER.epoch();
     try (LoopDisks.Hung _ = DISKS.hangManager(leader)) {
@@ -67,7 +68,7 @@ class HungStorageIT {
                   "a failover decided by another manager",
                   RealCluster.SOON,
                   s -> s.getClusters(0).getEpoch() > epoch);
-      assertThat(LocalCluster.leader(status))
+      assertThat(LocalCluster.findLeader(status))
           .as("the leader")
           .isPresent()
           .isNotEqualTo(Optional.of(leader));

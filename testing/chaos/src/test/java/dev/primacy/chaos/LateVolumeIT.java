@@ -41,7 +41,7 @@ class LateVolumeIT {
   void afterAPowerCutOfAllHostsEveryNodeRemembersItsData() throws IOException {
     List<PlannedNode> nodes = cluster.plan().nodes();
     List<ManagerId> managers =
-        cluster.status().orElseThrow().getManagersList().stream()
+        cluster.fetchStatus().orElseThrow().getManagersList().stream()
             .map(m -> new ManagerId(m.getId()))
             .toList();
     managers.forEach(cluster::killManager);

@@ -36,7 +36,7 @@ class LeaseIT {
   void cutOffItEndsItselfBeforeAnotherOneIsChosen() {
     ChaosCluster cluster = CLUSTER.cluster();
     var _ = CLUSTER.awaitSteady();
-    NodeId old = cluster.primary();
+    NodeId old = cluster.findPrimary();
     try (PinnedWriters pinned = PinnedWriters.at(cluster.server(old))) {
       await().atMost(RealCluster.SOON).until(() -> pinned.acknowledged().size() > SOME_ROWS);
       long cut = System.nanoTime();
@@ -46,7 +46,7 @@ class LeaseIT {
         await()
             .pollInterval(Duration.ofMillis(20))
             .atMost(RealCluster.SOON)
-            .until(() -> !cluster.primary().equals(old));
+            .until(() -> !cluster.findPrimary().equals(old));
         long chosen = System.nanoTime();
         await()
             .atMost(RealCluster.SOON)
@@ -85,7 +85,7 @@ class LeaseIT {
     ChaosCluster cluster = CLUSTER.cluster();
     ChaosWriter writer = CLUSTER.startWriter();
     var _ = CLUSTER.awaitSteady();
-    NodeId primary = cluster.primary();
+    NodeId primary = cluster.findPrimary();
     NodePostgres server = cluster.server(primary);
     NodePostgres standby = cluster.server(new NodeId(primary.name().equals("n1") ? "n2" : "n1"));
     Repair repair =
@@ -106,7 +106,7 @@ class LeaseIT {
           .until(() ->
               file.load()
                   .filter(lease ->
-                      !lease.isInherited() && !lease.isOver(new MonoTime(System.nanoTime())))
+                      !lease.isInherited() && !lease.isExpired(new MonoTime(System.nanoTime())))
                   .isPresent());
       assertThatItRunsFor(SHORTEST, server);
 
@@ -116,7 +116,7 @@ class LeaseIT {
       await()
           .pollInterval(Duration.ofMillis(20))
           .atMost(RealCluster.SOON)
-          .until(() -> server.postmaster().isEmpty());
+          .until(() -> server.findPostmaster().isEmpty());
       Duration lasted = Duration.ofNanos(System.nanoTime() - lost);
       System.out.printf("ended after %d ms without managers and a standby%n", lasted.toMillis());
       assertThat(lasted).isLessThan(LEASE.plusSeconds(2));
@@ -130,7 +130,7 @@ class LeaseIT {
     await()
         .during(time)
         .atMost(RealCluster.SOON)
-        .failFast("the primary was stopped", () -> server.postmaster().isEmpty())
+        .failFast("the primary was stopped", () -> server.findPostmaster().isEmpty())
         .until(() -> true);
   }
 }

@@ -47,7 +47,7 @@ class LogsIT {
   void everyLogTellsOfAFailoverThatAHangingCommandDoesNotHoldUp() throws IOException, SQLException {
     ChaosWriter writer = CLUSTER.startWriter();
     forgetEarlierLines();
-    NodeId old = cluster.primary();
+    NodeId old = cluster.findPrimary();
     try {
       onRoleChange("{command: 'echo \"$@\"; sleep 3600; true', timeout: 1h}");
       for (PlannedNode node : cluster.plan().nodes()) {
@@ -70,7 +70,7 @@ class LogsIT {
       onRoleChange("{command: 'sleep 3599; true', timeout: 100ms}");
       endHangingCommands();
       String finding =
-          cluster.primary() + ": on_role_change for the role primary did not end in 100 ms";
+          cluster.findPrimary() + ": on_role_change for the role primary did not end in 100 ms";
       await()
           .atMost(RealCluster.SOON)
           .untilAsserted(() ->
@@ -78,10 +78,10 @@ class LogsIT {
       assertThat(
               ScrapedMetrics.of(cluster)
                   .agents()
-                  .get(cluster.host(cluster.primary()))
+                  .get(cluster.host(cluster.findPrimary()))
                   .value(
                       "primacy_agent_on_role_change_failed",
-                      "cluster=\"demo\",node=\"%s\"".formatted(cluster.primary())))
+                      "cluster=\"demo\",node=\"%s\"".formatted(cluster.findPrimary())))
           .isEqualTo(1);
     } finally {
       onRoleChange("");
@@ -135,9 +135,9 @@ class LogsIT {
 
   private void onRoleChange(String section) throws IOException {
     for (PlannedNode node : cluster.plan().nodes()) {
-      String without = Files.readString(node.config()).replaceAll(" +on_role_change:.*\n", "");
+      String without = Files.readString(node.configFile()).replaceAll(" +on_role_change:.*\n", "");
       Files.writeString(
-          node.config(),
+          node.configFile(),
           section.isEmpty()
               ? without
               : without.replace("agent:\n", "agent:\n  on_role_change: " + section + "\n"));

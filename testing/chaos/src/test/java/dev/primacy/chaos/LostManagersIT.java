@@ -154,7 +154,7 @@ class LostManagersIT {
             s ->
                 s.getLostCount() == 1
                     && s.getLost(0).getNodesCount() == 3
-                    && LocalCluster.leader(s).isPresent());
+                    && LocalCluster.findLeader(s).isPresent());
     requireNothingHappened();
     assertThat(run("managers", "recover", "--yes")).contains("failovers are possible again");
     requireNothingHappened();
@@ -193,13 +193,13 @@ class LostManagersIT {
         RealCluster.SOON,
         s ->
             s.getLostCount() == 1
-                && LocalCluster.leader(s)
+                && LocalCluster.findLeader(s)
                     .filter(m -> m.name().equals(s.getAnsweredBy()))
                     .isPresent());
   }
 
   private ManagerId leader() {
-    return LocalCluster.leader(cluster.status().orElseThrow()).orElseThrow();
+    return LocalCluster.findLeader(cluster.fetchStatus().orElseThrow()).orElseThrow();
   }
 
   private void lose(ManagerId... lost) throws IOException {
@@ -245,15 +245,15 @@ class LostManagersIT {
 
   /** Commits continued, and the primary was not replaced. */
   private void requireNothingHappened() {
-    int before = writer.count();
-    await().atMost(RealCluster.SOON).until(() -> writer.count() > before + 300);
+    int before = writer.countAcknowledged();
+    await().atMost(RealCluster.SOON).until(() -> writer.countAcknowledged() > before + 300);
     assertThat(writer.gaps()).isEmpty();
     assertThat(CLUSTER.awaitSteady().getEpoch()).isEqualTo(epoch);
   }
 
   private void requireFailover() {
     var _ = CLUSTER.awaitSteady();
-    NodeId old = cluster.primary();
+    NodeId old = cluster.findPrimary();
     var _ = cluster.server(old).kill();
     assertThat(writer.awaitMore(300, RealCluster.SOON)).isTrue();
     cluster.await(

@@ -68,7 +68,7 @@ class LostPrimaryIT {
   private void assertThatNothingIsAcknowledgedAfterTheChoice(
       Verdict verdict, Function<NodeId, Repair> fault) {
     ChaosCluster cluster = CLUSTER.cluster();
-    NodeId old = cluster.primary();
+    NodeId old = cluster.findPrimary();
     NodePostgres oldServer = cluster.server(old);
     try (ReportedPrimaries reported = ReportedPrimaries.by(cluster);
         PinnedWriters pinned = PinnedWriters.at(oldServer)) {
@@ -76,7 +76,7 @@ class LostPrimaryIT {
       SortedSet<Integer> late;
       Repair repair = fault.apply(old);
       try {
-        await().atMost(RealCluster.SOON).until(() -> !cluster.primary().equals(old));
+        await().atMost(RealCluster.SOON).until(() -> !cluster.findPrimary().equals(old));
         long afterTheChoice = System.nanoTime();
         await()
             .atMost(RealCluster.SOON)
@@ -90,7 +90,7 @@ class LostPrimaryIT {
       }
       assertThat(CLUSTER.awaitSteady().getPrimary()).isNotEqualTo(old.name());
       SortedSet<Integer> promised = pinned.acknowledged();
-      List<Integer> kept = rows(cluster.server(cluster.primary()));
+      List<Integer> kept = rows(cluster.server(cluster.findPrimary()));
       System.out.printf(
           "glued: %d acknowledged, %d kept, %d sent after the choice; %s%n",
           promised.size(), kept.size(), late.size(), reported);
@@ -108,21 +108,21 @@ class LostPrimaryIT {
   @Tag("nightly")
   void silentInTheMiddleOfABulkLoadItIsReplaced() {
     ChaosCluster cluster = CLUSTER.cluster();
-    NodeId old = cluster.primary();
+    NodeId old = cluster.findPrimary();
     NodePostgres server = cluster.server(old);
-    String before = server.sql("select pg_current_wal_lsn()");
-    Thread load = Thread.ofVirtual().unstarted(() -> server.sql(BULK_LOAD));
+    String before = server.executeSql("select pg_current_wal_lsn()");
+    Thread load = Thread.ofVirtual().unstarted(() -> server.executeSql(BULK_LOAD));
     load.setUncaughtExceptionHandler((_, _) -> {}); // its server is gone
     load.start();
     await()
         .atMost(RealCluster.SOON)
         .until(() ->
             server
-                .sql("select pg_current_wal_lsn() - '%s'::pg_lsn > 20e6".formatted(before))
+                .executeSql("select pg_current_wal_lsn() - '%s'::pg_lsn > 20e6".formatted(before))
                 .equals("t"));
     Repair repair = CLUSTER.testbed().freeze(old);
     try {
-      await().atMost(RealCluster.SOON).until(() -> !cluster.primary().equals(old));
+      await().atMost(RealCluster.SOON).until(() -> !cluster.findPrimary().equals(old));
     } finally {
       repair.apply();
     }
@@ -134,12 +134,12 @@ class LostPrimaryIT {
     ClusterUnderTest testbed = CLUSTER.testbed();
     NodeId old = CLUSTER.primary();
     Repair thaw = testbed.freeze(testbed.standby(_ -> true));
-    int before = writer.count();
-    await().atMost(RealCluster.SOON).until(() -> writer.count() > before + SOME_ROWS);
+    int before = writer.countAcknowledged();
+    await().atMost(RealCluster.SOON).until(() -> writer.countAcknowledged() > before + SOME_ROWS);
     Repair heal = testbed.partition(old, Direction.BOTH);
     thaw.apply();
     try {
-      await().atMost(RealCluster.SOON).until(() -> !CLUSTER.cluster().primary().equals(old));
+      await().atMost(RealCluster.SOON).until(() -> !CLUSTER.cluster().findPrimary().equals(old));
     } finally {
       heal.apply();
     }
@@ -147,7 +147,7 @@ class LostPrimaryIT {
 
   private static List<Integer> rows(NodePostgres server) {
     return server
-        .sql("select id from glued_writes order by id")
+        .executeSql("select id from glued_writes order by id")
         .lines()
         .map(Integer::valueOf)
         .collect(Collectors.toList());

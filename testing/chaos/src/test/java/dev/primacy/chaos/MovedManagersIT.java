@@ -75,7 +75,7 @@ class MovedManagersIT {
    */
   private static void failOver(AddedHost m4, AddedHost m5, ManagerId last, ChaosWriter writer) {
     ChaosCluster cluster = CLUSTER.cluster();
-    NodeId old = cluster.primary();
+    NodeId old = cluster.findPrimary();
     cluster.killManager(last);
     for (PlannedNode node : cluster.plan().nodes()) {
       cluster.killAgent(node.id());
@@ -85,7 +85,7 @@ class MovedManagersIT {
     var _ = cluster.server(old).kill();
     assertThat(writer.awaitMore(300, RealCluster.SOON)).isTrue();
     cluster.startManager(last);
-    await().atMost(RealCluster.SOON).until(() -> cluster.status().isPresent());
+    await().atMost(RealCluster.SOON).until(() -> cluster.fetchStatus().isPresent());
   }
 
   /** The removed manager says so, also if it comes back with its old directory. */
@@ -121,7 +121,7 @@ class MovedManagersIT {
                 .manager()
                 .filter(m -> added.contains(m) || m.equals(last.api().toString()))
                 .isPresent());
-    StatusResponse status = CLUSTER.cluster().status().orElseThrow();
+    StatusResponse status = CLUSTER.cluster().fetchStatus().orElseThrow();
     assertThat(status.getManagersList().stream().map(m -> m.getId()))
         .containsExactly("m3", "m4", "m5");
   }

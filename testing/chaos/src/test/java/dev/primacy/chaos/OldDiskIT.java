@@ -77,7 +77,7 @@ class OldDiskIT {
 
   private void awaitPrimary(NodeId wanted) throws SQLException {
     if (!CLUSTER.awaitSteady().getPrimary().equals(wanted.name())) {
-      cluster.switchover(wanted);
+      cluster.startSwitchover(wanted);
       var _ =
           cluster.await(
               "the switchover",

@@ -25,7 +25,7 @@ record OtherProgram(Process process, Path log) implements AutoCloseable {
     Path directory = cluster.plan().directory();
     Path log = Files.createTempFile(directory, Path.of(name).getFileName() + "-", ".log");
     ProcessBuilder builder =
-        new ProcessBuilder(cluster.plan().user().run(command))
+        new ProcessBuilder(cluster.plan().user().wrapCommand(command))
             .directory(directory.toFile())
             .redirectErrorStream(true)
             .redirectOutput(log.toFile());

@@ -32,7 +32,7 @@ class PauseIT {
   void startWriter() throws SQLException {
     cluster = CLUSTER.cluster();
     writer = CLUSTER.startWriter();
-    primary = cluster.primary();
+    primary = cluster.findPrimary();
     List<NodeId> standbys =
         cluster.plan().nodes().stream()
             .map(PlannedNode::id)
@@ -59,7 +59,7 @@ class PauseIT {
         .atMost(RealCluster.SOON)
         .until(() -> Run.of(cluster, "resume", "--dry-run").exit() == 0);
 
-    assertThat(cluster.server(standby).postmaster()).isEmpty();
+    assertThat(cluster.server(standby).findPostmaster()).isEmpty();
     assertThat(run(0, "status")).contains("paused", "new disks", "writes fail");
     assertThat(run(1, "check")).contains("primacy resume").doesNotContain("commits work");
     assertThat(run(1, "switchover", "--yes")).contains("is paused");
@@ -96,12 +96,12 @@ class PauseIT {
     String upstream =
         cluster
             .server(standby)
-            .sql(
+            .executeSql(
                 "select current_setting('primary_conninfo') || ' port=' || current_setting('port')");
     pgCtl(primary, "stop");
     pgCtl(standby, "promote");
     commitAlone(standby);
-    cluster.server(standby).sql("create table by_hand as select 7 as n");
+    cluster.server(standby).executeSql("create table by_hand as select 7 as n");
     Files.copy(
         data(other).resolve("standby.signal"),
         data(primary).resolve("standby.signal"),
@@ -109,11 +109,15 @@ class PauseIT {
     pgCtl(primary, "start");
     cluster
         .server(primary)
-        .sql("alter system set primary_conninfo = $$" + upstream + "$$; select pg_reload_conf()");
+        .executeSql(
+            "alter system set primary_conninfo = $$" + upstream + "$$; select pg_reload_conf()");
     await()
         .atMost(RealCluster.SOON)
-        .until(
-            () -> cluster.server(primary).sql("select to_regclass('by_hand') is null").equals("f"));
+        .until(() ->
+            cluster
+                .server(primary)
+                .executeSql("select to_regclass('by_hand') is null")
+                .equals("f"));
 
     assertThat(run(1, "resume"))
         .contains("--primary " + standby)
@@ -127,7 +131,7 @@ class PauseIT {
     assertThat(run(0, "explain")).contains("promoted by hand");
 
     run(0, "switchover", "--yes", "--to", other.name());
-    assertThat(cluster.server(other).sql("select n from by_hand; drop table by_hand"))
+    assertThat(cluster.server(other).executeSql("select n from by_hand; drop table by_hand"))
         .isEqualTo("7");
   }
 
@@ -147,9 +151,9 @@ class PauseIT {
   @Test
   void theOtherNodesFailOverWithoutAPausedOne() {
     run(0, "pause", "--node", primary.name());
-    NodeId next = cluster.primary();
+    NodeId next = cluster.findPrimary();
     assertThat(next).isNotEqualTo(primary);
-    assertThat(cluster.server(next).sql("show synchronous_standby_names"))
+    assertThat(cluster.server(next).executeSql("show synchronous_standby_names"))
         .doesNotContain(primary.name());
     assertThat(run(1, "pause", "--node", next.name())).contains("writes would stop");
     run(0, "restart", "--node", next.name(), "--in-place", "--yes");
@@ -160,7 +164,7 @@ class PauseIT {
     var _ = cluster.server(next).kill();
     await().atMost(RealCluster.SOON).until(() -> CLUSTER.epoch() > epoch);
     awaitWrites();
-    assertThat(cluster.server(primary).postmaster()).isEmpty();
+    assertThat(cluster.server(primary).findPostmaster()).isEmpty();
     run(0, "resume", "--node", primary.name());
   }
 
@@ -198,7 +202,7 @@ class PauseIT {
   private void commitAlone(NodeId node) {
     cluster
         .server(node)
-        .sql("alter system set synchronous_standby_names = ''; select pg_reload_conf()");
+        .executeSql("alter system set synchronous_standby_names = ''; select pg_reload_conf()");
   }
 
   private String run(int exit, String... arguments) {

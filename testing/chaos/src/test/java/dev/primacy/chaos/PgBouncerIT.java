@@ -94,7 +94,7 @@ class PgBouncerIT {
     int switchovers = Integer.getInteger("switchovers", 2);
     for (int i = 0; i < switchovers; i++) {
       long before = PAUSE.matcher(said()).results().count();
-      cluster.switchover(CLUSTER.testbed().standby(_ -> true));
+      cluster.startSwitchover(CLUSTER.testbed().standby(_ -> true));
       // Asking the managers again and again would lengthen the pause on a small machine.
       await()
           .atMost(RealCluster.SOON)
@@ -152,7 +152,7 @@ class PgBouncerIT {
     bouncer = startBouncer();
     try (Connection clinging = connect("shop")) {
       execute(clinging, "begin");
-      try (FrozenProcesses _ = cluster.freezeHost(cluster.primary())) {
+      try (FrozenProcesses _ = cluster.freezeHost(cluster.findPrimary())) {
         assertThatThrownBy(() -> write(clinging)).hasMessageContaining("database removed");
         try (Connection next = connect("shop")) {
           write(next);
@@ -224,7 +224,7 @@ class PgBouncerIT {
   void noClientStaysPausedIfTheAdapterAndAllManagersEnd() throws SQLException {
     try (Connection slow = connect("shop")) {
       execute(slow, "begin");
-      cluster.switchover(CLUSTER.testbed().standby(_ -> true));
+      cluster.startSwitchover(CLUSTER.testbed().standby(_ -> true));
       bouncer.awaitOutput("PAUSE 'shop'");
       ClusterUnderTest.Repair managers =
           CLUSTER
@@ -240,7 +240,7 @@ class PgBouncerIT {
 
   private OperationRecord switchOver() {
     long last = CLUSTER.operation().getId();
-    cluster.switchover(CLUSTER.testbed().standby(_ -> true));
+    cluster.startSwitchover(CLUSTER.testbed().standby(_ -> true));
     return await()
         .atMost(RealCluster.SOON)
         .until(

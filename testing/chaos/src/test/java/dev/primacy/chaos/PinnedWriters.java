@@ -42,8 +42,8 @@ final class PinnedWriters implements AutoCloseable {
   }
 
   static PinnedWriters at(NodePostgres server) {
-    server.sql("create table if not exists glued_writes (id integer primary key)");
-    server.sql("truncate glued_writes");
+    server.executeSql("create table if not exists glued_writes (id integer primary key)");
+    server.executeSql("truncate glued_writes");
     PinnedWriters writers = new PinnedWriters(server);
     writers.threads.forEach(Thread::start);
     return writers;
@@ -52,7 +52,7 @@ final class PinnedWriters implements AutoCloseable {
   private void run() {
     while (isRunning) {
       try {
-        Process session = server.session();
+        Process session = server.startPsql();
         try {
           writeIn(session);
         } finally {

@@ -84,10 +84,10 @@ class PolicyChangeIT {
     setAndAwait("failover.delay=20s synchronous.standbys=2 synchronous.remote_apply=true", 2);
     awaitSynchronousCommit(standby, "remote_apply");
 
-    var _ = standby.sql("select pg_wal_replay_pause()");
+    var _ = standby.executeSql("select pg_wal_replay_pause()");
     Thread commit =
         Thread.startVirtualThread(
-            () -> primary.sql("select pg_logical_emit_message(true, 'test', '')"));
+            () -> primary.executeSql("select pg_logical_emit_message(true, 'test', '')"));
     try {
       await()
           .atMost(RealCluster.SOON)
@@ -100,7 +100,7 @@ class PolicyChangeIT {
       awaitSynchronousCommit(primary, "on");
       assertThat(run("synchronous.remote_apply=true").sentence()).contains("is paused");
     } finally {
-      var _ = standby.sql("select pg_wal_replay_resume()");
+      var _ = standby.executeSql("select pg_wal_replay_resume()");
     }
     await().atMost(RealCluster.SOON).until(() -> !commit.isAlive());
   }
@@ -108,7 +108,7 @@ class PolicyChangeIT {
   private static void awaitSynchronousCommit(NodePostgres server, String value) {
     await()
         .atMost(RealCluster.SOON)
-        .until(() -> server.sql("show synchronous_commit").equals(value));
+        .until(() -> server.executeSql("show synchronous_commit").equals(value));
   }
 
   private void setAndAwait(String settings, int required) {
@@ -121,7 +121,7 @@ class PolicyChangeIT {
               && rule.getPendingCount() == 0
               && !rule.getLeasePending();
         });
-    assertThat(cluster.server(CLUSTER.primary()).sql("show synchronous_standby_names"))
+    assertThat(cluster.server(CLUSTER.primary()).executeSql("show synchronous_standby_names"))
         .matches(required == 0 ? "" : "ANY " + required + " .*");
     requireWrites();
     await()

@@ -319,16 +319,16 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
 
   private void noteSharedMemory() {
     cluster().plan().nodes().stream()
-        .flatMap(node -> cluster().server(node.id()).processes().stream())
+        .flatMap(node -> cluster().server(node.id()).listProcesses().stream())
         .forEach(process -> sharedMemory.note(process.pid()));
   }
 
   NodeId primary() {
-    return cluster().primary();
+    return cluster().findPrimary();
   }
 
   long epoch() {
-    return cluster().status().orElseThrow().getClusters(0).getEpoch();
+    return cluster().fetchStatus().orElseThrow().getClusters(0).getEpoch();
   }
 
   /** The last one. */

@@ -71,13 +71,13 @@ class RemovedWalIT {
   /** Lets the primary keep hardly any WAL, as an operator with a small disk might. */
   private static void removeWal() {
     NodePostgres primary = CLUSTER.cluster().server(CLUSTER.primary());
-    var _ = primary.sql("alter system set max_slot_wal_keep_size = '64MB'");
-    var _ = primary.sql("alter system set wal_keep_size = '64MB'");
-    var _ = primary.sql("select pg_reload_conf()");
+    var _ = primary.executeSql("alter system set max_slot_wal_keep_size = '64MB'");
+    var _ = primary.executeSql("alter system set wal_keep_size = '64MB'");
+    var _ = primary.executeSql("select pg_reload_conf()");
     write(FILES / 4);
-    var _ = primary.sql("alter system reset max_slot_wal_keep_size");
-    var _ = primary.sql("alter system reset wal_keep_size");
-    var _ = primary.sql("select pg_reload_conf()");
+    var _ = primary.executeSql("alter system reset max_slot_wal_keep_size");
+    var _ = primary.executeSql("alter system reset wal_keep_size");
+    var _ = primary.executeSql("select pg_reload_conf()");
   }
 
   /** Writes WAL into nearly empty files, and lets the primary remove what it does not keep. */
@@ -85,10 +85,10 @@ class RemovedWalIT {
     NodePostgres primary = CLUSTER.cluster().server(CLUSTER.primary());
     for (int i = 0; i < files; i += 5) {
       var _ =
-          primary.sql(
+          primary.executeSql(
               "select pg_logical_emit_message(false, 'x', 'x'), pg_switch_wal();".repeat(5));
     }
-    var _ = primary.sql("checkpoint");
+    var _ = primary.executeSql("checkpoint");
   }
 
   private static List<NodeId> standbys() {
@@ -106,7 +106,7 @@ class RemovedWalIT {
         .atMost(RealCluster.SOON)
         .pollInterval(Duration.ofMillis(25))
         .until(() -> {
-          CLUSTER.cluster().status().stream()
+          CLUSTER.cluster().fetchStatus().stream()
               .flatMap(status -> status.getClusters(0).getNodesList().stream())
               .filter(node -> node.getRebuild() == RebuildReason.REBUILD_REASON_WAL_REMOVED)
               .forEach(node -> cloned.add(new NodeId(node.getName())));

@@ -86,7 +86,7 @@ record Run(int exit, List<String> out, List<String> err) {
     command.addAll(Arrays.asList(arguments));
     Map<String, String> environment = environment(cluster);
     // An agent's cache has most classes that a command needs.
-    List<Path> caches = StartupCacheTraining.caches(directory.resolve("program/lib"));
+    List<Path> caches = StartupCacheTraining.listCacheFiles(directory.resolve("program/lib"));
     Path cache = arguments[0].equals("manager") ? caches.getFirst() : caches.getLast();
     if (Files.exists(cache)) {
       environment.put("PRIMACY_JAVA_OPTS", JVM_OPTIONS + " -XX:AOTCache=" + cache);
@@ -104,7 +104,7 @@ record Run(int exit, List<String> out, List<String> err) {
     environment.put("PRIMACY_MANAGERS", managers);
     environment.put("PRIMACY_CLIENT_FILE", "none");
     if (cluster.plan().hasTls()) {
-      environment.put("PRIMACY_CERTIFICATES", cluster.plan().tls().toString());
+      environment.put("PRIMACY_CERTIFICATES", cluster.plan().tlsDirectory().toString());
     }
     return environment;
   }

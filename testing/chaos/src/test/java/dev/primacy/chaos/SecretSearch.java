@@ -64,7 +64,7 @@ final class SecretSearch implements AutoCloseable {
       for (Path file : all.toList()) {
         if (Files.isRegularFile(file)
             && !file.startsWith(root.resolve("secrets"))
-            && !file.startsWith(plan.tls())
+            && !file.startsWith(plan.tlsDirectory())
             && !file.startsWith(root.resolve("program")) // has the classes of this test
             && Files.size(file) < LARGEST
             && isIn(file)) {

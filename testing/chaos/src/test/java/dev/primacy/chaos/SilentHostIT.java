@@ -64,7 +64,7 @@ class SilentHostIT {
         await()
             .atMost(Duration.ofMinutes(2))
             .ignoreExceptionsInstanceOf(SQLException.class)
-            .untilAsserted(() -> DriverManager.getConnection(dsn.jdbc()).close());
+            .untilAsserted(() -> DriverManager.getConnection(dsn.toJdbcUrl()).close());
       } finally {
         repair.apply();
       }

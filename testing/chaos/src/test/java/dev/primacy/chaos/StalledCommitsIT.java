@@ -24,7 +24,7 @@ class StalledCommitsIT {
   @Test
   void aPrimaryWhoseStandbysAreFrozenIsNotCalledHealthy() throws SQLException {
     ChaosCluster cluster = CLUSTER.cluster();
-    NodeId primary = cluster.primary();
+    NodeId primary = cluster.findPrimary();
     long epoch = CLUSTER.epoch();
     ChaosWriter writer = CLUSTER.startPatientWriter();
     List<NodeId> standbys =
@@ -42,8 +42,8 @@ class StalledCommitsIT {
       assertThat(leader.only("primacy_cluster_commit_wait_seconds")).isGreaterThanOrEqualTo(2);
       assertThat(leader.only("primacy_cluster_primary_up")).isZero();
     }
-    int before = writer.count();
-    await().atMost(RealCluster.SOON).until(() -> writer.count() > before);
+    int before = writer.countAcknowledged();
+    await().atMost(RealCluster.SOON).until(() -> writer.countAcknowledged() > before);
     cluster.await(
         "no word of it any more", RealCluster.SOON, s -> !s.getClusters(0).hasCommitWait());
     assertThat(CLUSTER.epoch()).as("nobody was replaced").isEqualTo(epoch);

@@ -47,7 +47,7 @@ class StrangerIT {
 
   @Test
   void whatAnUnknownClientAcknowledgesIsNotLostWithThePrimary() throws Exception {
-    NodeId old = cluster.primary();
+    NodeId old = cluster.findPrimary();
     NodePostgres primary = cluster.server(old);
     List<PlannedNode> nodes = new ArrayList<>(cluster.plan().nodes());
     PlannedNode host = nodes.stream().filter(n -> n.id().equals(old)).findFirst().orElseThrow();
@@ -73,12 +73,12 @@ class StrangerIT {
    */
   private static boolean hasFlushed(NodePostgres primary) {
     return primary
-        .sql("select max(flush_lsn) >= pg_current_wal_flush_lsn() from pg_stat_replication")
+        .executeSql("select max(flush_lsn) >= pg_current_wal_flush_lsn() from pg_stat_replication")
         .equals("t");
   }
 
   private static String name(NodePostgres primary, NodeId node) {
-    String names = primary.sql("show synchronous_standby_names");
+    String names = primary.executeSql("show synchronous_standby_names");
     return names.replaceAll(".*\\b(%s_\\d+)\\b.*".formatted(node.name()), "$1");
   }
 

@@ -41,7 +41,7 @@ class SwitchoverIT {
   void startWriter() throws SQLException {
     cluster = CLUSTER.cluster();
     writer = CLUSTER.startPatientWriter();
-    old = cluster.primary();
+    old = cluster.findPrimary();
     next = CLUSTER.testbed().standby(_ -> true);
   }
 
@@ -55,7 +55,7 @@ class SwitchoverIT {
   void theOldPrimaryFollowsTheNewOne() {
     // Both agents have looked: one that had not would be a warning itself.
     await().atMost(SOON).until(() -> cluster.wouldSwitchover(next).getWarningsCount() == 0);
-    cluster.switchover(next);
+    cluster.startSwitchover(next);
     assertThat(writer.awaitGap(0, SOON)).isPresent();
     assertThat(CLUSTER.awaitSteady().getPrimary()).isEqualTo(next.name());
     OperationRecord operation = CLUSTER.operation();
@@ -68,7 +68,7 @@ class SwitchoverIT {
   @Test
   void theNextLeaderOfTheManagersFinishesIt() {
     ManagerId leader = CLUSTER.testbed().leader();
-    cluster.switchover(next);
+    cluster.startSwitchover(next);
     cluster.killManager(leader);
     assertThat(writer.awaitGap(0, SOON)).isPresent();
     cluster.startManager(leader);
@@ -87,7 +87,7 @@ class SwitchoverIT {
     }
     cluster.startAgent(next);
     assertAborted(run);
-    assertThat(cluster.primary()).isEqualTo(old);
+    assertThat(cluster.findPrimary()).isEqualTo(old);
     assertThat(CLUSTER.epoch()).isEqualTo(epoch);
     assertThat(writer.gaps()).isEmpty();
   }
@@ -110,7 +110,7 @@ class SwitchoverIT {
 
   @Test
   void aTargetThatDiesAfterTheStopIsNotWaitedFor() throws SQLException {
-    ProcessHandle postmaster = cluster.server(old).postmaster().orElseThrow();
+    ProcessHandle postmaster = cluster.server(old).findPostmaster().orElseThrow();
     Run run;
     try (FrozenSession session = new FrozenSession(writer)) {
       CompletableFuture<Run> command = requestSwitchover();
@@ -120,7 +120,7 @@ class SwitchoverIT {
       }
       await()
           .atMost(SOON)
-          .until(() -> cluster.server(old).postmaster().filter(postmaster::equals).isEmpty());
+          .until(() -> cluster.server(old).findPostmaster().filter(postmaster::equals).isEmpty());
       cluster.killHost(next);
       run = command.join();
     }
@@ -143,7 +143,7 @@ class SwitchoverIT {
   }
 
   private Optional<FrozenProcesses> freezeSleeper() {
-    FrozenProcesses frozen = FrozenProcesses.of(cluster.server(old).processes("checkpointer"));
+    FrozenProcesses frozen = FrozenProcesses.of(cluster.server(old).listProcesses("checkpointer"));
     boolean isCaught = false;
     try {
       isCaught = checkpointerSleeps();
@@ -159,7 +159,8 @@ class SwitchoverIT {
     String event =
         cluster
             .server(old)
-            .sql("select wait_event from pg_stat_activity where backend_type = 'checkpointer'");
+            .executeSql(
+                "select wait_event from pg_stat_activity where backend_type = 'checkpointer'");
     return List.of("CheckpointerMain", "CheckpointWriteDelay").contains(event);
   }
 

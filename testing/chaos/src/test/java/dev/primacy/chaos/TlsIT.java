@@ -72,7 +72,7 @@ class TlsIT {
   void itFailsOverAlsoWithExpiredCertificatesOfAnotherCa() throws Exception {
     ChaosCluster cluster = CLUSTER.cluster();
     ChaosWriter writer = CLUSTER.startWriter();
-    replaceCa(cluster.plan().tls());
+    replaceCa(cluster.plan().tlsDirectory());
     await()
         .atMost(RealCluster.SOON)
         .untilAsserted(() ->
@@ -80,10 +80,11 @@ class TlsIT {
                 .contains("manager m2 expired 2 days ago", "agent demo/n3 expired 2 days ago"));
     for (PlannedNode node : cluster.plan().nodes()) {
       // An agent would keep the valid certificate. This lets that one expire.
-      Path served = new TlsDirectory(node.stateDir().resolve("tls")).certificate();
+      Path served = new TlsDirectory(node.stateDir().resolve("tls")).certificateFile();
       Files.write(
           served,
-          Files.readAllBytes(cluster.plan().tls().resolve("agent-demo." + node.id() + ".pem")));
+          Files.readAllBytes(
+              cluster.plan().tlsDirectory().resolve("agent-demo." + node.id() + ".pem")));
     }
     awaitOutput(
         "check",
@@ -129,13 +130,13 @@ class TlsIT {
     ChaosCluster cluster = CLUSTER.cluster();
     awaitVerifiedStreams();
     PlannedNode wrong = cluster.plan().node(CLUSTER.testbed().standby(_ -> true));
-    String before = Files.readString(wrong.config());
+    String before = Files.readString(wrong.configFile());
     Files.writeString(
-        wrong.config(), before.replace("agent:\n", "agent:\n  tags: {promotion: prefer}\n"));
+        wrong.configFile(), before.replace("agent:\n", "agent:\n  tags: {promotion: prefer}\n"));
     setMode(wrong, "off");
     try {
       awaitOutput("check", "PostgreSQL on " + wrong.id() + " cannot be verified");
-      var _ = cluster.server(cluster.primary()).kill();
+      var _ = cluster.server(cluster.findPrimary()).kill();
       await()
           .atMost(RealCluster.RECOVERY_TIMEOUT)
           .pollInterval(Duration.ofSeconds(1))
@@ -143,9 +144,9 @@ class TlsIT {
               assertThat(Run.of(cluster, "history", "--output", "json").out())
                   .anyMatch(line -> line.matches("(?i).*not.followed.*")));
       var _ = CLUSTER.awaitSteady();
-      assertThat(cluster.primary()).isNotEqualTo(wrong.id());
+      assertThat(cluster.findPrimary()).isNotEqualTo(wrong.id());
     } finally {
-      Files.writeString(wrong.config(), before);
+      Files.writeString(wrong.configFile(), before);
       setMode(wrong, "auto");
     }
     awaitVerifiedStreams();
@@ -156,7 +157,7 @@ class TlsIT {
   void theConnectionStringsVerifyTheirServer() throws Exception {
     ChaosCluster cluster = CLUSTER.cluster();
     var _ = CLUSTER.awaitSteady();
-    String roots = cluster.plan().tls().resolve(TlsFiles.ROOTS).toString();
+    String roots = cluster.plan().tlsDirectory().resolve(TlsFiles.ROOTS).toString();
     String url =
         Run.of(cluster, "dsn", "--for", "jdbc", "--database", "app", "--ca-file", roots)
             .out()
@@ -167,8 +168,8 @@ class TlsIT {
 
   private static void setMode(PlannedNode node, String mode) throws IOException {
     Files.writeString(
-        node.config(),
-        Files.readString(node.config())
+        node.configFile(),
+        Files.readString(node.configFile())
             .replaceFirst(
                 " postgres:\n( +tls: .*\n)?", " postgres:\n    tls: {mode: " + mode + "}\n"));
     Libc.kill(Math.toIntExact(CLUSTER.cluster().agent(node.id()).orElseThrow().pid()), Libc.SIGHUP);
@@ -192,8 +193,8 @@ class TlsIT {
     await()
         .atMost(RealCluster.SOON)
         .pollInterval(Duration.ofMillis(300))
-        .untilAsserted(
-            () -> assertThat(CLUSTER.cluster().server(node.id()).sql(query)).isEqualTo(expected));
+        .untilAsserted(() ->
+            assertThat(CLUSTER.cluster().server(node.id()).executeSql(query)).isEqualTo(expected));
   }
 
   private static void awaitOutput(String command, String... parts) {
@@ -209,7 +210,7 @@ class TlsIT {
   void theHistoryShowsWhoSentWhichRequestAndWhatBecameOfIt() {
     ChaosCluster cluster = CLUSTER.cluster();
     var _ = CLUSTER.awaitSteady();
-    assertThat(Run.of(cluster, "remove-node", cluster.primary().name()).exit()).isEqualTo(1);
+    assertThat(Run.of(cluster, "remove-node", cluster.findPrimary().name()).exit()).isEqualTo(1);
     await()
         .atMost(RealCluster.SOON)
         .untilAsserted(() ->
@@ -224,7 +225,8 @@ class TlsIT {
     ChaosCluster cluster = CLUSTER.cluster();
     var _ = CLUSTER.awaitSteady();
     TlsFiles owner = issue(own, "operator", "ada", "--clusters=wages");
-    SSLContext tls = owner.context(EnumSet.of(CertificateRole.MANAGER, CertificateRole.AGENT));
+    SSLContext tls =
+        owner.createSslContext(EnumSet.of(CertificateRole.MANAGER, CertificateRole.AGENT));
     Address manager = cluster.plan().managers().getFirst().http();
     assertThat(runAs(own, "cluster create wages").exit()).isZero();
     try {
@@ -251,7 +253,7 @@ class TlsIT {
       assertThat(Run.of(cluster, "cluster", "delete", "wages", "--yes").exit()).isZero();
     }
 
-    String serial = owner.serials().getFirst();
+    String serial = owner.serialNumbers().getFirst();
     assertThat(printed(Run.of(cluster, "history", "wages")))
         .contains("ada at 127.0.0.1, serial " + serial);
     assertThat(revoke("operator", "ada", serial).exit()).isZero();
@@ -289,9 +291,9 @@ class TlsIT {
       throws Exception {
     ChaosCluster cluster = CLUSTER.cluster();
     var _ = CLUSTER.awaitSteady();
-    Path files = cluster.plan().tls();
+    Path files = cluster.plan().tlsDirectory();
     for (String needed :
-        List.of("operator-local", "manager-m2", "agent-demo." + cluster.primary())) {
+        List.of("operator-local", "manager-m2", "agent-demo." + cluster.findPrimary())) {
       assertThat(revoke(files.resolve(needed + ".pem").toString()).sentence())
           .contains("nothing was revoked");
     }
@@ -317,7 +319,8 @@ class TlsIT {
       Path issuing = Files.createDirectory(own.resolve("ca"));
       Files.copy(files.resolve(PrivateCa.FILE), issuing.resolve(PrivateCa.FILE));
       CertificateHolder holder = open(files, file).holder();
-      Path next = PrivateCa.open(issuing).issue(holder, PrivateCa.open(files).hostsOf(holder), 365);
+      Path next =
+          PrivateCa.open(issuing).issue(holder, PrivateCa.open(files).readHosts(holder), 365);
       Path beside = Files.move(next, files.resolve("next"));
       Files.move(Files.setOwner(beside, user), file, StandardCopyOption.ATOMIC_MOVE);
     }
@@ -326,7 +329,7 @@ class TlsIT {
 
   private static TlsFiles issue(Path own, String role, String name, String option)
       throws IOException {
-    Path files = CLUSTER.cluster().plan().tls();
+    Path files = CLUSTER.cluster().plan().tlsDirectory();
     Run issued =
         Run.of(CLUSTER.cluster(), "cert", "issue", role, name, option, "--dir", files.toString());
     assertThat(issued.exit()).as(issued.sentence()).isZero();
@@ -368,7 +371,7 @@ class TlsIT {
   @Test
   void theDataSourceFindsThePrimaryWithTheCertificateOfAClient(@TempDir Path own) throws Exception {
     ChaosCluster cluster = CLUSTER.cluster();
-    Path files = cluster.plan().tls();
+    Path files = cluster.plan().tlsDirectory();
     Path issued =
         PrivateCa.open(files)
             .issue(new CertificateHolder(CertificateRole.CLIENT, "shop"), List.of(), 1);
@@ -380,7 +383,7 @@ class TlsIT {
       source.setCertificates(own.toString());
       try (Connection client = source.getConnection()) {
         assertThat(client.getMetaData().getURL())
-            .contains(cluster.plan().node(cluster.primary()).postgres().toString());
+            .contains(cluster.plan().node(cluster.findPrimary()).postgres().toString());
       }
     }
   }
@@ -397,20 +400,21 @@ class TlsIT {
   @Test
   void metricsNeedACertificateAndTellWhenTheOwnOneExpires() throws Exception {
     LocalClusterLayout plan = CLUSTER.cluster().plan();
-    TlsFiles caller = TlsFiles.open(plan.tls(), CertificateRole.OPERATOR, System.out::println);
+    TlsFiles caller =
+        TlsFiles.open(plan.tlsDirectory(), CertificateRole.OPERATOR, System.out::println);
     Set<CertificateRole> servers = EnumSet.of(CertificateRole.MANAGER, CertificateRole.AGENT);
     SSLContext anonymous = SSLContext.getInstance("TLS");
-    anonymous.init(null, new TrustManager[] {caller.trusting(servers)}, null);
+    anonymous.init(null, new TrustManager[] {caller.createTrustManager(servers)}, null);
     Map<String, Address> ports =
         Map.of(
             "manager", plan.managers().getFirst().http(), "agent", plan.nodes().getFirst().http());
 
     for (Map.Entry<String, Address> port : ports.entrySet()) {
-      Page page = metrics(port.getValue(), caller.context(servers));
+      Page page = metrics(port.getValue(), caller.createSslContext(servers));
       String file = port.getKey().equals("manager") ? "manager-m1.pem" : "agent-demo.n1.pem";
-      TlsFiles own = open(plan.tls(), plan.tls().resolve(file));
+      TlsFiles own = open(plan.tlsDirectory(), plan.tlsDirectory().resolve(file));
       assertThat(page.only("primacy_%s_certificate_remaining_seconds".formatted(port.getKey())))
-          .isCloseTo((double) own.remaining().toSeconds(), within(600.0));
+          .isCloseTo((double) own.remainingValidity().toSeconds(), within(600.0));
       assertThatThrownBy(() -> metrics(port.getValue(), anonymous)).isInstanceOf(IOException.class);
     }
   }
@@ -456,7 +460,7 @@ class TlsIT {
   void secretsAppearNowhere() throws Exception {
     ChaosCluster cluster = CLUSTER.cluster();
     Path password = cluster.plan().directory().resolve("secrets").resolve("replication");
-    String key = Files.readAllLines(cluster.plan().tls().resolve("manager-m1.pem")).get(1);
+    String key = Files.readAllLines(cluster.plan().tlsDirectory().resolve("manager-m1.pem")).get(1);
     try (SecretSearch search = SecretSearch.of(Set.of("planted-", key))) {
       var _ = CLUSTER.awaitSteady();
       Files.writeString(password, "planted-1'\\\"$(id)\n");
@@ -490,7 +494,7 @@ class TlsIT {
 
   private static void refuseLogin(ChaosCluster cluster, String password) {
     String url =
-        "jdbc:postgresql://%s/app".formatted(cluster.plan().node(cluster.primary()).postgres());
+        "jdbc:postgresql://%s/app".formatted(cluster.plan().node(cluster.findPrimary()).postgres());
     assertThatThrownBy(() -> DriverManager.getConnection(url, "app", password).close())
         .hasMessageContaining("password authentication failed");
   }
@@ -501,9 +505,9 @@ class TlsIT {
 
   private static void failOver(ChaosCluster cluster) {
     var _ = CLUSTER.awaitSteady();
-    NodeId old = cluster.primary();
+    NodeId old = cluster.findPrimary();
     var _ = cluster.server(old).kill();
-    var _ = cluster.await("a failover", RealCluster.SOON, _ -> !cluster.primary().equals(old));
+    var _ = cluster.await("a failover", RealCluster.SOON, _ -> !cluster.findPrimary().equals(old));
   }
 
   private static void replaceCa(Path files) throws IOException {
@@ -521,7 +525,7 @@ class TlsIT {
       Files.setOwner(
           next.issue(
               holder.holder(),
-              next.hostsOf(holder.holder()),
+              next.readHosts(holder.holder()),
               Instant.now().minus(Duration.ofDays(3)),
               days),
           owner);
@@ -538,7 +542,7 @@ class TlsIT {
 
   @Test
   void theRaftPortAcceptsManagersAlone() throws IOException, SQLException {
-    Path files = CLUSTER.cluster().plan().tls();
+    Path files = CLUSTER.cluster().plan().tlsDirectory();
     int port = CLUSTER.cluster().plan().managers().getFirst().raft().port();
     assertThat(isAccepted(open(files, files.resolve("manager-m2.pem")), port)).isTrue();
     assertThat(isAccepted(open(files, files.resolve("agent-demo.n1.pem")), port)).isFalse();
@@ -547,7 +551,7 @@ class TlsIT {
 
   /** With TLS 1.3, a client learns only from the first answer that it was refused. */
   private static boolean isAccepted(TlsFiles caller, int port) throws IOException {
-    SSLContext context = caller.context(EnumSet.copyOf(Set.of(CertificateRole.MANAGER)));
+    SSLContext context = caller.createSslContext(EnumSet.copyOf(Set.of(CertificateRole.MANAGER)));
     try (SSLSocket socket =
         (SSLSocket) context.getSocketFactory().createSocket("127.0.0.1", port)) {
       var parameters = socket.getSSLParameters();

@@ -40,7 +40,7 @@ class VirtualIpIT {
   @Test
   void theAddressIsWhereCommitsAreAcknowledged() throws SQLException {
     cluster.plan().nodes().forEach(node -> processes.add(start(node)));
-    NodeId first = cluster.primary();
+    NodeId first = cluster.findPrimary();
     awaitOnlyHolder(first);
     write(first);
     assertThat(on(first, "ip", "address", "show", "to", ADDRESS))
@@ -61,7 +61,7 @@ class VirtualIpIT {
     long _ = OneClusterBench.awaitHealthy(cluster);
 
     NodeId second = CLUSTER.testbed().standby(_ -> true);
-    cluster.switchover(second);
+    cluster.startSwitchover(second);
     awaitOnlyHolder(second);
     write(second);
     await()
@@ -78,7 +78,7 @@ class VirtualIpIT {
         CLUSTER.testbed().partition(second, HostNetworkNamespaces.Direction.OTHER_HOSTS);
     try {
       NodeId third =
-          await().atMost(RealCluster.SOON).until(cluster::primary, now -> !now.equals(second));
+          await().atMost(RealCluster.SOON).until(cluster::findPrimary, now -> !now.equals(second));
       awaitOnlyHolder(third);
       write(third);
       await()
@@ -106,7 +106,8 @@ class VirtualIpIT {
             "--ambient-caps",
             RIGHTS,
             "--"));
-    return Run.start(cluster, prefix, "virtual-ip", ADDRESS, "--config", node.config().toString());
+    return Run.start(
+        cluster, prefix, "virtual-ip", ADDRESS, "--config", node.configFile().toString());
   }
 
   private void awaitOnlyHolder(NodeId node) {

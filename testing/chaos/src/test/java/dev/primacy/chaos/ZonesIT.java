@@ -41,10 +41,14 @@ class ZonesIT {
             @Override
             public void build(ChaosCluster cluster) throws IOException {
               for (int host = 0; host < ZONES.size(); host++) {
-                add(cluster.plan().nodes().get(host).config(), "agent", "tags: {zone: %s}", host);
+                add(
+                    cluster.plan().nodes().get(host).configFile(),
+                    "agent",
+                    "tags: {zone: %s}",
+                    host);
               }
               for (int host = 0; host < cluster.plan().managers().size(); host++) {
-                add(cluster.plan().managers().get(host).config(), "manager", "zone: %s", host);
+                add(cluster.plan().managers().get(host).configFile(), "manager", "zone: %s", host);
               }
             }
 
@@ -107,9 +111,9 @@ class ZonesIT {
   private void movePrimaryToZoneA() {
     cluster.awaitManagers(RealCluster.RECOVERY_TIMEOUT);
     var _ = CLUSTER.awaitSteady();
-    if (!ZONE_A.contains(cluster.primary())) {
-      cluster.switchover(ZONE_A.getFirst());
-      await().atMost(RealCluster.SOON).until(() -> ZONE_A.contains(cluster.primary()));
+    if (!ZONE_A.contains(cluster.findPrimary())) {
+      cluster.startSwitchover(ZONE_A.getFirst());
+      await().atMost(RealCluster.SOON).until(() -> ZONE_A.contains(cluster.findPrimary()));
       var _ = CLUSTER.awaitSteady();
     }
   }
@@ -131,7 +135,7 @@ class ZonesIT {
   }
 
   private Repair loseZoneA(ChaosWriter writer) throws SQLException {
-    assertThat(cluster.primary()).isIn(ZONE_A);
+    assertThat(cluster.findPrimary()).isIn(ZONE_A);
     Repair repair = CLUSTER.testbed().cutPower(ZONE_A);
     var _ =
         cluster.await(
@@ -147,7 +151,8 @@ class ZonesIT {
 
   private Duration quickestCommit() throws SQLException {
     long quickest = Long.MAX_VALUE;
-    try (Connection connection = DriverManager.getConnection(cluster.connectionString().jdbc());
+    try (Connection connection =
+            DriverManager.getConnection(cluster.connectionString().toJdbcUrl());
         Statement statement = connection.createStatement()) {
       statement.execute("create table timed (i int)");
       for (int i = 0; i < 10; i++) {

@@ -53,7 +53,7 @@ final class CommitsAcknowledgedByForeignStandbys {
         rule.syncStandbys().stream()
             .filter(grant ->
                 primary
-                    .walsenders(grant.applicationName())
+                    .findWalsenders(grant.applicationName())
                     .anyMatch(w -> w.flushed().value() >= record.end()))
             .count();
     return record.timeline().equals(primaryEpoch.timeline())

@@ -104,8 +104,8 @@ final class Drill {
         world.clock().micros()
             + micros(
                 state()
-                    .longestLease(primary)
-                    .map(LeaseTerms::withMargin)
+                    .findLongestLease(primary)
+                    .map(LeaseTerms::lengthWithMargin)
                     .orElse(Duration.ZERO)
                     .plus(state().policy().times().silent()));
     injector.injectForGood(fault, primary);
@@ -144,7 +144,7 @@ final class Drill {
         world.leaderView().stream()
             .flatMap(view ->
                 view.state().nodes().ids().stream()
-                    .filter(node -> SwitchoverPreflight.firstProblem(view, node).isEmpty()))
+                    .filter(node -> SwitchoverPreflight.findFirstProblem(view, node).isEmpty()))
             .toList();
     if (!targets.isEmpty()) {
       requireBoundedGap(random.oneOf(targets));

@@ -366,9 +366,9 @@ public final class Invariants {
       if (++asked % 128 != 0) {
         return;
       }
-      ClusterView view = manager.controller().view(manager.now());
+      ClusterView view = manager.controller().buildView(manager.now());
       Decision one = DecisionMaker.decide(view);
-      Decision other = DecisionMaker.decide(manager.controller().view(manager.now()));
+      Decision other = DecisionMaker.decide(manager.controller().buildView(manager.now()));
       if (!one.equals(other)) {
         throw new InvariantViolation(getClass(), one + " and " + other);
       }
@@ -516,8 +516,8 @@ public final class Invariants {
     @Override
     public void appended(
         World world, ClusterState before, ReplicatedCommand command, ClusterState after) {
-      if (before.policy().times().current().compareTo(silence) > 0) {
-        silence = before.policy().times().current();
+      if (before.policy().times().maxReportAge().compareTo(silence) > 0) {
+        silence = before.policy().times().maxReportAge();
       }
       if (!(command instanceof ReplicatedCommand.Choose c)) {
         return;
@@ -527,7 +527,8 @@ public final class Invariants {
             && !after.policy().lossInForce().limitsOnlyLag()) {
           before.primaryEpochs().stream()
               .filter(r -> r.epoch().equals(held.epoch()))
-              .forEach(r -> check(world, r.timeline(), before.longestLease(r.primary()), after));
+              .forEach(
+                  r -> check(world, r.timeline(), before.findLongestLease(r.primary()), after));
         }
       }
     }
@@ -538,7 +539,7 @@ public final class Invariants {
       LossPolicy limits = after.policy().lossInForce();
       long allowed = limits.maxDataLoss().or(limits::maxLagLastSeen).orElseThrow();
       Optional<Position> seen =
-          world.raft().leader().flatMap(m -> m.controller().view(m.now()).lastSampled());
+          world.raft().leader().flatMap(m -> m.controller().buildView(m.now()).lastSampled());
       List<SimulationHistory.Unasked> all =
           world.history().unasked(timeline).stream()
               .filter(u ->
@@ -656,7 +657,7 @@ public final class Invariants {
       long shared =
           primaryEpoch
               .writtenLineage()
-              .sharedWith(choice.lineage(), choice.position())
+              .findLastSharedPosition(choice.lineage(), choice.position())
               .lsn()
               .value();
       // Until it has loaded the new rule, a reinstated primary also acknowledges by the rules of
@@ -782,7 +783,10 @@ public final class Invariants {
     }
 
     private static long lasts(ClusterState state, NodeId primary) {
-      return state.longestLease(primary).map(l -> l.withMargin().toNanos() / 1000).orElse(0L);
+      return state
+          .findLongestLease(primary)
+          .map(l -> l.lengthWithMargin().toNanos() / 1000)
+          .orElse(0L);
     }
 
     @Override

@@ -31,9 +31,10 @@ final class LagStaysInBounds implements Invariant {
         && state
             .primaryEpoch()
             .filter(e ->
-                e.primary().equals(report.node()) && e.timeline().equals(primary.end().timeline()))
+                e.primary().equals(report.node())
+                    && e.timeline().equals(primary.walEnd().timeline()))
             .isPresent()) {
-      exceptedNanos = Math.max(exceptedNanos, 2 * state.policy().times().current().toNanos());
+      exceptedNanos = Math.max(exceptedNanos, 2 * state.policy().times().maxReportAge().toNanos());
       seen.add(
           new Seen(
               manager,
@@ -78,7 +79,8 @@ final class LagStaysInBounds implements Invariant {
                 s.by().isIncarnation(s.incarnation())
                     && world.raft().leader().filter(s.by()::equals).isPresent())
             .toList();
-    Lsn kept = lost.writtenLineage().sharedWith(choice.lineage(), choice.position()).lsn();
+    Lsn kept =
+        lost.writtenLineage().findLastSharedPosition(choice.lineage(), choice.position()).lsn();
     for (Seen each : byLeader) {
       Seen last = byLeader.getLast();
       long lag = each.end().bytesSince(kept);

@@ -59,7 +59,7 @@ final class SimulatedAgentProcess {
     this.clock = clock;
     this.incarnation = incarnation;
     this.server = new SimulatedServer(agent.host());
-    server.noteGoal(agent.stateFile().goal());
+    server.setGoal(agent.stateFile().goal());
     this.seen = server.observe();
     this.process =
         new SimulatedProcess(world.clock(), world.random(), world.scenario().pace().step());
@@ -149,7 +149,7 @@ final class SimulatedAgentProcess {
       hasObserved = true;
       agent.noteStarted();
     }
-    loop.on(event, clock.now()).forEach(this::carryOut);
+    loop.handle(event, clock.now()).forEach(this::carryOut);
     sayStep();
   }
 
@@ -200,7 +200,7 @@ final class SimulatedAgentProcess {
     later(
         Math.min(takes, timeout),
         () -> {
-          server.noteGoal(memory().goal());
+          server.setGoal(memory().goal());
           seen = takes > timeout ? server.observeWithoutAnswer() : server.observe();
           AgentEvent answer = new AgentEvent.ObservationFinished(seen);
           if (world.random().chance(0.1)) {
@@ -249,7 +249,7 @@ final class SimulatedAgentProcess {
   private void perform(LocalEffect next) {
     effect = Optional.of(next);
     givenUp = false;
-    unanswered += LongRunningEffects.is(next) ? 0 : 1;
+    unanswered += LongRunningEffects.includes(next) ? 0 : 1;
     world.trace().say(() -> "%s does %s on %s".formatted(agent.node(), next, seen.server()));
     world.performs(agent, next, seen);
     world.faultScheduler().working(agent.node());
@@ -272,7 +272,7 @@ final class SimulatedAgentProcess {
   private void finished(LocalEffect ended, boolean done) {
     effect = Optional.empty();
     AgentEvent event = new AgentEvent.EffectFinished(done);
-    if (LongRunningEffects.is(ended)) {
+    if (LongRunningEffects.includes(ended)) {
       post(event);
     } else {
       answer(event);
@@ -341,11 +341,11 @@ final class SimulatedAgentProcess {
               agent.leaseFile(lease);
             }
           });
-      lease.ifPresent(l -> process.later(clock.microsUntil(l.end()), this::endServerIfOver));
+      lease.ifPresent(l -> process.later(clock.microsUntil(l.expiry()), this::endServerIfOver));
     }
 
     boolean isOver() {
-      return held.filter(lease -> lease.isOver(clock.now())).isPresent();
+      return held.filter(lease -> lease.isExpired(clock.now())).isPresent();
     }
 
     boolean isMissing() {

@@ -46,7 +46,8 @@ final class SimulatedCascades implements Invariant {
     if (state != null
         && order.goal() instanceof Goal.BeStandby goal
         && goal.primary().isPresent()
-        && state.primaryEpochs().getLast().rules().stream().anyMatch(r -> r.rule().names(node))) {
+        && state.primaryEpochs().getLast().rules().stream()
+            .anyMatch(r -> r.rule().includes(node))) {
       throw new InvariantViolation(getClass(), node + " is in a rule, and is told to " + goal);
     }
   }

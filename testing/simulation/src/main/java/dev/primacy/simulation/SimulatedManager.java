@@ -99,7 +99,7 @@ final class SimulatedManager {
         of,
         () -> {
           // As in a real manager, a tick comes only if nothing else has told the time.
-          if (!toldTheTime && !now().isBefore(controller.view(now()).calmUntil())) {
+          if (!toldTheTime && !now().isBefore(controller.buildView(now()).computeIdleDeadline())) {
             take(new ControllerInput.Tick());
           }
           toldTheTime = false;
@@ -113,7 +113,7 @@ final class SimulatedManager {
   private void saveIfDue() {
     if (world.clock().micros() - savedAt >= world.scenario().savesEvery()) {
       savedAt = world.clock().micros();
-      saved = controller.view(now()).highWaterMarks();
+      saved = controller.buildView(now()).highWaterMarks();
     }
   }
 
@@ -258,7 +258,7 @@ final class SimulatedManager {
     if (input instanceof ControllerInput.Reported(var report)) {
       world.received(this, report);
     }
-    controller.take(input, now());
+    controller.acceptInput(input, now());
     boolean isObservation =
         input instanceof ControllerInput.Reported
             || input instanceof ControllerInput.Asked
@@ -273,7 +273,7 @@ final class SimulatedManager {
   }
 
   private void decide() {
-    for (ControllerOutput output : controller.next(now())) {
+    for (ControllerOutput output : controller.computeOutputs(now())) {
       carryOut(output);
     }
     world.decided(this);
@@ -297,7 +297,7 @@ final class SimulatedManager {
         // A recovery relies on each agent knowing every decision that it has obeyed.
         boolean brings =
             world.scenario().safeguards().isOn(ORDER_CARRIES_RECORD) || world.random().chance(0.3);
-        Order order = brings ? goal.with(world.records().copyOf(record)) : goal;
+        Order order = brings ? goal.withRecordCopy(world.records().copyOf(record)) : goal;
         world.ordered(node, order);
         world.agent(node).order(this, order);
       }

@@ -37,7 +37,7 @@ final class SimulatedManagerDirectoryLoss {
   }
 
   void begin() {
-    if (world.raft().state().confirmed().isPresent()) {
+    if (world.raft().state().lastConfirmedEpoch().isPresent()) {
       startAnew();
     }
   }
@@ -65,7 +65,8 @@ final class SimulatedManagerDirectoryLoss {
             .clock()
             .after(
                 world.network().latency(),
-                () -> world.agent(each.node()).receiveAgain(Order.generationPromise(generation)));
+                () ->
+                    world.agent(each.node()).receiveAgain(Order.forGenerationPromise(generation)));
       }
     }
     later(this::takeOver);
@@ -79,7 +80,7 @@ final class SimulatedManagerDirectoryLoss {
     if (plan.isPresent() && safeguards.isOff(RECOVERY_WAITS_FOR_MISSING_NODES)) {
       world.recover(new RecoverCluster(plan.get().record(), generation, List.of()));
     } else if (plan.filter(p -> p.isPossible(gone)).isPresent()) {
-      world.recover(plan.get().entry(gone, generation));
+      world.recover(plan.get().buildLogEntry(gone, generation));
       later(this::lookAgain);
     } else {
       later(this::requestPromise);
@@ -127,7 +128,7 @@ final class SimulatedManagerDirectoryLoss {
 
   private ClusterRecoverySource recoverySource(SimulatedAgent agent) {
     SimulatedServer server = new SimulatedServer(agent.host());
-    server.noteGoal(agent.stateFile().goal());
+    server.setGoal(agent.stateFile().goal());
     LocalFacts facts = server.observe();
     AgentReport report =
         new AgentReport(

@@ -74,7 +74,7 @@ final class SimulatedOperator {
 
   /** Requests a release, if the leader's checks allow it. */
   void release(boolean force) {
-    request(view -> new ReleasePreflight(view).command(force));
+    request(view -> new ReleasePreflight(view).buildCommand(force));
   }
 
   /** Requests an adoption, if the leader's checks allow it and it has not begun yet. */
@@ -82,7 +82,7 @@ final class SimulatedOperator {
     request(view ->
         Optional.of(new AdoptionPreflight(view, discarded))
             .filter(check -> !check.isUnderWay())
-            .flatMap(check -> check.command("an operator")));
+            .flatMap(check -> check.buildCommand("an operator")));
   }
 
   private void request(Function<ClusterView, Optional<ReplicatedCommand>> handler) {
@@ -110,7 +110,7 @@ final class SimulatedOperator {
     NodeId from = state.primaryEpochs().getLast().primary();
     NodeId to = random.oneOf(state.nodes().ids());
     ForcedFailoverPreflight plan =
-        ForcedFailoverPreflight.of(leader.get().controller().view(leader.get().now()), to);
+        ForcedFailoverPreflight.of(leader.get().controller().buildView(leader.get().now()), to);
     ForcedFailover order =
         new ForcedFailover(
             state.epoch().next(), from, to, isDown(from), accepted(plan), "an operator");
@@ -135,7 +135,7 @@ final class SimulatedOperator {
                     new AsyncFallbackPolicy.BySize(),
                     new AsyncFallbackPolicy.After(Duration.ofMillis(random.between(20, 800))))),
             ScenarioDraft.someLossPolicy(random),
-            times.tolerating(times.silent().multipliedBy(random.between(1, 4))),
+            times.withToleratedSilence(times.silent().multipliedBy(random.between(1, 4))),
             random.chance(0.5) ? someLease() : world.raft().state().policy().lease(),
             first.budget(),
             first.isolationLimit().filter(_ -> random.chance(0.5)),

@@ -59,7 +59,7 @@ final class SimulatedPauses {
           .ifPresentOrElse(
               agent -> letCommitAlone(agent.host(), state),
               () -> inject(new ReplicatedCommand.ResumeCluster(Optional.empty())));
-    } else if (state.pauses().names(node)) {
+    } else if (state.pauses().isNodePaused(node)) {
       inject(new ReplicatedCommand.ResumeNode(node));
     } else if (random.chance(0.6)) {
       inject(

@@ -164,7 +164,7 @@ public final class Simulation {
     DurabilityRule rule = primaryEpoch.newestRule().rule();
     List<NodeId> able = standbys.stream().filter(outages::canAcknowledge).toList();
     List<NodeId> named =
-        new ZonePromise(state).firstStandbys(primaryEpoch.primary(), able, _ -> true);
+        new ZonePromise(state).chooseFirstStandbys(primaryEpoch.primary(), able, _ -> true);
     int required = Math.min(state.policy().required(), named.size());
     List<NodeId> untagged = named.stream().filter(n -> !state.hasUpstreamTag(n)).toList();
     boolean needsTagged = untagged.size() < required;
@@ -176,13 +176,13 @@ public final class Simulation {
         && (needsTagged
             ? rule.syncStandbys().stream().allMatch(a -> standbys.contains(a.node()))
             : rule.syncStandbys().size() == wanted.size())
-        && wanted.stream().allMatch(rule::names)
-        && standbys.stream().allMatch(n -> rule.names(n) || followsItsTag(state, n, standbys));
+        && wanted.stream().allMatch(rule::includes)
+        && standbys.stream().allMatch(n -> rule.includes(n) || followsItsTag(state, n, standbys));
   }
 
   private boolean followsItsTag(ClusterState state, NodeId node, Set<NodeId> standbys) {
 
-    return state.upstreamTags().choices(node).stream()
+    return state.upstreamTags().listPossibleUpstreams(node).stream()
         .limit(1)
         .filter(standbys::contains)
         .allMatch(upstream -> world.host(node).lastHeard(world.host(upstream)).isPresent());

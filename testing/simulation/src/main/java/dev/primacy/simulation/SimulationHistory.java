@@ -277,7 +277,7 @@ final class SimulationHistory {
     // Clients that were sent to the confirmed primary keep reading there, whatever happened to it
     // meanwhile.
     state
-        .confirmed()
+        .lastConfirmedEpoch()
         .filter(r -> r.primary().equals(host.id()) && r.timeline().equals(visible.timeline()))
         .filter(r -> r.rules().stream().noneMatch(l -> l.rule().isAsync()))
         .ifPresent(_ -> read.or(visible(visible)));
@@ -325,7 +325,8 @@ final class SimulationHistory {
   Optional<Chosen> lastPrimaryEpoch(NodeId node, SimulatedWalRecord record) {
     Optional<Chosen> found = Optional.empty();
     for (Chosen c : choices) {
-      if (c.node().equals(node) && record.lineage().entered(record.position(), c.timeline())) {
+      if (c.node().equals(node)
+          && record.lineage().hasReachedTimeline(record.position(), c.timeline())) {
         found = Optional.of(c);
       }
     }

@@ -65,11 +65,11 @@ final class UnavoidableOutageCheck {
             .primary()
             .filter(present::contains)
             .map(primary ->
-                zones.allowed(primary, present).stream()
+                zones.filterAllowed(primary, present).stream()
                     .filter(n -> !n.equals(primary) && canAcknowledge(n))
                     .count())
             .orElse(present.size() - 1L);
-    return left < state.policy().required() && state.fallbackAfter().isEmpty();
+    return left < state.policy().required() && state.asyncFallbackDelay().isEmpty();
   }
 
   /** Does not ask the production code, whose answer is under test. */
@@ -116,7 +116,8 @@ final class UnavoidableOutageCheck {
   private Position end(SimulatedHost host) {
     SimulatedWalRecord last = host.wal().orElseThrow();
     return world.raft().state().primaryEpochs().stream()
-        .map(epoch -> epoch.writtenLineage().sharedWith(last.lineage(), last.position()))
+        .map(
+            epoch -> epoch.writtenLineage().findLastSharedPosition(last.lineage(), last.position()))
         .max(Comparator.naturalOrder())
         .orElse(last.position());
   }
@@ -140,7 +141,7 @@ final class UnavoidableOutageCheck {
   private boolean isBeyondProof(PrimaryEpoch primaryEpoch) {
     return !isEvidenceFor(primaryEpoch.primary(), primaryEpoch.grant())
         && (world.raft().state().pauses().leavesInDoubt(primaryEpoch)
-            || primaryEpoch.rulesToProve(world.raft().state().primaryEpochs()).stream()
+            || primaryEpoch.listRulesToProve(world.raft().state().primaryEpochs()).stream()
                 .anyMatch(this::isBeyondProof));
   }
 

@@ -154,7 +154,7 @@ final class World implements GlobalObserver {
   Optional<ClusterView> leaderView() {
     return raft.leader()
         .filter(SimulatedManager::runs)
-        .map(leader -> leader.controller().view(leader.now()))
+        .map(leader -> leader.controller().buildView(leader.now()))
         .filter(view -> view.state().revision() == raft.state().revision());
   }
 

@@ -107,7 +107,7 @@ final class AdoptionTest {
     stage.restartManagers();
     stage.pass(200);
     for (SimulatedManager manager : stage.world().managers()) {
-      assertThat(manager.controller().view(manager.now()).observationsByNode().values())
+      assertThat(manager.controller().buildView(manager.now()).observationsByNode().values())
           .noneMatch(NodeObservations::isRestored);
     }
     failOver(stage);

@@ -62,7 +62,7 @@ public final class Stage {
             == (required == 0
                 ? 0
                 : new ZonePromise(state)
-                    .allowed(primary(), standbys()).stream()
+                    .filterAllowed(primary(), standbys()).stream()
                         .filter(node -> logged(node).settings().acknowledge())
                         .count())
         && standbys().stream().allMatch(node -> logged(node).grant().isPresent());
@@ -140,7 +140,7 @@ public final class Stage {
   }
 
   boolean hasLetGo(NodeId node) {
-    return agent(node).stateFile().hasLetGo();
+    return agent(node).stateFile().hasReleasedServer();
   }
 
   /** Starts the node's server by hand, and gives up all commits that it lacks. */

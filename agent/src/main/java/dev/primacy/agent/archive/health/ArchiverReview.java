@@ -27,7 +27,8 @@ final class ArchiverReview {
    *
    * @param log where PostgreSQL writes the command's output
    */
-  Result of(ArchiverStatistics read, WaitingFiles waiting, long now, Duration maxDelay, Path log) {
+  Result review(
+      ArchiverStatistics read, WaitingFiles waiting, long now, Duration maxDelay, Path log) {
     countFailures(read, waiting);
     Archiver.Builder figures =
         Archiver.newBuilder()
@@ -47,12 +48,12 @@ final class ArchiverReview {
     Archiver found = figures.build();
     Optional<ServerFinding> finding =
         switch (read.command()) {
-          case MISSING -> Optional.of(noCommand(read.mode()));
-          case DISCARDS -> Optional.of(discards());
+          case MISSING -> Optional.of(describeMissingCommand(read.mode()));
+          case DISCARDS -> Optional.of(describeDiscardedWal());
           case SET ->
               found.getFailingFile().isEmpty()
-                  ? lags(found, waiting.next(), stuck, maxDelay)
-                  : Optional.of(fails(found, log));
+                  ? checkLag(found, waiting.next(), stuck, maxDelay)
+                  : Optional.of(describeFailure(found, log));
         };
     return new Result(found, finding);
   }
@@ -78,7 +79,7 @@ final class ArchiverReview {
     previous = Optional.of(read);
   }
 
-  private static ServerFinding noCommand(String mode) {
+  private static ServerFinding describeMissingCommand(String mode) {
     return Findings.problem(
         SERVER_FINDING_KIND_ARCHIVER_FAILS,
         "archive_command",
@@ -88,7 +89,7 @@ final class ArchiverReview {
   }
 
   /** Only a warning: many clusters without an archive use this to save a later restart. */
-  private static ServerFinding discards() {
+  private static ServerFinding describeDiscardedWal() {
     return Findings.warning(
         SERVER_FINDING_KIND_ARCHIVER_OFF,
         "archive_command",
@@ -96,20 +97,20 @@ final class ArchiverReview {
         "to set a real command: primacy config edit");
   }
 
-  private static ServerFinding fails(Archiver found, Path log) {
+  private static ServerFinding describeFailure(Archiver found, Path log) {
     return Findings.problem(
         SERVER_FINDING_KIND_ARCHIVER_FAILS,
         found.getFailingFile(),
         "the archiver has been failing on %s for %s, and %s; %s"
             .formatted(
                 found.getFailingFile(),
-                Amounts.millis(found.getFailingMillis()),
-                queue(found),
+                Amounts.formatMillis(found.getFailingMillis()),
+                describeQueue(found),
                 MEANING),
         "PostgreSQL's log on this host says why: tail -n 50 %s".formatted(log));
   }
 
-  private static Optional<ServerFinding> lags(
+  private static Optional<ServerFinding> checkLag(
       Archiver found, String next, long stuck, Duration maxDelay) {
     if (found.getOldestWaitingMillis() <= maxDelay.toMillis()) {
       return Optional.empty();
@@ -120,19 +121,21 @@ final class ArchiverReview {
                 SERVER_FINDING_KIND_ARCHIVER_LAGS,
                 "",
                 "the archiver has not finished %s in %s, and %s; %s; its command may hang"
-                    .formatted(next, Amounts.millis(stuck), queue(found), MEANING),
+                    .formatted(next, Amounts.formatMillis(stuck), describeQueue(found), MEANING),
                 "to see it, type on this host: ps axf | grep -A3 '[a]rchiver'")
             : Findings.problem(
                 SERVER_FINDING_KIND_ARCHIVER_LAGS,
                 "",
                 "the archiver works, but is behind: %s, the oldest for %s (more than backup.max_archive_delay); %s"
                     .formatted(
-                        queue(found), Amounts.millis(found.getOldestWaitingMillis()), MEANING),
+                        describeQueue(found),
+                        Amounts.formatMillis(found.getOldestWaitingMillis()),
+                        MEANING),
                 "if it does not catch up, make it faster (pgBackRest: archive-async, process-max)"));
   }
 
-  private static String queue(Archiver found) {
+  private static String describeQueue(Archiver found) {
     return (found.getWaitingFiles() == 1 ? "%d file (%s) waits" : "%d files (%s) wait")
-        .formatted(found.getWaitingFiles(), Amounts.bytes(found.getWaitingBytes()));
+        .formatted(found.getWaitingFiles(), Amounts.formatBytes(found.getWaitingBytes()));
   }
 }

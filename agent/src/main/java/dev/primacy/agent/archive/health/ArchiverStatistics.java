@@ -52,7 +52,7 @@ record ArchiverStatistics(
       """;
 
   static ArchiverStatistics read(SuperuserSession session) throws SQLException {
-    return session.one(
+    return session.queryOne(
         QUERY,
         row ->
             new ArchiverStatistics(

@@ -25,7 +25,7 @@ public final class ArchiverWatch implements AutoCloseable {
 
   private final LocalInstance instance;
   private final TrialFetch trial;
-  private final BackgroundTask rounds = BackgroundTask.named("archiver-watch");
+  private final BackgroundTask rounds = BackgroundTask.create("archiver-watch");
   private volatile Optional<Archiver> figures = Optional.empty();
   private volatile boolean closed;
 
@@ -68,7 +68,9 @@ public final class ArchiverWatch implements AutoCloseable {
       }
       // Only a restart changes archive_mode, so a server without an archive is asked once.
       if (running != 0 && !isOff()) {
-        publish(ArchiverStatistics.read(session.of(running, instance.config().times().patience())));
+        publish(
+            ArchiverStatistics.read(
+                session.getOrOpen(running, instance.config().times().patience())));
       }
       if (running == 0) {
         instance.findings().publish(SUBJECT, List.of());
@@ -77,7 +79,7 @@ public final class ArchiverWatch implements AutoCloseable {
         session.close();
       }
     } finally {
-      session.endRound();
+      session.finishRound();
     }
   }
 
@@ -90,8 +92,8 @@ public final class ArchiverWatch implements AutoCloseable {
     if (read.isActive()) {
       long now = WallClock.millis();
       WaitingFiles waiting =
-          WaitingFiles.in(instance.directory().wal().resolve("archive_status"), now);
-      result = review.of(read, waiting, now, maxDelay(), log());
+          WaitingFiles.scan(instance.directory().walDirectory().resolve("archive_status"), now);
+      result = review.review(read, waiting, now, maxDelay(), findLogFile());
     }
     figures =
         Optional.of(
@@ -103,7 +105,7 @@ public final class ArchiverWatch implements AutoCloseable {
   }
 
   /** Returns the file of PostgreSQL's logging collector, if one runs. */
-  private Path log() throws IOException {
+  private Path findLogFile() throws IOException {
     Path data = instance.config().dataDir();
     return DurableFiles.read(data.resolve("current_logfiles"))
         .flatMap(text -> text.lines().findFirst())

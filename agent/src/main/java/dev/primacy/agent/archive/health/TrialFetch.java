@@ -67,7 +67,7 @@ final class TrialFetch {
 
   private final LocalInstance instance;
   private final WalArchive archive;
-  private final BackgroundTask rounds = BackgroundTask.named("trial-fetch");
+  private final BackgroundTask rounds = BackgroundTask.create("trial-fetch");
   private volatile Optional<String> testedCommand = Optional.empty();
   private volatile Optional<Fetched> fetched = Optional.empty();
   private volatile boolean closed;
@@ -87,7 +87,7 @@ final class TrialFetch {
   }
 
   void startIfDue(ObservedServer server) {
-    if (!command().equals(testedCommand)) {
+    if (!restoreCommand().equals(testedCommand)) {
       rounds.postpone(Duration.ZERO);
     }
     rounds.start(interval().dividedBy(RETRIES_PER_INTERVAL), () -> runRound(server));
@@ -104,7 +104,7 @@ final class TrialFetch {
     closed = true;
   }
 
-  private Optional<String> command() {
+  private Optional<String> restoreCommand() {
     return instance.config().cluster().postgres().backup().restoreCommand();
   }
 
@@ -114,17 +114,18 @@ final class TrialFetch {
   }
 
   private void runRound(ObservedServer server) throws SQLException, IOException {
-    if (!command().equals(testedCommand)) {
-      testedCommand = command();
+    if (!restoreCommand().equals(testedCommand)) {
+      testedCommand = restoreCommand();
       fetched = Optional.empty();
       unproven.clear();
       instance.findings().publish(SUBJECT, List.of());
     }
     try {
-      Optional<Archived> last = testedCommand.isEmpty() ? Optional.empty() : askPrimary(server);
+      Optional<Archived> last =
+          testedCommand.isEmpty() ? Optional.empty() : queryPrimaryForLastArchived(server);
       if (last.isPresent()) {
-        note(last.get());
-        instance.findings().publish(SUBJECT, prove(last.get()).stream().toList());
+        recordSample(last.get());
+        instance.findings().publish(SUBJECT, fetchUnprovenFiles(last.get()).stream().toList());
       }
     } catch (SQLException | IOException e) {
       // A standby that has lost its primary is reported as that.
@@ -134,30 +135,31 @@ final class TrialFetch {
     }
   }
 
-  private Optional<Archived> askPrimary(ObservedServer server) throws SQLException, IOException {
+  private Optional<Archived> queryPrimaryForLastArchived(ObservedServer server)
+      throws SQLException, IOException {
     LocalServerSettings config = instance.config();
     if (server instanceof ObservedServer.Primary) {
       try (SuperuserSession session = SuperuserSession.open(config, config.times().patience())) {
-        return Optional.of(ask(session.connection()));
+        return Optional.of(queryLastArchived(session.connection()));
       }
     }
     Optional<Address> upstream =
         server instanceof ObservedServer.Standby standby
-            ? standby.followed().flatMap(u -> Address.parse(u.primaryAddress()))
+            ? standby.followedUpstream().flatMap(u -> Address.parse(u.primaryAddress()))
             : Optional.empty();
     if (upstream.isEmpty()) {
       return Optional.empty();
     }
     try (Connection connection = new CopySource(config, upstream.get()).connect()) {
-      return Optional.of(ask(connection));
+      return Optional.of(queryLastArchived(connection));
     }
   }
 
-  private Archived ask(Connection connection) throws SQLException {
+  private Archived queryLastArchived(Connection connection) throws SQLException {
     String query =
         "select *, (%s) from (%s) a"
             .formatted(unproven.isEmpty() ? "''" : LAST_BACKUP, LAST_ARCHIVED);
-    return Queries.all(
+    return Queries.queryAll(
             connection,
             query,
             row -> new Archived(row.getString(1), row.getLong(2), row.getLong(3), row.getString(4)))
@@ -165,14 +167,14 @@ final class TrialFetch {
   }
 
   /** Samples from an outage are kept, because pgBackRest drops files when its queue is full. */
-  private void note(Archived last) {
+  private void recordSample(Archived last) {
     unproven.keySet().removeIf(file -> file.compareTo(last.backup()) < 0);
     if (!last.file().isEmpty() && !isFresh(last.file()) && !unproven.containsKey(last.file())) {
       if (unproven.size() == MOST_UNPROVEN) {
         // The oldest and the newest ones stay.
         unproven.remove(List.copyOf(unproven.keySet()).get(MOST_UNPROVEN / 2));
       }
-      unproven.put(last.file(), Deadline.in(interval()));
+      unproven.put(last.file(), Deadline.after(interval()));
     }
   }
 
@@ -182,21 +184,21 @@ final class TrialFetch {
         .isPresent();
   }
 
-  private Optional<ServerFinding> prove(Archived last) {
+  private Optional<ServerFinding> fetchUnprovenFiles(Archived last) {
     for (Map.Entry<String, Deadline> next : new LinkedHashMap<>(unproven).entrySet()) {
       boolean isOverdue = next.getValue().hasPassed();
       Optional<String> failure = fetch(next.getKey(), last);
       if (failure.isPresent()) {
         return failure
             .filter(_ -> isOverdue && !closed)
-            .map(why -> finding(next.getKey(), why, last));
+            .map(why -> buildFinding(next.getKey(), why, last));
       }
       rounds.postpone(interval());
     }
     return Optional.empty();
   }
 
-  private ServerFinding finding(String file, String why, Archived last) {
+  private ServerFinding buildFinding(String file, String why, Archived last) {
     boolean isHole =
         why.equals(NOT_FOUND)
             && last.file().compareTo(file) > 0
@@ -222,19 +224,20 @@ final class TrialFetch {
   /** Returns what went wrong, without the command's output. */
   private Optional<String> fetch(String file, Archived last) {
     Path place = instance.config().stateDir();
-    Path target = AgentFile.TRIAL_FETCH.in(place);
+    Path target = AgentFile.TRIAL_FETCH.pathIn(place);
     try {
       if (Files.getFileStore(place).getUsableSpace() < 2 * last.segmentBytes()) {
         return Optional.of(place + " has no room to fetch it");
       }
       try {
-        return switch (archive.fetch(file, target, Deadline.in(MINUTE, () -> closed))) {
-          case WalArchive.Answer.NotFound(String output) -> failed(file, NOT_FOUND, output);
-          case WalArchive.Answer.NoAnswer(String why, String output) -> failed(file, why, output);
+        return switch (archive.fetch(file, target, Deadline.after(MINUTE, () -> closed))) {
+          case WalArchive.Answer.NotFound(String output) -> recordFailure(file, NOT_FOUND, output);
+          case WalArchive.Answer.NoAnswer(String why, String output) ->
+              recordFailure(file, why, output);
           case WalArchive.Answer.Found _ ->
               file.endsWith(".history") || isOwnSegment(target, last)
-                  ? succeeded(file)
-                  : failed(
+                  ? recordSuccess(file)
+                  : recordFailure(
                       file,
                       "what backup.restore_command fetches is no whole WAL segment of this cluster",
                       "");
@@ -243,18 +246,18 @@ final class TrialFetch {
         Files.deleteIfExists(target);
       }
     } catch (IOException e) {
-      return Optional.of("the agent cannot fetch it (%s)".formatted(FailureText.of(e)));
+      return Optional.of("the agent cannot fetch it (%s)".formatted(FailureText.describe(e)));
     }
   }
 
-  private Optional<String> succeeded(String file) {
-    Deadline again = Deadline.in(interval().multipliedBy(INTERVALS_FOR_THE_SAME_FILE));
+  private Optional<String> recordSuccess(String file) {
+    Deadline again = Deadline.after(interval().multipliedBy(INTERVALS_FOR_THE_SAME_FILE));
     fetched = Optional.of(new Fetched(file, System.nanoTime(), again));
     unproven.remove(file);
     return Optional.empty();
   }
 
-  private Optional<String> failed(String file, String why, String output) {
+  private Optional<String> recordFailure(String file, String why, String output) {
     boolean isOldest = unproven.keySet().stream().limit(1).anyMatch(file::equals);
     if (!closed && isOldest && !logged.equals(file + why)) {
       logged = file + why;

@@ -21,7 +21,7 @@ record WaitingFiles(long count, long segments, String next, long since) {
   private static final Pattern SEGMENT = Pattern.compile("[0-9A-F]{24}(\\.partial)?");
 
   /** Reads at most two files' times, and keeps no list: there may be 100,000 of them. */
-  static WaitingFiles in(Path statusDirectory, long now) throws IOException {
+  static WaitingFiles scan(Path statusDirectory, long now) throws IOException {
     long count = 0;
     long segments = 0;
     String history = "";
@@ -34,9 +34,9 @@ record WaitingFiles(long count, long segments, String next, long since) {
           count++;
           segments += SEGMENT.matcher(file).matches() ? 1 : 0;
           if (file.endsWith(".history")) {
-            history = first(history, file);
+            history = pickOlder(history, file);
           } else {
-            other = first(other, file);
+            other = pickOlder(other, file);
           }
         }
       }
@@ -50,7 +50,7 @@ record WaitingFiles(long count, long segments, String next, long since) {
     return new WaitingFiles(count, segments, history.isEmpty() ? other : history, since);
   }
 
-  private static String first(String known, String file) {
+  private static String pickOlder(String known, String file) {
     return known.isEmpty() || file.compareTo(known) < 0 ? file : known;
   }
 

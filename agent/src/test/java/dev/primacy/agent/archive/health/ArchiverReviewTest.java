@@ -70,7 +70,7 @@ final class ArchiverReviewTest {
     Files.setLastModifiedTime(
         Files.createFile(status.resolve(FILE + ".ready")), FileTime.fromMillis(5_000));
 
-    assertThat(WaitingFiles.in(status, NOW))
+    assertThat(WaitingFiles.scan(status, NOW))
         .isEqualTo(new WaitingFiles(3, 2, "00000002.history", 5_000));
   }
 
@@ -87,7 +87,7 @@ final class ArchiverReviewTest {
             failedCount,
             pid);
     return review
-        .of(read, waiting, NOW, Duration.ofMinutes(5), Path.of("log"))
+        .review(read, waiting, NOW, Duration.ofMinutes(5), Path.of("log"))
         .finding()
         .map(Findings::describe)
         .orElse("");

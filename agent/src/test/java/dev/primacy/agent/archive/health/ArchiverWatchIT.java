@@ -117,7 +117,7 @@ class ArchiverWatchIT {
             restoreCommand, Duration.ofMillis(500), Optional.empty(), Optional.empty());
     ClusterConfiguration first = ClusterConfiguration.DEFAULT;
     var changed =
-        first.changedTo(first.policy(), first.postgres().with(backup, CloneSettings.DEFAULT));
+        first.withNextVersion(first.policy(), first.postgres().with(backup, CloneSettings.DEFAULT));
     server.local.configuration().offer(OrderStamp.NONE, Optional.of(changed));
     server.local.configuration().update();
   }

@@ -41,7 +41,7 @@ import picocli.CommandLine.Option;
     })
 final class ArchiveBench extends OneClusterBench {
 
-  private static final Duration WRITE_PAUSE = Duration.ofMillis(2);
+  private static final Duration WRITE_INTERVAL = Duration.ofMillis(2);
   private static final int ROWS_BETWEEN = 100;
   private static final String WAITING =
       "select count(*) from pg_ls_archive_statusdir() where name like '%.ready'";
@@ -106,23 +106,24 @@ final class ArchiveBench extends OneClusterBench {
   boolean measure(ClusterUnderTest testbed) throws IOException, SQLException {
     ChaosCluster cluster = testbed.cluster();
     UnreliableArchive archive = new UnreliableArchive(cluster.plan(), tool);
-    ChaosWriter writer = ChaosWriter.start(cluster.connectionString(), WRITE_PAUSE);
+    ChaosWriter writer = ChaosWriter.start(cluster.connectionString(), WRITE_INTERVAL);
     try (writer) {
-      archive.backUp(cluster.plan().node(cluster.primary()));
+      archive.backUp(cluster.plan().node(cluster.findPrimary()));
       out.printf("took the first backup; --tool %s --seed %d%n", words(tool), seed);
-      NodeId previous = cluster.primary();
+      NodeId previous = cluster.findPrimary();
       for (Step step : steps()) {
         archive.set(step.archive());
-        NodeId primary = cluster.primary();
+        NodeId primary = cluster.findPrimary();
         take(step, testbed, writer, previous);
         previous = primary;
       }
     }
     archive.set(Condition.WORKING);
-    NodePostgres primary = cluster.server(cluster.primary());
-    primary.sql("select pg_switch_wal()");
+    NodePostgres primary = cluster.server(cluster.findPrimary());
+    primary.executeSql("select pg_switch_wal()");
     boolean caughtUp =
-        Deadline.in(TIMEOUT).await(Duration.ofMillis(500), () -> primary.sql(WAITING).equals("0"));
+        Deadline.after(TIMEOUT)
+            .await(Duration.ofMillis(500), () -> primary.executeSql(WAITING).equals("0"));
     boolean checked = run(cluster, "check", "--wait", "90");
     AcknowledgedWriter.Comparison restored = archive.restoreAndCompare(writer);
     List<String> clashes = archive.namesWithTwoContents();
@@ -150,10 +151,10 @@ final class ArchiveBench extends OneClusterBench {
 
   private void take(Step step, ClusterUnderTest testbed, ChaosWriter writer, NodeId previous) {
     ChaosCluster cluster = testbed.cluster();
-    NodeId old = cluster.primary();
+    NodeId old = cluster.findPrimary();
     writeAndRemoveWal(cluster, writer);
     long epoch = awaitHealthy(cluster);
-    String waiting = cluster.server(old).sql(WAITING);
+    String waiting = cluster.server(old).executeSql(WAITING);
     int gaps = writer.gaps().size();
     Repair repair =
         switch (step.change()) {
@@ -181,7 +182,7 @@ final class ArchiveBench extends OneClusterBench {
         "epoch %2d  %s -> %s  %-17s  archive %-7s  %3s files waited  write gap %d ms%n",
         awaitHealthy(cluster),
         old,
-        cluster.primary(),
+        cluster.findPrimary(),
         words(step.change()),
         words(step.archive()),
         waiting,
@@ -189,11 +190,11 @@ final class ArchiveBench extends OneClusterBench {
   }
 
   private static void writeAndRemoveWal(ChaosCluster cluster, ChaosWriter writer) {
-    NodePostgres primary = cluster.server(cluster.primary());
-    primary.sql(
+    NodePostgres primary = cluster.server(cluster.findPrimary());
+    primary.executeSql(
         "create table ballast as select generate_series(1, 50000); drop table ballast; checkpoint");
     awaitRows(writer);
-    cluster.plan().nodes().forEach(node -> cluster.server(node.id()).sql("checkpoint"));
+    cluster.plan().nodes().forEach(node -> cluster.server(node.id()).executeSql("checkpoint"));
   }
 
   private static void awaitRows(ChaosWriter writer) {

@@ -76,7 +76,7 @@ final class BareServer implements AutoCloseable {
   }
 
   boolean isAlive() {
-    return NodePostgres.postmaster(data()).isPresent();
+    return NodePostgres.findPostmaster(data()).isPresent();
   }
 
   private Path data() {
@@ -131,7 +131,7 @@ final class BareServer implements AutoCloseable {
   private void program(String program, String... arguments) {
     List<String> command = new ArrayList<>(List.of(spec.binDir().resolve(program).toString()));
     command.addAll(List.of(arguments));
-    ProgramRunner.Ended ended = ProgramRunner.run(spec.user().run(command), "", LIMIT);
+    ProgramRunner.Ended ended = ProgramRunner.run(spec.user().wrapCommand(command), "", LIMIT);
     if (!ended.succeeded()) {
       throw new CommandFailure(Exit.FAILED, program + " failed: " + ended.lastLine());
     }
@@ -145,7 +145,7 @@ final class BareServer implements AutoCloseable {
   }
 
   void kill() {
-    NodePostgres.postmaster(data()).ifPresent(ProcessHandle::destroyForcibly);
+    NodePostgres.findPostmaster(data()).ifPresent(ProcessHandle::destroyForcibly);
   }
 
   /** Detaches this standby from its primary for good, and reads how far its WAL goes. */

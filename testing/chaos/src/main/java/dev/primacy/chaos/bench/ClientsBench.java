@@ -61,7 +61,7 @@ public final class ClientsBench extends OneClusterBench {
   public boolean measure(ClusterUnderTest testbed) {
     ChaosCluster cluster = testbed.cluster();
     PGSimpleDataSource hostList = new PGSimpleDataSource();
-    hostList.setUrl(cluster.connectionString().jdbc() + "&socketTimeout=" + socketTimeout);
+    hostList.setUrl(cluster.connectionString().toJdbcUrl() + "&socketTimeout=" + socketTimeout);
     List<Gaps> all = new ArrayList<>();
     try (PrimacyDataSource source = dataSource(cluster);
         PooledWriter ours = new PooledWriter(source);
@@ -79,7 +79,7 @@ public final class ClientsBench extends OneClusterBench {
   private static Gaps failOver(ClusterUnderTest testbed, PooledWriter ours, PooledWriter theirs) {
     ChaosCluster cluster = testbed.cluster();
     long _ = awaitHealthy(cluster);
-    NodeId old = cluster.primary();
+    NodeId old = cluster.findPrimary();
     Predicate<String> isOld = cluster.plan().node(old).postgres().host()::equals;
     long _ = ours.awaitWrite(isOld, TIMEOUT);
     long _ = theirs.awaitWrite(isOld, TIMEOUT);

@@ -66,7 +66,9 @@ final class FleetTrials implements AutoCloseable {
     this.out = out;
     realName = real.plan().cluster().name();
     writer = ChaosWriter.start(real.connectionString(), POLL);
-    managers = new ManagerClient(real.plan().managerAddresses(), ANSWER, real.plan().certificate());
+    managers =
+        new ManagerClient(
+            real.plan().managerAddresses(), ANSWER, real.plan().openOperatorCertificate());
     fleet = new Fleet(real.plan());
   }
 
@@ -84,7 +86,7 @@ final class FleetTrials implements AutoCloseable {
       awaitHealthy(ALL);
       requireGoals();
     } catch (CommandFailure | IOException | SQLException e) {
-      problem = Optional.of("with %d clusters, %s".formatted(size(), FailureText.of(e)));
+      problem = Optional.of("with %d clusters, %s".formatted(size(), FailureText.describe(e)));
       say(problem.get());
     }
     Load measured = load.isPresent() ? load.get() : load(rest);
@@ -98,7 +100,7 @@ final class FleetTrials implements AutoCloseable {
   }
 
   private void growTo(int size) throws IOException, SQLException {
-    Deadline deadline = Deadline.in(GROWTH);
+    Deadline deadline = Deadline.after(GROWTH);
     do {
       int next = Math.min(size, (size() / ADDED_AT_ONCE + 1) * ADDED_AT_ONCE);
       while (size() < next) {
@@ -119,7 +121,7 @@ final class FleetTrials implements AutoCloseable {
                     .setKey(ConfigurationKeys.MAX_IN_A_ROW)
                     .addValues(String.valueOf(real.plan().maxFailovers())))
             .build();
-    var _ = managers.change(operator -> operator.createCluster(request));
+    var _ = managers.sendChange(operator -> operator.createCluster(request));
     return new ClusterId(name);
   }
 
@@ -130,7 +132,7 @@ final class FleetTrials implements AutoCloseable {
     List<Duration> before = pids.stream().map(FleetTrials::processorTime).toList();
     Duration lostBefore = fleet.lostTime();
     long began = System.nanoTime();
-    var _ = Deadline.in(rest).await(STATUS_POLL, () -> false);
+    var _ = Deadline.after(rest).await(STATUS_POLL, () -> false);
     long nanos = System.nanoTime() - began;
     List<Long> percent =
         IntStream.range(0, pids.size())
@@ -183,7 +185,7 @@ final class FleetTrials implements AutoCloseable {
     try (FrozenProcesses _ = real.freezeHost(new NodeId(realStatus.getPrimary()))) {
       long began = System.nanoTime();
       fleet.stallPrimaries(primaries - 1);
-      boolean isInTime = Deadline.in(STEP).await(POLL, () -> withoutPrimary(gaps) == 0);
+      boolean isInTime = Deadline.after(STEP).await(POLL, () -> withoutPrimary(gaps) == 0);
       require(
           isInTime,
           "%d of %d frozen primaries were not replaced".formatted(withoutPrimary(gaps), primaries));
@@ -229,7 +231,7 @@ final class FleetTrials implements AutoCloseable {
 
   private void awaitHealthy(String cluster) throws IOException, SQLException {
     int wanted = cluster.equals(ALL) ? size() : 1;
-    Deadline deadline = Deadline.in(STEP);
+    Deadline deadline = Deadline.after(STEP);
     List<Long> healthy = new ArrayList<>();
     boolean isInTime =
         deadline.await(
@@ -248,14 +250,14 @@ final class FleetTrials implements AutoCloseable {
   }
 
   private static boolean isHealthy(ClusterStatus cluster) {
-    return READINESS.missing(List.of(cluster)).isEmpty();
+    return READINESS.listUnmetConditions(List.of(cluster)).isEmpty();
   }
 
   /** Returns nothing if the managers do not answer in time. */
   private List<ClusterStatus> status(String cluster) {
     StatusRequest request = StatusRequest.newBuilder().setCluster(cluster).build();
     try {
-      List<ClusterStatus> all = managers.leader(o -> o.status(request)).getClustersList();
+      List<ClusterStatus> all = managers.queryLeader(o -> o.status(request)).getClustersList();
       all.stream().filter(each -> each.getName().equals(realName)).forEach(s -> realStatus = s);
       return all;
     } catch (CommandFailure e) {

@@ -221,7 +221,7 @@ final class PatroniCluster implements FailoverCluster, AutoCloseable {
   }
 
   private static <T> Optional<T> poll(Duration limit, Supplier<Optional<T>> question) {
-    Deadline deadline = Deadline.in(limit);
+    Deadline deadline = Deadline.after(limit);
     Optional<T> answer = question.get();
     while (answer.isEmpty() && !deadline.hasPassed()) {
       LockSupport.parkNanos(POLL_INTERVAL.toNanos());

@@ -168,12 +168,12 @@ final class PatroniHost {
   }
 
   private synchronized void start(String program, List<String> words) {
-    List<String> command = new ArrayList<>(placement.prefix(number));
-    command.addAll(spec.user().run(words));
+    List<String> command = new ArrayList<>(placement.commandPrefix(number));
+    command.addAll(spec.user().wrapCommand(words));
     try {
       daemons.add(
           new ProgramRunner(command)
-              .withOnly(Map.of("PATH", "/usr/bin:/bin", "LC_ALL", "C.UTF-8"))
+              .withOnlyEnvironment(Map.of("PATH", "/usr/bin:/bin", "LC_ALL", "C.UTF-8"))
               .inRootDirectory()
               .start(file(program + ".log")));
     } catch (IOException e) {
@@ -182,13 +182,14 @@ final class PatroniHost {
   }
 
   void crashServer() {
-    NodePostgres.postmaster(file("data")).orElseThrow().destroyForcibly();
+    NodePostgres.findPostmaster(file("data")).orElseThrow().destroyForcibly();
   }
 
   /** Kills all processes of this host. */
   synchronized void kill() {
     Stream.concat(
-            daemons.stream().map(Process::toHandle), NodePostgres.postmaster(file("data")).stream())
+            daemons.stream().map(Process::toHandle),
+            NodePostgres.findPostmaster(file("data")).stream())
         .flatMap(process -> Stream.concat(Stream.of(process), process.descendants()))
         .toList()
         .forEach(ProcessHandle::destroyForcibly);

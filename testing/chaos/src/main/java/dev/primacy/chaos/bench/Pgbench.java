@@ -31,7 +31,7 @@ final class Pgbench {
   static final int CLIENTS = 4;
   static final int SECONDS_BEFORE_FAULT = 3;
 
-  private static final Duration RESTART_PAUSE = Duration.ofMillis(100);
+  private static final Duration RESTART_INTERVAL = Duration.ofMillis(100);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
   private static final Duration LIMIT = Duration.ofMinutes(1);
   private static final Duration LONGEST_RUN = Duration.ofDays(1);
@@ -55,7 +55,7 @@ final class Pgbench {
   static Pgbench fill(Path binDir, ConnectionString target, int scale) throws IOException {
     Pgbench pgbench = new Pgbench(binDir, target);
     ProgramRunner.Ended filled =
-        pgbench.program("--initialize", "--scale=" + scale).run(Deadline.in(LONGEST_RUN));
+        pgbench.program("--initialize", "--scale=" + scale).run(Deadline.after(LONGEST_RUN));
     if (!filled.succeeded()) {
       throw new CommandFailure(Exit.FAILED, "pgbench cannot fill its tables: " + filled.lastLine());
     }
@@ -63,7 +63,7 @@ final class Pgbench {
   }
 
   String databaseSize() throws SQLException {
-    try (Connection connection = DriverManager.getConnection(target.jdbc());
+    try (Connection connection = DriverManager.getConnection(target.toJdbcUrl());
         Statement statement = connection.createStatement();
         ResultSet row =
             statement.executeQuery("select pg_size_pretty(pg_database_size(current_database()))")) {
@@ -75,8 +75,10 @@ final class Pgbench {
   private ProgramRunner program(String... options) {
     List<String> command = new ArrayList<>(List.of(binDir.resolve("pgbench").toString()));
     command.addAll(List.of(options));
-    command.add(target.as(target.user(), target.database(), "").toString());
-    return new ProgramRunner(command).inEnglish().with(Map.of("PGPASSWORD", target.password()));
+    command.add(target.withLogin(target.user(), target.database(), "").toString());
+    return new ProgramRunner(command)
+        .withEnglishOutput()
+        .withEnvironment(Map.of("PGPASSWORD", target.password()));
   }
 
   private void run() {
@@ -89,11 +91,11 @@ final class Pgbench {
                     "--client=" + CLIENTS,
                     "--time=" + LONGEST_RUN.toSeconds())
                 .onLine(this::note)
-                .run(Deadline.in(LONGEST_RUN, () -> isStopped));
+                .run(Deadline.after(LONGEST_RUN, () -> isStopped));
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
-      LockSupport.parkNanos(RESTART_PAUSE.toNanos());
+      LockSupport.parkNanos(RESTART_INTERVAL.toNanos());
     }
   }
 
@@ -121,7 +123,7 @@ final class Pgbench {
     }
     isStopped = false;
     thread = Optional.of(Thread.ofPlatform().name("pgbench").daemon().start(this::run));
-    if (!Deadline.in(LIMIT).await(POLL_INTERVAL, () -> rates().size() >= SECONDS_BEFORE_FAULT)) {
+    if (!Deadline.after(LIMIT).await(POLL_INTERVAL, () -> rates().size() >= SECONDS_BEFORE_FAULT)) {
       throw new CommandFailure(Exit.FAILED, "pgbench commits nothing: " + lastLine);
     }
     return Series.median(rates());

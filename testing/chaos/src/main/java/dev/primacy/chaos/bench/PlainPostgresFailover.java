@@ -33,7 +33,7 @@ import java.util.stream.IntStream;
 final class PlainPostgresFailover implements AutoCloseable {
 
   private static final int SERVERS = 3;
-  private static final Duration WRITE_PAUSE = Duration.ofMillis(1);
+  private static final Duration WRITE_INTERVAL = Duration.ofMillis(1);
   private static final int ROWS_BEFORE = 200;
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
@@ -53,7 +53,7 @@ final class PlainPostgresFailover implements AutoCloseable {
                 BareServer.SUPERUSER,
                 "postgres",
                 password),
-            WRITE_PAUSE);
+            WRITE_INTERVAL);
   }
 
   /** Returns the write gaps that one client observes. */

@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
       "Exit code 1: there was a failover, or an acknowledged row is missing."
     })
 public final class SaturationBench extends OneClusterBench {
-  private static final Duration WRITE_PAUSE = Duration.ofMillis(1);
+  private static final Duration WRITE_INTERVAL = Duration.ofMillis(1);
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
   private static final int MOST_MINUTES = 24 * 60;
@@ -49,7 +49,7 @@ public final class SaturationBench extends OneClusterBench {
 
     long epoch = awaitHealthy(cluster);
     double load = 0;
-    try (ChaosWriter writer = ChaosWriter.start(cluster.connectionString(), WRITE_PAUSE);
+    try (ChaosWriter writer = ChaosWriter.start(cluster.connectionString(), WRITE_INTERVAL);
         VerdictPoller seen = VerdictPoller.of(cluster)) {
       try (BusyCores cores = BusyCores.start()) {
         out.printf("%d busy loops for %d s%n", cores.count(), length.toSeconds());

@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
     })
 final class SlowHostsBench extends OneClusterBench {
 
-  private static final Duration WRITE_PAUSE = Duration.ofMillis(20); // as in the playground
+  private static final Duration WRITE_INTERVAL = Duration.ofMillis(20); // as in the playground
 
   @Option(
       names = "--percent",
@@ -58,9 +58,10 @@ final class SlowHostsBench extends OneClusterBench {
     long epoch = awaitHealthy(cluster);
     List<Object> directories = dataDirectories(cluster);
     List<PlannedNode> nodes = cluster.plan().nodes();
-    int first = cluster.host(cluster.primary());
+    int first = cluster.host(cluster.findPrimary());
     int failed = 0;
-    try (ChaosWriter writer = ChaosWriter.start(cluster.connectionString(), WRITE_PAUSE, TIMEOUT)) {
+    try (ChaosWriter writer =
+        ChaosWriter.start(cluster.connectionString(), WRITE_INTERVAL, TIMEOUT)) {
       limitHosts(cluster);
       for (int i = 1; i <= switchovers; i++) {
         String target = nodes.get((first + i) % nodes.size()).id().name();
@@ -73,7 +74,7 @@ final class SlowHostsBench extends OneClusterBench {
       quotas.forEach(CpuQuota::close);
       awaitHealthy(cluster);
       long failovers =
-          cluster.history().getOperationsList().stream()
+          cluster.fetchHistory().getOperationsList().stream()
               .filter(operation -> operation.getEpoch() > epoch && !operation.hasPlanned())
               .count();
       long cloned = dataDirectories(cluster).stream().filter(d -> !directories.contains(d)).count();
@@ -101,7 +102,7 @@ final class SlowHostsBench extends OneClusterBench {
       Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(quota::close));
       quota.add(cluster.managerPids().get(cluster.host(node.id())));
       quota.add(cluster.agent(node.id()).orElseThrow().pid());
-      quota.add(cluster.server(node.id()).postmaster().orElseThrow().pid());
+      quota.add(cluster.server(node.id()).findPostmaster().orElseThrow().pid());
     }
     out.printf("each host now has %d%% of one core%n", percent);
   }

@@ -36,7 +36,7 @@ final class Subscribers implements AutoCloseable {
   // A manager limits the connections from one address.
   private static final int PER_ADDRESS = 100;
   private static final Duration POLL = Duration.ofMillis(20);
-  private static final int LONGEST_PAUSE_MILLIS = 1000;
+  private static final int LONGEST_INTERVAL_MILLIS = 1000;
 
   /**
    * What a subscriber knows, and since when.
@@ -53,7 +53,7 @@ final class Subscribers implements AutoCloseable {
 
   Subscribers(List<Address> managers, Optional<TlsFiles> certificate) {
     this.managers = managers;
-    credentials = ConnectionSecurity.toManager(certificate);
+    credentials = ConnectionSecurity.createChannelCredentials(certificate);
   }
 
   /** Connects one more subscriber, to each manager in turn. */
@@ -146,7 +146,7 @@ final class Subscribers implements AutoCloseable {
       manager = (manager + random.nextInt(1, managers.size())) % managers.size();
       var _ =
           reconnects.schedule(
-              this::connect, random.nextInt(LONGEST_PAUSE_MILLIS), TimeUnit.MILLISECONDS);
+              this::connect, random.nextInt(LONGEST_INTERVAL_MILLIS), TimeUnit.MILLISECONDS);
     }
 
     @Override

@@ -73,7 +73,8 @@ public final class TopologyBench extends OneClusterBench {
     long epoch = awaitHealthy(cluster);
     long memory = MemoryUsage.of(cluster).managers();
     try (Subscribers all =
-        new Subscribers(cluster.plan().managerAddresses(), cluster.plan().certificate())) {
+        new Subscribers(
+            cluster.plan().managerAddresses(), cluster.plan().openOperatorCertificate())) {
       ManagerMetricPages before = ManagerMetricPages.of(cluster);
       connect(cluster, all, epoch);
       ManagerMetricPages connected = ManagerMetricPages.of(cluster);
@@ -114,7 +115,7 @@ public final class TopologyBench extends OneClusterBench {
     long dropped = 0;
     long epoch = awaitHealthy(cluster);
     for (int trial = 1; trial <= trials; trial++) {
-      cluster.switchover(testbed.standby(_ -> true));
+      cluster.startSwitchover(testbed.standby(_ -> true));
       List<Informed> informed = all.awaitEpoch(epoch + 1, TIMEOUT);
       epoch = awaitHealthy(cluster);
       OperationRecord switchover = cluster.explain().getOperation();
@@ -133,7 +134,7 @@ public final class TopologyBench extends OneClusterBench {
   private boolean loseHost(ClusterUnderTest testbed, Subscribers all) throws IOException {
     ChaosCluster cluster = testbed.cluster();
     long epoch = awaitHealthy(cluster);
-    NodeId primary = cluster.primary();
+    NodeId primary = cluster.findPrimary();
     out.printf(
         "killing the primary and %s; times count from now%n",
         testbed.isLeaderBesidePrimary() ? "the leading manager" : "a following manager");

@@ -174,7 +174,7 @@ record UnreliableArchive(LocalClusterLayout layout, Tool tool) {
           "--pgdata=" + copy,
           "--log=" + file("restored.log"));
       Path state = copy.resolve("postmaster.pid");
-      if (!Deadline.in(LONGEST_PROGRAM)
+      if (!Deadline.after(LONGEST_PROGRAM)
           .await(Duration.ofMillis(200), () -> Files.readString(state).contains("\nready"))) {
         throw new CommandFailure(
             Exit.FAILED, "the restore did not end; see " + file("restored.log"));
@@ -188,6 +188,6 @@ record UnreliableArchive(LocalClusterLayout layout, Tool tool) {
   }
 
   private void run(String... command) {
-    SetupCommand.require(layout.user().run(List.of(command)), "", LONGEST_PROGRAM);
+    SetupCommand.require(layout.user().wrapCommand(List.of(command)), "", LONGEST_PROGRAM);
   }
 }

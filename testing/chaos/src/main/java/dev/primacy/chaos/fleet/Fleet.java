@@ -106,11 +106,11 @@ public final class Fleet implements AutoCloseable {
 
   ChannelCredentials credentials(ClusterId cluster, NodeId node) throws IOException {
     if (!plan.hasTls()) {
-      return ConnectionSecurity.toManager(Optional.empty());
+      return ConnectionSecurity.createChannelCredentials(Optional.empty());
     }
     CertificateHolder agent = new CertificateHolder(CertificateRole.AGENT, cluster + "/" + node);
-    Path file = PrivateCa.open(plan.tls()).issue(agent, List.of("localhost"), 1);
-    return ConnectionSecurity.toManager(Optional.of(TlsFiles.open(file, _ -> {})));
+    Path file = PrivateCa.open(plan.tlsDirectory()).issue(agent, List.of("localhost"), 1);
+    return ConnectionSecurity.createChannelCredentials(Optional.of(TlsFiles.open(file, _ -> {})));
   }
 
   private void run() {

@@ -66,7 +66,7 @@ final class FleetAgent {
     server = new SimulatedServer(host);
     process = new SimulatedProcess(fleet.clock(), cluster.random(), OBSERVATION_MICROS);
     port = new ProbedPort(own);
-    NodeSettings settings = NodeSettings.at(port.address());
+    NodeSettings settings = NodeSettings.forAddress(port.address());
     loop =
         new AgentLoop(
             new NodeController(
@@ -152,7 +152,7 @@ final class FleetAgent {
   }
 
   private void take(AgentEvent event) {
-    loop.on(event, now()).forEach(this::carryOut);
+    loop.handle(event, now()).forEach(this::carryOut);
   }
 
   private void later(long micros, AgentEvent event) {
@@ -175,7 +175,7 @@ final class FleetAgent {
   }
 
   private void observe() {
-    server.noteGoal(loop.memory().goal());
+    server.setGoal(loop.memory().goal());
     showServer();
     take(new AgentEvent.ObservationFinished(server.observe()));
   }
@@ -200,7 +200,7 @@ final class FleetAgent {
   }
 
   private void publish(AgentReport report) {
-    epoch = report.promised().number();
+    epoch = report.promisedEpoch().number();
     send(
         AgentMessage.newBuilder()
             .setReport(ReportMapper.write(report, ServerDetails.getDefaultInstance()))

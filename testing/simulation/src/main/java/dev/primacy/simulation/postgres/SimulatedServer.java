@@ -51,7 +51,7 @@ public final class SimulatedServer implements LocalServer {
   }
 
   @Override
-  public void noteGoal(Goal goal) {
+  public void setGoal(Goal goal) {
     observing = goal.isObserving();
     suspendsApplyDelay =
         goal.suspendsApplyDelay() || (goal instanceof Goal.Rebuild && host.acknowledges());
@@ -162,7 +162,7 @@ public final class SimulatedServer implements LocalServer {
     LocalFacts facts = currentFacts();
     return switch (facts.server()) {
       case ObservedServer.Standby _, ObservedServer.Primary _ ->
-          facts.with(new ObservedServer.Unresponsive("no answer"));
+          facts.withServer(new ObservedServer.Unresponsive("no answer"));
       case ObservedServer.Absent _,
           ObservedServer.Unusable _,
           ObservedServer.Down _,

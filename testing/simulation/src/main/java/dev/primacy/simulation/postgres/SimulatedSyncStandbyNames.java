@@ -20,7 +20,7 @@ record SimulatedSyncStandbyNames(int required, List<String> names, String text) 
     }
     List<String> names =
         rule.syncStandbys().stream().map(SyncStandbyGrant::applicationName).toList();
-    return new SimulatedSyncStandbyNames(rule.required(), names, rule.standbyNames());
+    return new SimulatedSyncStandbyNames(rule.required(), names, rule.formatStandbyNames());
   }
 
   boolean asksNobody() {

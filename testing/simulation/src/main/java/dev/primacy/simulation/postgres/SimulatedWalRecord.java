@@ -52,8 +52,7 @@ public final class SimulatedWalRecord {
 
   SimulatedWalRecord followedBy(Payload next, Timeline timeline, int bytes) {
     Lsn end = new Lsn(end() + bytes);
-    Lineage line =
-        timeline.equals(timeline()) ? lineage : lineage.forkedAt(position.lsn(), timeline);
+    Lineage line = timeline.equals(timeline()) ? lineage : lineage.forkAt(position.lsn(), timeline);
     Epoch newest = next instanceof Marker m && marker.isBefore(m.epoch()) ? m.epoch() : marker;
     return new SimulatedWalRecord(this, next, new Position(timeline, end), line, newest);
   }
@@ -149,7 +148,7 @@ public final class SimulatedWalRecord {
             .map(Position::timeline)
             .anyMatch(t -> t.number() == timeline().number() && !t.equals(timeline()));
     return throughTwin
-        ? lineage.forkedAt(lsn(), new Timeline(next.timeline().number(), timeline().id()))
+        ? lineage.forkAt(lsn(), new Timeline(next.timeline().number(), timeline().id()))
         : next.lineage;
   }
 

@@ -481,7 +481,7 @@ public final class ScenarioDraft {
 
   /** Limits the number of lost hosts, so that the policy still allows the rest to write. */
   private int mayLose() {
-    boolean mayDegrade = degrade.waitWith(nodes - 1).isPresent();
+    boolean mayDegrade = degrade.computeDelayFor(nodes - 1).isPresent();
     int spare = nodes - 1 - (mayDegrade ? 0 : Math.min(nodes - 1, required));
     return Math.min(lostHosts, spare);
   }

@@ -71,7 +71,7 @@ final class ScenarioCluster implements SimulatedServerNetwork {
   private long term = 1;
 
   ScenarioCluster(List<String> names, Policy policy) {
-    state = ClusterState.created(new ClusterId("orders"), policy, 1);
+    state = ClusterState.create(new ClusterId("orders"), policy, 1);
     managers.forEach(
         m -> controllers.put(m, new Controller(state, managers.size(), new TreeMap<>())));
     SeededRandom random = new SeededRandom(1);
@@ -246,7 +246,7 @@ final class ScenarioCluster implements SimulatedServerNetwork {
   private void tell(String manager, ControllerInput input) {
     mail.add(() -> {
       for (ControllerOutput output :
-          Objects.requireNonNull(controllers.get(manager)).on(input, now)) {
+          Objects.requireNonNull(controllers.get(manager)).handle(input, now)) {
         obey(manager, output);
       }
       Controller controller = Objects.requireNonNull(controllers.get(manager));
@@ -256,7 +256,7 @@ final class ScenarioCluster implements SimulatedServerNetwork {
               _ ->
                   new ClusterEvents(
                       Object::toString, line -> journal.add(new Logged(now, manager, line)), now))
-          .see(controller.view(now), controller.waiting());
+          .logChanges(controller.buildView(now), controller.waiting());
     });
   }
 

@@ -47,7 +47,7 @@ final class ScenarioNode {
       SimulatedHost host, Runnable settleServers, Consumer<String> diary, NodeEvents events) {
     this.events = events;
     this.id = host.id();
-    this.settings = NodeSettings.at(id.name());
+    this.settings = NodeSettings.forAddress(id.name());
     this.host = host;
     this.settleServers = settleServers;
     this.server = new SimulatedServer(host);
@@ -149,12 +149,12 @@ final class ScenarioNode {
   void act(Consumer<AgentReport> publish, MonoTime now) {
     Optional<LocalEffect> last = Optional.empty();
     for (int i = 0; i < MOST_STEPS; i++) {
-      server.noteGoal(agent.memory().goal());
+      server.setGoal(agent.memory().goal());
       LocalFacts facts = server.observe();
-      NodeControllerResult step = agent.next(facts, now);
-      events.see(agent.report(facts, now), step, now);
+      NodeControllerResult step = agent.decideNextStep(facts, now);
+      events.logReport(agent.buildReport(facts, now), step, now);
       if (speaks()) {
-        publish.accept(agent.report(facts, now));
+        publish.accept(agent.buildReport(facts, now));
       }
       switch (step) {
         case NodeControllerResult.Rest _ -> {
@@ -164,7 +164,7 @@ final class ScenarioNode {
         case NodeControllerResult.Do(LocalEffect effect) -> {
           boolean done = perform(effect);
           settleServers.run();
-          agent.performed(effect, facts);
+          agent.onEffectPerformed(effect, facts);
           sayOnce(id + " " + say(effect) + (done ? "" : ": failed"));
           if (!done || last.filter(effect::equals).isPresent()) {
             return; // an effect that does not show at once gets time
@@ -202,7 +202,7 @@ final class ScenarioNode {
     } else if (!say(memory.goal()).equals(say(agent.memory().goal()))) {
       diary.accept(id + " obeys " + memory.accepted().epoch() + ": " + say(memory.goal()));
     }
-    agent.remembered(memory);
+    agent.onMemorySaved(memory);
   }
 
   private static String say(Goal goal) {

@@ -10,9 +10,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Tells operators for how long failovers are delayed, and why. */
-final class FailoverDelayDiagnostics {
+final class FailoverBackoffDiagnostics {
 
-  private FailoverDelayDiagnostics() {}
+  private FailoverBackoffDiagnostics() {}
 
   private static boolean isDelayed(FailoverBudget budget) {
     return budget.getSilenceDelayMillis() > 0
@@ -27,21 +27,21 @@ final class FailoverDelayDiagnostics {
       return;
     }
     List<String> lines = new ArrayList<>();
-    lines.add(cause(budget));
+    lines.add(describeCause(budget));
     if (budget.getDelayLeftMillis() > 0) {
       lines.add(
           "writes wait for the failed primary; a standby takes over in %d s at the latest"
-              .formatted(seconds(budget.getDelayLeftMillis())));
+              .formatted(toSeconds(budget.getDelayLeftMillis())));
     }
     if (budget.getPrimaryUp() && budget.getCrashDelayMillis() > 0) {
       lines.add(
           "if %s crashes, it starts again and stays primary, unless that takes over %d s"
-              .formatted(primary, seconds(budget.getCrashDelayMillis())));
+              .formatted(primary, toSeconds(budget.getCrashDelayMillis())));
     }
     if (budget.getPrimaryUp() && budget.getSilenceDelayMillis() > 0) {
       lines.add(
           "if %s stops answering, writes wait %d s before a standby takes over"
-              .formatted(primary, seconds(budget.getSilenceDelayMillis())));
+              .formatted(primary, toSeconds(budget.getSilenceDelayMillis())));
     }
     found.add(
         FAILOVER_DELAYED.create(
@@ -51,7 +51,7 @@ final class FailoverDelayDiagnostics {
                     Duration.ofMillis(budget.getCalmMillis()).toMinutes(), cluster.getName())));
   }
 
-  private static String cause(FailoverBudget budget) {
+  private static String describeCause(FailoverBudget budget) {
     return budget.getCrashDelayMillis() > 0
         ? "PostgreSQL crashed or was killed %d times; look in its logs for a query that crashes it"
             .formatted(budget.getCrashes())
@@ -59,7 +59,7 @@ final class FailoverDelayDiagnostics {
             .formatted(budget.getUsed());
   }
 
-  private static long seconds(long millis) {
+  private static long toSeconds(long millis) {
     return Math.ceilDiv(millis, 1000);
   }
 }

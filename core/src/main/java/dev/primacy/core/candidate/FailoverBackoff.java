@@ -23,12 +23,12 @@ import java.util.Optional;
  * <p>If one server after another crashes, a query is the likely cause, and would crash the next
  * node too. The epoch then begins at once, but the crashed primary gets time to start again.
  */
-public final class FailoverDelay {
+public final class FailoverBackoff {
 
-  private FailoverDelay() {}
+  private FailoverBackoff() {}
 
   /** Returns how long a primary that does not answer is waited for; usually zero. */
-  public static Duration forSilence(ClusterState state) {
+  public static Duration computeForSilence(ClusterState state) {
     // The possible loss of an asynchronous primary grows while it is not seen. After a delay, it
     // could exceed what a failover may lose without an operator.
     return state.primaryEpoch().filter(PrimaryEpoch::mayBeAsync).isPresent()
@@ -37,33 +37,34 @@ public final class FailoverDelay {
   }
 
   /** Returns how long the next primary that crashes may take to start again; usually zero. */
-  public static Duration forCrash(ClusterState state) {
+  public static Duration computeForCrash(ClusterState state) {
     Policy.Budget budget = state.policy().budget();
     return state.crashes() >= budget.failovers() ? budget.longestDelay() : Duration.ZERO;
   }
 
   /** Returns how much longer the failed primary is waited for; empty if it is not. */
-  public static Optional<Duration> left(ClusterView view) {
+  public static Optional<Duration> computeRemaining(ClusterView view) {
     ClusterState state = view.state();
     if (state.operation() instanceof Operation.ChoosingPrimary begun) {
-      return rest(view, forRestart(view, begun), view.operationSince());
+      return computeRemaining(view, computeForRestart(view, begun), view.operationSince());
     }
     if (state.operation() instanceof Operation.Promoting) {
       return Optional.empty(); // the delay of this failover is already over
     }
-    boolean mayWakeUp = !view.judgement().isExitReported() && !view.is(Verdict.STATE_LOST);
+    boolean mayWakeUp = !view.judgement().isExitReported() && !view.hasVerdict(Verdict.STATE_LOST);
     return view.suspectedSince()
         .filter(_ -> mayWakeUp)
-        .flatMap(since -> rest(view, forSilence(state), since));
+        .flatMap(since -> computeRemaining(view, computeForSilence(state), since));
   }
 
   /** Returns the crashed primary while it is to become primary again in place of a standby. */
-  public static Optional<NodeId> restarting(ClusterView view, Operation.ChoosingPrimary begun) {
-    return rest(view, forRestart(view, begun), view.operationSince())
+  public static Optional<NodeId> findRestartingPrimary(
+      ClusterView view, Operation.ChoosingPrimary begun) {
+    return computeRemaining(view, computeForRestart(view, begun), view.operationSince())
         .map(_ -> begun.cause().node());
   }
 
-  private static Duration forRestart(ClusterView view, Operation.ChoosingPrimary begun) {
+  private static Duration computeForRestart(ClusterView view, Operation.ChoosingPrimary begun) {
     Policy.Budget budget = view.state().policy().budget();
     int earlier = view.state().crashes() - 1;
     boolean requested = begun.preferred().isPresent() || begun.forced().isPresent();
@@ -72,7 +73,7 @@ public final class FailoverDelay {
     if (requested || neverServes || !begun.cause().isCrash() || earlier < budget.failovers()) {
       return Duration.ZERO;
     }
-    return view.report(begun.cause().node())
+    return view.findFreshReport(begun.cause().node())
         .map(report -> hasData(report.server()) ? budget.longestDelay() : Duration.ZERO)
         .orElse(budget.delayAfter(earlier));
   }
@@ -81,7 +82,8 @@ public final class FailoverDelay {
     return !(server instanceof ObservedServer.Absent || server instanceof ObservedServer.Unusable);
   }
 
-  private static Optional<Duration> rest(ClusterView view, Duration delay, MonoTime since) {
+  private static Optional<Duration> computeRemaining(
+      ClusterView view, Duration delay, MonoTime since) {
     return Optional.of(delay.minus(view.now().since(since))).filter(Duration::isPositive);
   }
 }

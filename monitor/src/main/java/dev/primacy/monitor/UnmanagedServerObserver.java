@@ -27,7 +27,7 @@ import java.util.OptionalLong;
  * Collects the facts about a server that Primacy does not manage. It writes nothing, and needs
  * nothing of Primacy's in the server. The data may be exchanged between two observations.
  */
-public final class ServerObserver implements AutoCloseable {
+public final class UnmanagedServerObserver implements AutoCloseable {
 
   // The receiver also knows its source if primary_conninfo names a service, or several hosts.
   private static final String RECEIVER =
@@ -46,9 +46,9 @@ public final class ServerObserver implements AutoCloseable {
 
   private long volumeNoted = -1; // the incarnation of the server
 
-  public ServerObserver(LocalServerSettings config) {
+  public UnmanagedServerObserver(LocalServerSettings config) {
     this.directory = config.directory();
-    this.volume = new DataMountCheck(config.volumeNote());
+    this.volume = new DataMountCheck(config.volumeNoteFile());
     this.session = new ObserverSession(config);
     this.oldestWal = new OldestWal(directory.segments());
   }
@@ -61,23 +61,24 @@ public final class ServerObserver implements AutoCloseable {
   public LocalFacts collect() {
     details.clear();
     try {
-      DataDirectory.Contents contents = directory.contents();
+      DataDirectory.Contents contents = directory.inspectContents();
       if (contents instanceof DataDirectory.Contents.Data(long systemId)
           && !directory.isBeingBootstrapped()) {
-        return withData(systemId);
+        return collectWithData(systemId);
       }
       session.close();
       Optional<String> unusable =
           contents instanceof DataDirectory.Contents.Foreign(String reason)
               ? Optional.of(reason)
-              : volume.missing();
-      return LocalFactsCollector.without(
+              : volume.findMissingMount();
+      return LocalFactsCollector.buildFactsWithoutData(
           unusable
               .<ObservedServer>map(ObservedServer.Unusable::new)
               .orElseGet(ObservedServer.Absent::new));
     } catch (IOException e) {
       session.close();
-      return LocalFactsCollector.without(new ObservedServer.Unusable(FailureText.of(e)));
+      return LocalFactsCollector.buildFactsWithoutData(
+          new ObservedServer.Unusable(FailureText.describe(e)));
     }
   }
 
@@ -85,12 +86,12 @@ public final class ServerObserver implements AutoCloseable {
   public void rememberDisks(LocalFacts facts) {
     if (facts.systemId().isPresent()
         && volumeNoted != facts.incarnation()
-        && volume.remember(directory)) {
+        && volume.saveMountPoints(directory)) {
       volumeNoted = facts.incarnation();
     }
   }
 
-  private LocalFacts withData(long systemId) throws IOException {
+  private LocalFacts collectWithData(long systemId) throws IOException {
     Optional<Postmaster> running = Postmaster.of(directory.path()).filter(Postmaster::isAlive);
     ObservedServer server = new ObservedServer.Down(false);
     boolean fsync = false;
@@ -100,51 +101,52 @@ public final class ServerObserver implements AutoCloseable {
       if (running.isEmpty()) {
         session.close();
       } else {
-        SuperuserSession open = session.of(running.get());
+        SuperuserSession open = session.getOrOpen(running.get());
         ServerState state = ServerState.read(open);
-        server = state.inRecovery() ? standby(state, open) : primary(state);
+        server = state.inRecovery() ? observeStandby(state, open) : observePrimary(state);
         fsync = state.settings().fsync();
         details.setServerVersion(state.settings().version());
       }
     } catch (SQLException e) {
-      server = new ObservedServer.Unresponsive(session.noteFailure(e));
+      server = new ObservedServer.Unresponsive(session.recordFailure(e));
     }
-    HistoryFiles history = directory.history();
+    HistoryFiles history = directory.historyFiles();
     return new LocalFacts(
             OptionalLong.of(systemId),
-            directory.token(),
+            directory.readToken(),
             incarnation,
             fsync,
             server,
             session.refusal())
-        .withStoredTimeline(history.observedLineage(history.newestNumber()).current());
+        .withStoredTimeline(history.readLineageWithoutSaving(history.findNewestNumber()).current());
   }
 
-  private ObservedServer primary(ServerState state) throws IOException {
+  private ObservedServer observePrimary(ServerState state) throws IOException {
     LocalFactsCollector.addStandbyLags(state, details);
     return new ObservedServer.Primary(
-        directory.history().observedLineage(state.timeline().orElseThrow()),
-        WalEndFinder.flushed(directory, state),
+        directory.historyFiles().readLineageWithoutSaving(state.timeline().orElseThrow()),
+        WalEndFinder.findFlushedEnd(directory, state),
         state.settings().standbyNames(),
         Optional.empty(),
         Epoch.NONE,
         state.walsenders().stream().map(ServerState.Sender::row).toList(),
         0,
         0,
-        oldestWal.before(state.flushed(), state.settings().segmentBytes()),
+        oldestWal.findBefore(state.flushed(), state.settings().segmentBytes()),
         state.settings().applyDelayMillis() > 0);
   }
 
-  private ObservedServer standby(ServerState state, SuperuserSession open)
+  private ObservedServer observeStandby(ServerState state, SuperuserSession open)
       throws IOException, SQLException {
     Optional<HistoryFiles.Fork> end =
-        WalEndFinder.numberedEnd(directory, WalEndFinder.received(state), state);
+        WalEndFinder.findEndWithTimelineNumber(
+            directory, WalEndFinder.findReceivedEnd(state), state);
     if (end.isEmpty()) {
       return new ObservedServer.Unresponsive("no WAL file contains the end of its WAL");
     }
-    details.setReplayPace(LocalFactsCollector.replayHindrances(state));
-    Lineage lineage = directory.history().observedLineage(end.get().timeline());
-    Optional<ObservedServer.Upstream> upstream = upstream(state, open);
+    details.setReplayPace(LocalFactsCollector.readReplayHindrances(state));
+    Lineage lineage = directory.historyFiles().readLineageWithoutSaving(end.get().timeline());
+    Optional<ObservedServer.Upstream> upstream = readUpstream(state, open);
     return new ObservedServer.Standby(
         new Position(lineage.current(), end.get().lsn()),
         lineage,
@@ -154,11 +156,11 @@ public final class ServerObserver implements AutoCloseable {
         state.heardMillisAgo(),
         state.replayed(),
         Epoch.NONE,
-        upstream.isPresent() && state.parkedAt().isPresent() && !state.streaming(),
+        upstream.isPresent() && state.parkedAt().isPresent() && !state.isStreaming(),
         state.settings().applyDelayMillis() > 0);
   }
 
-  private static Optional<ObservedServer.Upstream> upstream(
+  private static Optional<ObservedServer.Upstream> readUpstream(
       ServerState state, SuperuserSession open) throws SQLException {
     // A receiver that has changed its timeline shows primary_conninfo as it was written.
     Map<String, String> written = ConnInfo.parse(state.settings().primaryConninfo()).parameters();
@@ -173,8 +175,10 @@ public final class ServerObserver implements AutoCloseable {
                         written.getOrDefault("application_name", row.getString(4)))))
         .stream()
         .findFirst()
-        .or(() -> ConnInfo.upstream(state.settings().primaryConninfo()))
-        .or(() -> Optional.of(ObservedServer.Upstream.ARCHIVE).filter(_ -> state.restores()));
+        .or(() -> ConnInfo.parseUpstream(state.settings().primaryConninfo()))
+        .or(() ->
+            Optional.of(ObservedServer.Upstream.ARCHIVE)
+                .filter(_ -> state.mayRestoreFromArchive()));
   }
 
   /** Closes the session. The next observation opens another. */

@@ -18,7 +18,7 @@ import java.util.function.Supplier;
  * Answers requests to check a configuration, to plan an adoption and to reload. Each has its own
  * thread, so that the agent's loop does not wait for it.
  */
-final class ConfigurationResponder {
+final class HostRequestResponder {
 
   private static final int MAX_CONCURRENT = 16;
   private static final Duration RELOAD_LIMIT = Duration.ofSeconds(4);
@@ -28,7 +28,7 @@ final class ConfigurationResponder {
   private final Consumer<AgentMessage.Builder> answers;
   private final Semaphore permits = new Semaphore(MAX_CONCURRENT);
 
-  ConfigurationResponder(
+  HostRequestResponder(
       LocalPostgres server, Runnable readHostFile, Consumer<AgentMessage.Builder> answers) {
     this.server = server;
     this.readHostFile = readHostFile;
@@ -36,15 +36,17 @@ final class ConfigurationResponder {
   }
 
   void handle(CheckConfiguration question) {
-    answer(() ->
+    answerInBackground(() ->
         AgentMessage.newBuilder()
             .setChecked(
-                server.check(ConfigurationMapper.read(question.getConfiguration())).toBuilder()
+                server
+                    .checkConfiguration(ConfigurationMapper.read(question.getConfiguration()))
+                    .toBuilder()
                     .setQuestion(question.getQuestion())));
   }
 
   void handle(PlanAdoption question) {
-    answer(() ->
+    answerInBackground(() ->
         AgentMessage.newBuilder()
             .setPlanned(
                 AdoptionPlanned.newBuilder()
@@ -53,7 +55,7 @@ final class ConfigurationResponder {
   }
 
   void handle(ReloadHost question) {
-    answer(() -> {
+    answerInBackground(() -> {
       readHostFile.run();
       return AgentMessage.newBuilder()
           .setReloaded(
@@ -63,7 +65,7 @@ final class ConfigurationResponder {
     });
   }
 
-  private void answer(Supplier<AgentMessage.Builder> work) {
+  private void answerInBackground(Supplier<AgentMessage.Builder> work) {
     if (permits.tryAcquire()) {
       TaskSupervisor.spawn(
           "configuration",

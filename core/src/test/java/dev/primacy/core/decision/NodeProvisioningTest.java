@@ -23,7 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-final class NodeAdmissionTest {
+final class NodeProvisioningTest {
 
   private static final String NOTHING = "NOTHING_TO_DO";
 
@@ -39,7 +39,7 @@ final class NodeAdmissionTest {
         trio()
             .withUnregisteredNode("d", aStandby().build())
             .memory("d", m -> m.goal(new Goal.Rebuild(7, "a:5432", 3, true)));
-    assertThat(NodeAdmission.decide(cluster.view()).toString()).contains("outdated=true");
+    assertThat(NodeProvisioning.decide(cluster.view()).toString()).contains("outdated=true");
   }
 
   @Test
@@ -76,7 +76,7 @@ final class NodeAdmissionTest {
             NOTHING),
         arguments(
             "it says something else of itself: its rights stand",
-            trio().says("c", NodeSettings.at("elsewhere.example:5432")),
+            trio().says("c", NodeSettings.forAddress("elsewhere.example:5432")),
             "describe c"),
         arguments(
             "even while an epoch begins",
@@ -376,7 +376,7 @@ final class NodeAdmissionTest {
   }
 
   private static String said(ClusterBuilder cluster) {
-    return switch (NodeAdmission.decide(cluster.view())) {
+    return switch (NodeProvisioning.decide(cluster.view())) {
       case Hold(NoActionReason reason) -> reason.name();
       case Commit(ReplicatedCommand command) -> {
         assertThat(

@@ -46,36 +46,38 @@ import java.util.OptionalLong;
  * Decides how nodes join a cluster: registers them, creates the first primary, lets standbys
  * stream, and orders rebuilds.
  */
-public final class NodeAdmission {
+public final class NodeProvisioning {
 
   // Before CONFIRM, a clone waits so long for the rewind of another node.
   private static final Duration LONGEST_REWIND = Duration.ofMinutes(30);
 
-  private NodeAdmission() {}
+  private NodeProvisioning() {}
 
   public static Decision decide(ClusterView view) {
-    Optional<ReplicatedCommand> command = register(view).or(() -> byOperation(view));
+    Optional<ReplicatedCommand> command = register(view).or(() -> decideByOperation(view));
     return command.<Decision>map(Commit::new).orElse(new Hold(NoActionReason.NOTHING_TO_DO));
   }
 
-  private static Optional<ReplicatedCommand> byOperation(ClusterView view) {
+  private static Optional<ReplicatedCommand> decideByOperation(ClusterView view) {
     return switch (view.state().operation()) {
       case Created _ -> bootstrap(view);
       case Bootstrapping _ ->
-          bootstrapped(view)
+          completeBootstrap(view)
               .or(() -> isBootstrapNodeLost(view) ? bootstrap(view) : Optional.empty());
-      case Adopting(var request, _) -> AdoptionPreflight.completion(view, request);
+      case Adopting(var request, _) -> AdoptionPreflight.buildCompletionCommand(view, request);
       case Observing _, StoppingPrimary _, ChoosingPrimary _ -> Optional.empty();
       case Promoting _ ->
-          measure(view)
+          measureLoss(view)
               .or(() -> admit(view))
               .or(() ->
-                  isConfirmable(view) || !waitedLong(view) ? Optional.empty() : rebuild(view));
+                  isConfirmable(view) || !hasWaitedLong(view)
+                      ? Optional.empty()
+                      : orderRebuild(view));
       case Steady _, PreparingSwitchover _ ->
-          measure(view)
+          measureLoss(view)
               .or(() -> admit(view))
-              .or(() -> rebuild(view))
-              .or(() -> AdoptionPreflight.completionOfNode(view));
+              .or(() -> orderRebuild(view))
+              .or(() -> AdoptionPreflight.buildNodeCompletionCommand(view));
     };
   }
 
@@ -85,7 +87,7 @@ public final class NodeAdmission {
    */
   static Optional<ReplicatedCommand> register(ClusterView view) {
     for (NodeId id : view.observationsByNode().keySet()) {
-      Optional<AgentReport> report = view.report(id);
+      Optional<AgentReport> report = view.findFreshReport(id);
       if (report.isEmpty() || report.get().isReplaced(view.state())) {
         continue;
       }
@@ -137,7 +139,7 @@ public final class NodeAdmission {
   private static Optional<ReplicatedCommand> bootstrap(ClusterView view) {
     return view.state().nodes().byId().entrySet().stream()
         .filter(e ->
-            view.report(e.getKey())
+            view.findFreshReport(e.getKey())
                 .filter(r -> r.server() instanceof ObservedServer.Absent)
                 .isPresent())
         .min(
@@ -154,16 +156,16 @@ public final class NodeAdmission {
    */
   private static boolean isBootstrapNodeLost(ClusterView view) {
     Duration patience = view.times().patience().multipliedBy(2);
-    return view.operationLasts(patience)
+    return view.hasOperationLasted(patience)
         && view.observations(view.state().primaryEpochs().getLast().primary())
             .isSilentFor(view.now(), patience);
   }
 
-  private static Optional<ReplicatedCommand> bootstrapped(ClusterView view) {
+  private static Optional<ReplicatedCommand> completeBootstrap(ClusterView view) {
     OptionalLong systemId =
         view.runningPrimary().isEmpty()
             ? OptionalLong.empty()
-            : view.report(view.state().primaryEpochs().getLast().primary())
+            : view.findFreshReport(view.state().primaryEpochs().getLast().primary())
                 .map(r -> r.facts().systemId())
                 .orElse(OptionalLong.empty());
     return systemId.isPresent()
@@ -183,7 +185,7 @@ public final class NodeAdmission {
       boolean waits = e.getValue().grant().isEmpty() && isRebuiltAsOrdered(view, e);
       if (waits
           && !RemovedWal.isNeededBy(view, e.getKey())
-          && settledStandby(view, e.getKey()).filter(s -> isOnHistory(view, s)).isPresent()) {
+          && findSettledStandby(view, e.getKey()).filter(s -> isOnHistory(view, s)).isPresent()) {
         return Optional.of(new GrantSyncStandby(e.getKey()));
       }
     }
@@ -191,7 +193,7 @@ public final class NodeAdmission {
   }
 
   private static boolean isGrantNameMisused(ClusterView view, Map.Entry<NodeId, Node> e) {
-    return view.report(e.getKey())
+    return view.findFreshReport(e.getKey())
             .filter(r -> r.server() instanceof ObservedServer.Standby)
             .isPresent()
         && view.runningPrimary()
@@ -203,11 +205,11 @@ public final class NodeAdmission {
    * Measures what a failover lost, once the old primary is back with its data: the WAL that no
    * other node has.
    */
-  private static Optional<ReplicatedCommand> measure(ClusterView view) {
+  private static Optional<ReplicatedCommand> measureLoss(ClusterView view) {
     for (OperationRecord record : view.state().history()) {
       for (Loss loss : record.losses()) {
         Optional<Long> bytes =
-            settledStandby(view, loss.primary())
+            findSettledStandby(view, loss.primary())
                 .filter(s -> loss.canBeMeasuredAt(s.end()))
                 .filter(_ -> isEvidenceFor(view, loss))
                 .map(s -> s.end().lsn().bytesSince(loss.kept()));
@@ -220,7 +222,7 @@ public final class NodeAdmission {
   }
 
   private static boolean isEvidenceFor(ClusterView view, Loss loss) {
-    return view.report(loss.primary())
+    return view.findFreshReport(loss.primary())
         .filter(r -> r.memory().isEvidenceFor(loss.grant()))
         .isPresent();
   }
@@ -229,7 +231,9 @@ public final class NodeAdmission {
     return e.getValue()
         .rebuild()
         .map(order ->
-            view.report(e.getKey()).filter(r -> r.memory().rebuilt() >= order.order()).isPresent())
+            view.findFreshReport(e.getKey())
+                .filter(r -> r.memory().rebuilt() >= order.order())
+                .isPresent())
         .orElse(true);
   }
 
@@ -245,7 +249,8 @@ public final class NodeAdmission {
         view.state().nodes().byId().entrySet().stream()
             .filter(e -> e.getValue().grant().isPresent())
             .filter(e -> mayEndWait(view, e.getKey()))
-            .filter(e -> view.report(e.getKey()).filter(r -> r.facts().fsync()).isPresent())
+            .filter(
+                e -> view.findFreshReport(e.getKey()).filter(r -> r.facts().fsync()).isPresent())
             .filter(e -> !needsCopy(view, e.getKey()))
             .count();
     return admitted >= view.state().primaryEpochs().getLast().newestRule().rule().required();
@@ -260,15 +265,15 @@ public final class NodeAdmission {
    * Whether the operation has lasted long enough: a standby that could acknowledge may be silent
    * for a moment only.
    */
-  private static boolean waitedLong(ClusterView view) {
-    return view.operationLasts(view.times().grace());
+  private static boolean hasWaitedLong(ClusterView view) {
+    return view.hasOperationLasted(view.times().grace());
   }
 
   /**
    * Orders a node to replace its data if it cannot follow the primary. An agent never replaces data
    * without this order.
    */
-  private static Optional<ReplicatedCommand> rebuild(ClusterView view) {
+  private static Optional<ReplicatedCommand> orderRebuild(ClusterView view) {
     if (view.runningPrimary().isEmpty()) {
       return Optional.empty();
     }
@@ -285,8 +290,8 @@ public final class NodeAdmission {
             .map(e ->
                 new OrderRebuild(
                     e.getKey(),
-                    reason(view, e.getKey()),
-                    TimelineNumbers.unlogged(view, e.getKey())))
+                    determineRebuildReason(view, e.getKey()),
+                    TimelineNumbers.findHighestUnlogged(view, e.getKey())))
             .toList();
     return orders.stream()
         .filter(order -> order.reason() != RebuildReason.DIVERGED_BUT_NEEDED)
@@ -297,7 +302,7 @@ public final class NodeAdmission {
 
   /** Whether a node is being rewound. After that, the next one can be rewound instead of cloned. */
   private static boolean isRewindAwaited(ClusterView view) {
-    return !view.operationLasts(LONGEST_REWIND)
+    return !view.hasOperationLasted(LONGEST_REWIND)
         && view.state().nodes().byId().entrySet().stream()
             .filter(e ->
                 e.getValue()
@@ -305,10 +310,10 @@ public final class NodeAdmission {
                     .filter(r -> r.reason() == RebuildReason.DIVERGED)
                     .isPresent())
             .filter(e -> mayEndWait(view, e.getKey()))
-            .anyMatch(e -> view.report(e.getKey()).isPresent());
+            .anyMatch(e -> view.findFreshReport(e.getKey()).isPresent());
   }
 
-  private static RebuildReason reason(ClusterView view, NodeId id) {
+  private static RebuildReason determineRebuildReason(ClusterView view, NodeId id) {
     if (isEmpty(view, id)) {
       return RebuildReason.NO_DATA;
     }
@@ -317,28 +322,32 @@ public final class NodeAdmission {
     }
     boolean needed =
         view.state().operation() instanceof Promoting
-            && settledStandby(view, id).filter(s -> hasEnoughOtherCopies(view, id, s)).isEmpty();
+            && findSettledStandby(view, id)
+                .filter(s -> hasEnoughOtherCopies(view, id, s))
+                .isEmpty();
     return needed ? RebuildReason.DIVERGED_BUT_NEEDED : RebuildReason.DIVERGED;
   }
 
   /** Whether a node can follow the primary only after its data has been replaced. */
   static boolean needsCopy(ClusterView view, NodeId id) {
-    if (view.state().pauses().names(id)
+    if (view.state().pauses().isNodePaused(id)
         || view.state().isObserved(id)
-        || view.report(id).filter(r -> r.memory().isPassive()).isPresent()) {
+        || view.findFreshReport(id).filter(r -> r.memory().isPassive()).isPresent()) {
       return false;
     }
     return isEmpty(view, id)
         || RemovedWal.isNeededBy(view, id)
-        || settledStandby(view, id).filter(s -> !isOnHistory(view, s)).isPresent();
+        || findSettledStandby(view, id).filter(s -> !isOnHistory(view, s)).isPresent();
   }
 
   static boolean isEmpty(ClusterView view, NodeId id) {
-    return view.report(id).filter(r -> r.server() instanceof ObservedServer.Absent).isPresent();
+    return view.findFreshReport(id)
+        .filter(r -> r.server() instanceof ObservedServer.Absent)
+        .isPresent();
   }
 
-  private static Optional<ObservedServer.Standby> settledStandby(ClusterView view, NodeId id) {
-    return view.report(id)
+  private static Optional<ObservedServer.Standby> findSettledStandby(ClusterView view, NodeId id) {
+    return view.findFreshReport(id)
         .filter(r -> r.hasPromised(view.state()))
         .filter(r -> view.state().primary().filter(id::equals).isEmpty())
         .flatMap(r ->
@@ -348,7 +357,9 @@ public final class NodeAdmission {
   }
 
   static boolean isOnHistory(ClusterView view, ObservedServer.Standby standby) {
-    return NodeGoals.followLimit(view.state()).filter(r -> r.includes(standby.end())).isPresent();
+    return NodeGoals.computeFollowLimit(view.state())
+        .filter(r -> r.includes(standby.end()))
+        .isPresent();
   }
 
   /**
@@ -360,10 +371,10 @@ public final class NodeAdmission {
       ClusterView view, NodeId id, ObservedServer.Standby diverged) {
     PrimaryEpoch primaryEpoch = view.state().primaryEpochs().getLast();
     Position shared =
-        NodeGoals.followLimit(view.state())
+        NodeGoals.computeFollowLimit(view.state())
             .orElseThrow()
             .lineage()
-            .sharedWith(diverged.lineage(), diverged.end());
+            .findLastSharedPosition(diverged.lineage(), diverged.end());
     long copies =
         view.state().nodes().byId().entrySet().stream()
             .filter(e -> !view.state().isOutOfService(e.getKey()))
@@ -371,13 +382,13 @@ public final class NodeAdmission {
             .filter(e ->
                 e.getValue().rebuild().isEmpty() && !view.observations(e.getKey()).isRestored())
             .flatMap(e -> view.observations(e.getKey()).report().stream())
-            .filter(
-                heard -> !view.isForeign(heard.report()) && holds(heard.report().server(), shared))
+            .filter(heard ->
+                !view.isForeign(heard.report()) && holdsPosition(heard.report().server(), shared))
             .count();
     return copies >= primaryEpoch.newestRule().rule().required();
   }
 
-  private static boolean holds(ObservedServer server, Position wanted) {
+  private static boolean holdsPosition(ObservedServer server, Position wanted) {
     return switch (server) {
       case ObservedServer.Standby s -> s.lineage().holds(s.end(), wanted);
       // A primary holds all WAL of its timeline, also what it wrote after its last report.

@@ -11,14 +11,14 @@ import java.time.Duration;
  *
  * @param goal the first goal after the adoption
  */
-public record WritePause(Goal goal, Deadline latestEnd) {
+public record AdoptionWriteGap(Goal goal, Deadline latestEnd) {
   private static final Duration LONGEST = Duration.ofSeconds(3);
 
-  public WritePause(Goal goal) {
-    this(goal, Deadline.in(LONGEST));
+  public AdoptionWriteGap(Goal goal) {
+    this(goal, Deadline.after(LONGEST));
   }
 
-  public boolean lasts(ObservedServer server) {
+  public boolean isOngoing(ObservedServer server) {
     if (latestEnd.hasPassed()) {
       return false;
     }

@@ -19,22 +19,22 @@ import java.util.function.Consumer;
  *
  * @param left receives the reason when this manager has left its group
  */
-public record LeaveGroupHandler(
+public record DissolveGroupHandler(
     ManagerSettings settings, JoinedGroup membership, PeerManagers peers, Consumer<String> left) {
 
   public LeaveGroupResponse handle(LeaveGroupRequest request) {
     requireLost();
     GroupDissolution end = new GroupDissolution(settings, peers, request.getLostManagersList());
-    LeaveGroupResponse members = end.members(true);
+    LeaveGroupResponse members = end.listRemainingMembers(true);
     if (!request.getDryRun()) {
       end.askOthersToLeave();
-      leaveHere();
+      leaveGroupLocally();
     }
     return members;
   }
 
   /** Makes this manager leave its group. Refused while the group has a leader. */
-  public void leaveHere() {
+  public void leaveGroupLocally() {
     requireLost();
     try {
       RaftDirectory.markToLeave(settings.dataDir());
@@ -53,7 +53,7 @@ public record LeaveGroupHandler(
   private void requireLost() {
     Optional<ManagerId> leader = membership.log().status().leader();
     if (leader.isPresent()) {
-      throw GroupDissolution.stillHasLeader(leader.get());
+      throw GroupDissolution.buildLeaderExistsRefusal(leader.get());
     }
   }
 }

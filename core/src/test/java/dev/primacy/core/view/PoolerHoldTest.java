@@ -11,7 +11,7 @@ import dev.primacy.core.operation.Switchover;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-final class PoolerPauseTest {
+final class PoolerHoldTest {
   @ParameterizedTest
   @CsvSource({"an operator, CancelSwitchover", "the shutdown of a, StopPrimary"})
   void aPoolerThatCannotPauseCancelsAnySwitchoverButThatOfAShutdown(
@@ -24,7 +24,7 @@ final class PoolerPauseTest {
                 new ReplicatedCommand.PrepareSwitchover(
                     new Switchover(new NodeId("a"), new NodeId("b"), requestedBy)));
     var move = (Operation.PreparingSwitchover) cluster.state().operation();
-    ClusterView view = cluster.given(v -> v.poolers(new PoolerPause(0, move.index()))).view();
+    ClusterView view = cluster.given(v -> v.poolers(new PoolerHold(0, move.index()))).view();
 
     assertThat(SwitchoverSteps.awaitPoolers(view, move)).asString().contains(next);
   }

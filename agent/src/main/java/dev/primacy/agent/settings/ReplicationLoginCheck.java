@@ -19,9 +19,9 @@ import org.slf4j.LoggerFactory;
  * the role on purpose, so nothing is undone. The role changes only when the operator writes a new
  * password into this host's {@code password_file}.
  */
-final class ReplicationRole {
+final class ReplicationLoginCheck {
 
-  private static final Logger LOGGER = LoggerFactory.getLogger(ReplicationRole.class);
+  private static final Logger LOGGER = LoggerFactory.getLogger(ReplicationLoginCheck.class);
   // A standby and its agent have up to five connections.
   private static final String FOUND =
       """
@@ -50,7 +50,7 @@ final class ReplicationRole {
    */
   private record Found(boolean replicates, String hash, Optional<String> member, String lacks) {}
 
-  ReplicationRole(LocalServerSettings config) {
+  ReplicationLoginCheck(LocalServerSettings config) {
     this.config = config;
     this.name = config.replication().user();
   }
@@ -62,10 +62,10 @@ final class ReplicationRole {
 
   /** Passes a new password on to the role. Returns what is wrong with the role, and what to do. */
   Optional<String> review(SuperuserSession session) throws SQLException, IOException {
-    String role = SqlText.identifier(name);
+    String role = SqlText.quoteIdentifier(name);
     Found found = find(session).orElse(null);
     if (found == null) {
-      return lockedOut("is missing", "create role " + role + " login replication");
+      return describeLockout("is missing", "create role " + role + " login replication");
     }
     if (found.member().isPresent()) {
       return Optional.of(
@@ -76,10 +76,10 @@ final class ReplicationRole {
     Path file = config.replication().passwordFile();
     boolean hadPassword = Files.exists(config.passFile());
     isNewFile |= new HostOwnedFiles(config).refreshPassFile() && hadPassword;
-    String password = HostOwnedFiles.password(file);
-    if (!fits(found.hash(), password)) {
+    String password = HostOwnedFiles.readPassword(file);
+    if (!matchesPassword(found.hash(), password)) {
       if (!isNewFile || !found.replicates() || password.isEmpty()) {
-        return lockedOut(
+        return describeLockout(
             "does not have the password in %s (if the role's is right, write it into that file on every host)"
                 .formatted(file),
             "\\password " + role);
@@ -89,27 +89,27 @@ final class ReplicationRole {
     }
     isNewFile = false;
     if (!found.replicates()) {
-      return lockedOut("may not replicate", "alter role " + role + " replication");
+      return describeLockout("may not replicate", "alter role " + role + " replication");
     }
     return found.lacks().isEmpty()
         ? Optional.empty()
-        : lockedOut(
+        : describeLockout(
             "is locked, limited, or expires within 30 days",
             "alter role " + role + " " + found.lacks());
   }
 
   // Without the SET, the remedy would wait for the standbys that it is to let in.
-  private Optional<String> lockedOut(String why, String remedy) {
+  private Optional<String> describeLockout(String why, String remedy) {
     return Optional.of(
         ("the role %s %s; standbys may be unable to connect again, as after a failover, and"
                 + " writes then stop; run in psql on this node: set synchronous_commit = local; %s")
             .formatted(name, why, remedy));
   }
 
-  private boolean fits(String hash, String password) {
+  private boolean matchesPassword(String hash, String password) {
     if (!compared.equals(List.of(hash, password))) {
       compared = List.of(hash, password);
-      fits = ScramSecret.fits(hash, password);
+      fits = ScramSecret.matches(hash, password);
     }
     return fits;
   }
@@ -117,7 +117,7 @@ final class ReplicationRole {
   private Optional<Found> find(SuperuserSession session) throws SQLException {
     return session
         .query(
-            FOUND + " " + SqlText.literal(name),
+            FOUND + " " + SqlText.quoteLiteral(name),
             row ->
                 new Found(
                     row.getBoolean(1),
