@@ -1,12 +1,22 @@
 package dev.primacy.agent;
 
-import dev.primacy.agent.health.AgentPorts;
-import dev.primacy.agent.health.HealthChecks;
-import dev.primacy.agent.othertools.OtherToolsWatch;
-import dev.primacy.agent.role.RoleWatch;
+import dev.primacy.agent.adoption.othertools.OtherToolsWatch;
+import dev.primacy.agent.archive.verify.BackupVerifier;
+import dev.primacy.agent.clients.health.AgentPorts;
+import dev.primacy.agent.clients.health.HealthChecks;
+import dev.primacy.agent.clients.role.RoleWatch;
+import dev.primacy.agent.clients.virtualip.VirtualIpNotes;
+import dev.primacy.agent.config.AgentSettings;
+import dev.primacy.agent.managers.ActivityResponder;
+import dev.primacy.agent.managers.HostRequestResponder;
+import dev.primacy.agent.managers.KnownManagers;
+import dev.primacy.agent.managers.KnownManagersFile;
+import dev.primacy.agent.managers.ManagerLink;
+import dev.primacy.agent.managers.ManagerLinks;
+import dev.primacy.agent.managers.PeerProber;
+import dev.primacy.agent.managers.RefusalsByManagers;
 import dev.primacy.agent.server.LocalPostgres;
 import dev.primacy.agent.server.ServerWatch;
-import dev.primacy.agent.verify.BackupVerifier;
 import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.AgentMessage;

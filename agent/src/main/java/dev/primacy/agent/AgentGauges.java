@@ -1,6 +1,7 @@
 package dev.primacy.agent;
 
-import dev.primacy.agent.health.AgentPages;
+import dev.primacy.agent.clients.health.AgentPages;
+import dev.primacy.agent.managers.ManagerLink;
 import dev.primacy.api.v1.Archiver;
 import dev.primacy.api.v1.Disk;
 import dev.primacy.api.v1.ServerDetails;

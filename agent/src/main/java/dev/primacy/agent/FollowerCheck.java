@@ -1,6 +1,6 @@
 package dev.primacy.agent;
 
-import dev.primacy.agent.copy.CopySource;
+import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentAction;

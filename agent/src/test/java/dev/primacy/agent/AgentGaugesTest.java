@@ -3,8 +3,9 @@ package dev.primacy.agent;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
-import dev.primacy.agent.health.AgentPages;
-import dev.primacy.agent.health.HealthChecks;
+import dev.primacy.agent.clients.health.AgentPages;
+import dev.primacy.agent.clients.health.HealthChecks;
+import dev.primacy.agent.managers.ManagerLink;
 import dev.primacy.api.v1.Hello;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.core.cluster.NodeSettings;

@@ -1,6 +1,6 @@
 package dev.primacy.agent.adoption;
 
-import dev.primacy.agent.copy.CopySpace;
+import dev.primacy.agent.replication.copy.CopySpace;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.datadir.DataDirectory;

@@ -1,8 +1,8 @@
 package dev.primacy.agent.adoption;
 
-import dev.primacy.agent.copy.CopySource;
-import dev.primacy.agent.slots.ReplacedSlots;
-import dev.primacy.agent.slots.SlotNames;
+import dev.primacy.agent.replication.copy.CopySource;
+import dev.primacy.agent.replication.slots.ReplacedSlots;
+import dev.primacy.agent.replication.slots.SlotNames;
 import dev.primacy.core.units.Amounts;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.config.SlotLimit;

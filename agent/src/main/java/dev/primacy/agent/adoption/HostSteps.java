@@ -1,6 +1,6 @@
 package dev.primacy.agent.adoption;
 
-import dev.primacy.agent.othertools.OtherTools;
+import dev.primacy.agent.adoption.othertools.OtherTools;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import java.util.List;
 

@@ -1,7 +1,7 @@
 package dev.primacy.agent.adoption;
 
-import dev.primacy.agent.logical.SlotSupport;
-import dev.primacy.agent.settings.UnprotectedWriters;
+import dev.primacy.agent.replication.logical.SlotSupport;
+import dev.primacy.agent.server.settings.UnprotectedWriters;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;

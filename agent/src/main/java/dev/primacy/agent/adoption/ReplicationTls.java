@@ -1,6 +1,6 @@
 package dev.primacy.agent.adoption;
 
-import dev.primacy.agent.tls.OfferedTls;
+import dev.primacy.agent.server.tls.OfferedTls;
 import dev.primacy.core.id.Address;
 import dev.primacy.os.FailureText;
 import dev.primacy.postgres.datadir.LocalServerSettings;

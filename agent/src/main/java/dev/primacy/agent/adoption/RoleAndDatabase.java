@@ -1,7 +1,7 @@
 package dev.primacy.agent.adoption;
 
-import dev.primacy.agent.copy.CopySource;
-import dev.primacy.agent.settings.CatalogObjects;
+import dev.primacy.agent.replication.copy.CopySource;
+import dev.primacy.agent.server.settings.CatalogObjects;
 import dev.primacy.core.id.Address;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.config.HostOwnedFiles;

@@ -1,6 +1,6 @@
 package dev.primacy.agent.adoption;
 
-import dev.primacy.agent.settings.ReceivedConfiguration;
+import dev.primacy.agent.server.settings.ReceivedConfiguration;
 import dev.primacy.api.v1.NodeAdoptionPlan;
 import dev.primacy.api.v1.PlanAdoption;
 import dev.primacy.core.id.Address;

@@ -1,6 +1,6 @@
 package dev.primacy.agent.archive;
 
-import dev.primacy.agent.shell.ShellCommand;
+import dev.primacy.agent.config.shell.ShellCommand;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
 import java.io.IOException;

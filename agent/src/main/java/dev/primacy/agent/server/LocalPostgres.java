@@ -2,11 +2,11 @@ package dev.primacy.agent.server;
 
 import dev.primacy.agent.adoption.AdoptionWriteGap;
 import dev.primacy.agent.adoption.ServerAdoption;
-import dev.primacy.agent.lifecycle.ReplayUnblocker;
-import dev.primacy.agent.lifecycle.ServerLogRotation;
-import dev.primacy.agent.lifecycle.ServerStopper;
-import dev.primacy.agent.settings.ConfigurationCheck;
-import dev.primacy.agent.settings.ReceivedConfiguration;
+import dev.primacy.agent.server.lifecycle.ReplayUnblocker;
+import dev.primacy.agent.server.lifecycle.ServerLogRotation;
+import dev.primacy.agent.server.lifecycle.ServerStopper;
+import dev.primacy.agent.server.settings.ConfigurationCheck;
+import dev.primacy.agent.server.settings.ReceivedConfiguration;
 import dev.primacy.api.v1.ConfigurationChecked;
 import dev.primacy.api.v1.NodeAdoptionPlan;
 import dev.primacy.api.v1.NodeReload;

@@ -8,7 +8,7 @@ import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_REPLAY_CO
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_SERVER_CRASHED;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_SERVER_NOT_READY;
 
-import dev.primacy.agent.lifecycle.ServerLogExcerpt;
+import dev.primacy.agent.server.lifecycle.ServerLogExcerpt;
 import dev.primacy.api.v1.Disk;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.ServerFinding;

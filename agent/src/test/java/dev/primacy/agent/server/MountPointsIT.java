@@ -2,7 +2,7 @@ package dev.primacy.agent.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.agent.shell.ShellCommand;
+import dev.primacy.agent.config.shell.ShellCommand;
 import dev.primacy.api.v1.PlanAdoption;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.node.LocalEffect.Clone;

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.bouncycastle.asn1.x509.KeyPurposeId.id_kp_clientAuth;
 import static org.bouncycastle.asn1.x509.KeyPurposeId.id_kp_serverAuth;
 
-import dev.primacy.agent.copy.CopySource;
+import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.node.LocalEffect.Attach;

@@ -1,6 +1,6 @@
 package dev.primacy.cli.config;
 
-import dev.primacy.agent.AgentSettings;
+import dev.primacy.agent.config.AgentSettings;
 import dev.primacy.cli.logging.LogSettings;
 import dev.primacy.manager.config.ManagerSettings;
 import dev.primacy.tls.CertificateRole;

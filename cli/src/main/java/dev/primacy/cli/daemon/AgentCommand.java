@@ -1,6 +1,6 @@
 package dev.primacy.cli.daemon;
 
-import dev.primacy.agent.AgentSettings;
+import dev.primacy.agent.config.AgentSettings;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.config.HostConfiguration;
 import dev.primacy.os.BackgroundTask;

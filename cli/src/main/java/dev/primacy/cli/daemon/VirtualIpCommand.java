@@ -1,7 +1,7 @@
 package dev.primacy.cli.daemon;
 
-import dev.primacy.agent.AgentSettings;
-import dev.primacy.agent.VirtualIp;
+import dev.primacy.agent.clients.virtualip.VirtualIp;
+import dev.primacy.agent.config.AgentSettings;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.config.HostConfiguration;
 import dev.primacy.cli.logging.ProcessLog;

@@ -2,7 +2,7 @@ package dev.primacy.cli.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.agent.AgentSettings;
+import dev.primacy.agent.config.AgentSettings;
 import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.fencing.FenceCommand;
 import dev.primacy.manager.config.ManagerSettings;

@@ -2,7 +2,7 @@ package dev.primacy.cli.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.agent.AgentSettings;
+import dev.primacy.agent.config.AgentSettings;
 import dev.primacy.cli.config.HostConfiguration.Result;
 import dev.primacy.core.id.Address;
 import dev.primacy.localcluster.HostPlacement;

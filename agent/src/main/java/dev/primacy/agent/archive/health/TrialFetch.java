@@ -3,7 +3,7 @@ package dev.primacy.agent.archive.health;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_ARCHIVE_NOT_READABLE;
 
 import dev.primacy.agent.archive.WalArchive;
-import dev.primacy.agent.copy.CopySource;
+import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.api.v1.Archiver;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.core.id.Address;

@@ -1,0 +1,122 @@
+package dev.primacy.agent.adoption.othertools;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * The Patroni of one data directory. It is cheap enough to ask many times a second, from one
+ * thread.
+ */
+public final class LocalPatroni {
+
+  // A new process has the command line of its parent or of a script at first.
+  private static final Duration YOUNG = Duration.ofSeconds(10);
+  private static final Pattern PAUSED = Pattern.compile("(?i)\"pause\":\\s*\"?(true|on|yes|1)");
+
+  private final Path dataDir;
+  private final OtherTools tools;
+  private final Map<Path, Long> firstSeen = new HashMap<>();
+  private Optional<Path> process = Optional.empty();
+  private Optional<Integer> port = Optional.empty();
+  private boolean hasListened;
+
+  public LocalPatroni(Path dataDir) {
+    this.dataDir = dataDir;
+    this.tools = new OtherTools(dataDir);
+  }
+
+  /** Whether a Patroni has ever managed these data, or those from which they were copied. */
+  public boolean hasLeftTrace() {
+    return tools.hasTrace(FailoverTool.PATRONI);
+  }
+
+  /** Patroni keeps a copy of the cluster's settings in the data directory. */
+  public boolean isPaused() {
+    return PAUSED
+        .matcher(ForeignFiles.readText(dataDir.resolve(FailoverTool.PATRONI.trace)))
+        .find();
+  }
+
+  public boolean startsAtBoot() {
+    Optional<Invocation> unit =
+        tools.listEnabledUnits().stream()
+            .map(Invocation::ofUnit)
+            .filter(one -> isPatroni(tools.identifyUnit(one)))
+            .findFirst();
+    port = port.or(() -> unit.flatMap(LocalPatroni::findRestApiPort));
+    return unit.isPresent();
+  }
+
+  public boolean isRunning() {
+    if (process
+        .filter(known -> isPatroni(FailoverTool.of(Invocation.ofProcess(known))))
+        .isPresent()) {
+      return true;
+    }
+    hasListened = false;
+    if (process.isPresent()) {
+      firstSeen.clear(); // it may have been one of several
+    }
+    List<Path> all = OtherTools.listProcesses();
+    firstSeen.keySet().retainAll(Set.copyOf(all));
+    long now = System.nanoTime();
+    process =
+        all.stream()
+            .filter(one -> now - firstSeen.computeIfAbsent(one, _ -> now) < YOUNG.toNanos())
+            .filter(one -> isPatroni(tools.identifyProcess(one, Invocation.ofProcess(one))))
+            .findFirst();
+    port = process.map(Invocation::ofProcess).flatMap(LocalPatroni::findRestApiPort).or(() -> port);
+    return process.isPresent();
+  }
+
+  /** Whether the process that {@link #isRunning} is past its start: it was seen to listen. */
+  public boolean hasListened() {
+    return hasListened;
+  }
+
+  /**
+   * Looks among the sockets of that process, because another program may have the same port on
+   * another address.
+   */
+  public void findListener(int number) {
+    Pattern listener = Pattern.compile(":%04X 0+:0000 0A(?: +\\S+){5} +(\\d+)".formatted(number));
+    // A trial connection would make Patroni log an error, and a trial bind could make it fail.
+    List<String> files =
+        process.stream()
+            .flatMap(one -> ForeignFiles.list(one.resolve("fd"), ".*").stream())
+            .map(ForeignFiles::readLinkTarget)
+            .toList();
+    hasListened =
+        !files.isEmpty()
+            && Stream.of("tcp", "tcp6")
+                .flatMap(protocol ->
+                    listener
+                        .matcher(ForeignFiles.readText(Path.of("/proc/net", protocol)))
+                        .results())
+                .anyMatch(socket -> files.contains("socket:[" + socket.group(1) + "]"));
+  }
+
+  /** The port of its REST API, if the process or the unit that was found has told it. */
+  public Optional<Integer> port() {
+    return port;
+  }
+
+  private static Optional<Integer> findRestApiPort(Invocation patroni) {
+    return patroni
+        .findEnvironmentVariable("PATRONI_RESTAPI_LISTEN")
+        .or(() -> PatroniSettings.readValue(patroni, "restapi", "listen"))
+        .flatMap(address -> ForeignFiles.findLastMatch(":(\\d{1,5})$", address))
+        .map(Integer::valueOf);
+  }
+
+  private static boolean isPatroni(Optional<FailoverTool> tool) {
+    return tool.equals(Optional.of(FailoverTool.PATRONI));
+  }
+}

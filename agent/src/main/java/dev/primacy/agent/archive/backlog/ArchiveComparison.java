@@ -1,0 +1,168 @@
+package dev.primacy.agent.archive.backlog;
+
+import dev.primacy.agent.archive.WalArchive;
+import dev.primacy.agent.archive.backlog.BacklogChange.CompletePadding;
+import dev.primacy.agent.archive.backlog.BacklogChange.SetStatus;
+import dev.primacy.agent.archive.backlog.BacklogChange.Status;
+import dev.primacy.agent.archive.backlog.BacklogChange.WakeArchiver;
+import dev.primacy.agent.archive.backlog.BacklogStore.View;
+import dev.primacy.api.v1.ServerFinding;
+import dev.primacy.api.v1.ServerFindingKind;
+import dev.primacy.os.BackgroundTask;
+import dev.primacy.os.Deadline;
+import dev.primacy.postgres.Findings;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.datadir.AgentFile;
+import dev.primacy.postgres.gate.ChangeKind;
+import dev.primacy.postgres.wal.WalFileNames;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Asks the archive for files that a primary cannot archive. The last primary may have archived them
+ * in its last second, and a command such as {@code test ! -f && cp} then fails forever.
+ */
+final class ArchiveComparison {
+
+  private static final Logger LOGGER = LoggerFactory.getLogger(ArchiveComparison.class);
+  private static final String SUBJECT = "files that the archive refuses";
+  private static final Duration INTERVAL = Duration.ofSeconds(3);
+  private static final Duration INTERVAL_FOR_HOLE = Duration.ofSeconds(15);
+  private static final Duration FOR_FETCH = Duration.ofMinutes(1);
+
+  private final LocalInstance instance;
+  private final BacklogStore store;
+  private final BacklogEditor editor;
+  private final WalArchive archive;
+  private final Path wal;
+  private final ArchiveStatus status;
+  private final BackgroundTask task = BackgroundTask.create("backlog-comparison");
+  private Optional<String> lastRefused = Optional.empty();
+
+  ArchiveComparison(LocalInstance instance, BacklogStore store, WalArchive archive) {
+    this.instance = instance;
+    this.store = store;
+    this.editor = new BacklogEditor(instance, store);
+    this.archive = archive;
+    this.wal = instance.directory().walDirectory();
+    this.status = new ArchiveStatus(wal);
+  }
+
+  /**
+   * Begins a comparison in the background.
+   *
+   * @param refused the waiting file on which the archiver has failed
+   * @param hole the waiting segments that this node lacks
+   */
+  void compareIfDue(View view, Optional<String> refused, List<Long> hole) {
+    if (refused.isEmpty()) {
+      withdrawFindings();
+    }
+    if (refused.isPresent() || !hole.isEmpty()) {
+      task.start(
+          refused.isPresent() ? INTERVAL : INTERVAL_FOR_HOLE, () -> compare(view, refused, hole));
+    }
+  }
+
+  private void compare(View view, Optional<String> refused, List<Long> hole)
+      throws IOException, SQLException {
+    Optional<ServerFinding> found =
+        refused.isPresent() ? compareFrom(view, refused.get()) : Optional.empty();
+    // At first, the old primary's command may still be writing, or that node may soon answer.
+    boolean lasts = refused.equals(lastRefused);
+    store.requireCurrent(view);
+    instance.findings().publish(SUBJECT, found.filter(_ -> lasts).stream().toList());
+    lastRefused = refused;
+    forgetArchived(view, hole);
+    instance.gate().run(ChangeKind.STATE_DIRECTORY, () -> Files.deleteIfExists(scratchFile()));
+  }
+
+  private Optional<ServerFinding> compareFrom(View view, String refused)
+      throws IOException, SQLException {
+    if (!archive.isConfigured()) {
+      return Optional.of(refused).filter(view.chain()::isInherited).map(this::describeUncompared);
+    }
+    List<String> waiting =
+        status.read().ready().stream()
+            .filter(name -> name.compareTo(refused) >= 0 && ArchiveStatus.isArchivable(name))
+            .sorted()
+            .toList();
+    for (String name : waiting) {
+      if (!fetch(view, name)) {
+        break;
+      }
+      boolean isInherited = view.chain().isInherited(name);
+      if (isInherited && WalFileNames.isSegment(name)) {
+        editor.apply(view, List.of(new CompletePadding(name)));
+      }
+      long mismatch = Files.mismatch(scratchFile(), wal.resolve(name));
+      if (mismatch >= 0) {
+        boolean isCut = mismatch == Files.size(scratchFile());
+        // Another history under the same number is a problem of the timeline, with its own repair.
+        return Optional.of(describeMismatch(name, isCut))
+            .filter(_ -> isCut || !WalFileNames.isHistory(name));
+      }
+      // For an own file, the command may have failed in a second step, such as a second copy.
+      if (!isInherited
+          || !editor.apply(view, List.of(new SetStatus(name, Status.DONE), new WakeArchiver()))) {
+        break;
+      }
+      LOGGER.info(
+          "the archive already has {} with the same content, so it counts as archived", name);
+    }
+    return Optional.empty();
+  }
+
+  private void forgetArchived(View view, List<Long> hole) throws IOException {
+    for (long segment : hole) {
+      if (!fetch(view, view.chain().toFileName(segment))
+          || Files.size(scratchFile()) != view.chain().segmentBytes()) {
+        return;
+      }
+      store.update(view, backlog -> backlog.withoutLate(List.of(segment)));
+    }
+  }
+
+  private boolean fetch(View view, String name) throws IOException {
+    Deadline deadline = Deadline.after(FOR_FETCH, () -> store.generation() != view.generation());
+    WalArchive.Answer answer = archive.fetch(name, scratchFile(), deadline);
+    store.requireCurrent(view);
+    return answer instanceof WalArchive.Answer.Found;
+  }
+
+  private Path scratchFile() {
+    return AgentFile.COMPARED_WAL.pathIn(instance.config());
+  }
+
+  private ServerFinding describeMismatch(String name, boolean isCut) {
+    return Findings.problem(
+        ServerFindingKind.SERVER_FINDING_KIND_ARCHIVED_FILE_DIFFERS,
+        name,
+        "the archive has %s; nothing more is archived, and a restore cannot pass that file"
+            .formatted(
+                isCut
+                    ? "only the beginning of " + name + ", as after an interrupted copy"
+                    : name + " with another content, perhaps from another server"),
+        "move it out of the archive, and PostgreSQL archives the right one within a minute");
+  }
+
+  private ServerFinding describeUncompared(String name) {
+    return Findings.problem(
+        ServerFindingKind.SERVER_FINDING_KIND_ARCHIVED_FILE_NOT_COMPARED,
+        name,
+        "the archiver fails on %s, which an earlier primary may have archived already; nothing more is archived"
+            .formatted(name),
+        "set backup.restore_command, so that the agent can compare the two; or, if the archive has that file, move it out of the archive");
+  }
+
+  void withdrawFindings() {
+    instance.findings().publish(SUBJECT, List.of());
+  }
+}

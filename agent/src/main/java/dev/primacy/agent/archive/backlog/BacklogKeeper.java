@@ -1,0 +1,191 @@
+package dev.primacy.agent.archive.backlog;
+
+import dev.primacy.agent.archive.WalArchive;
+import dev.primacy.agent.archive.backlog.BacklogStore.View;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.node.LocalFacts;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.wal.Timeline;
+import dev.primacy.os.BackgroundTask;
+import dev.primacy.os.FailureText;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.gate.ChangeKind;
+import dev.primacy.postgres.session.KeptSession;
+import dev.primacy.postgres.session.SuperuserSession;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the WAL archive free of holes across changes of primary. Once a second, in the background,
+ * each node learns what is archived, and keeps the rest.
+ */
+public final class BacklogKeeper implements AutoCloseable {
+
+  private static final Logger LOGGER = LoggerFactory.getLogger(BacklogKeeper.class);
+  private static final Duration INTERVAL = Duration.ofSeconds(1);
+  private static final Duration FOR_ANSWER = Duration.ofSeconds(10);
+
+  private final LocalInstance instance;
+  private final BacklogStore store;
+  private final BacklogEditor editor;
+  private final StandbyBacklog asStandby;
+  private final PrimaryBacklog asPrimary;
+  private final KeptSession session;
+  private final BackgroundTask rounds = BackgroundTask.create("backlog");
+  private volatile List<String> nodes = List.of();
+  private volatile long withoutArchive; // an incarnation
+  private Optional<Situation> last = Optional.empty();
+
+  /** The work in the background begins anew when any of this changes. */
+  private record Situation(long incarnation, boolean primary, Optional<Address> upstream) {}
+
+  public BacklogKeeper(LocalInstance instance, WalArchive archive) {
+    this.instance = instance;
+    this.store = new BacklogStore(instance.directory());
+    this.editor = new BacklogEditor(instance, store);
+    this.asStandby = new StandbyBacklog(instance, store);
+    this.asPrimary = new PrimaryBacklog(instance, store, archive);
+    this.session = new KeptSession(instance.config(), Optional.empty());
+  }
+
+  /** Takes the replication addresses of all nodes. May be called from any thread. */
+  public void setNodes(Collection<String> addresses) {
+    if (!addresses.isEmpty()) {
+      nodes = List.copyOf(addresses);
+    }
+  }
+
+  /** Returns false once it is known that this start of the server has no archive. */
+  public boolean mayArchive(long incarnation) {
+    return incarnation != withoutArchive;
+  }
+
+  /** Begins a round if one is due. Is called with each observation, while no effect runs. */
+  public void startRoundIfDue(LocalFacts facts) {
+    long incarnation = facts.incarnation();
+    if (incarnation == 0) {
+      store.invalidateViews();
+      asStandby.close();
+      asPrimary.withdrawFindings();
+    }
+    if (!mayArchive(incarnation)) {
+      return;
+    }
+    if (facts.server() instanceof ObservedServer.Primary primary) {
+      startRound(
+          new Situation(incarnation, true, Optional.empty()), primary.lineage(), primary.flushed());
+    } else if (facts.server() instanceof ObservedServer.Standby standby) {
+      Optional<Address> upstream =
+          standby
+              .followedUpstream()
+              .filter(_ -> standby.receiving())
+              .flatMap(u -> Address.parse(u.primaryAddress()));
+      startRound(
+          new Situation(incarnation, false, upstream), standby.lineage(), standby.end().lsn());
+    }
+  }
+
+  private void startRound(Situation now, Lineage lineage, Lsn end) {
+    if (!last.equals(Optional.of(now))) {
+      last = Optional.of(now);
+      store.invalidateViews();
+      rounds.postpone(Duration.ZERO);
+    }
+    long generation = store.generation();
+    rounds.start(INTERVAL, () -> runRound(now, generation, lineage, end));
+  }
+
+  private void runRound(Situation now, long generation, Lineage lineage, Lsn end)
+      throws IOException, SQLException {
+    try {
+      SuperuserSession open = session.getOrOpen(now.incarnation(), FOR_ANSWER);
+      ArchiveState state = ArchiveState.read(open);
+      SegmentChain chain = new SegmentChain(lineage, state.segmentBytes());
+      OptionalLong oldest =
+          update(now, new View(generation, chain, chain.toSegmentNumber(end)), state);
+      if (oldest.isPresent()) {
+        instance
+            .gate()
+            .run(ChangeKind.WAL_RETENTION, () -> state.advanceSlot(open, oldest.getAsLong()));
+      }
+    } catch (SQLException e) {
+      if (!SuperuserSession.isStartingOrStopping(e)) {
+        throw e;
+      }
+    } finally {
+      session.finishRound();
+    }
+  }
+
+  /** Returns the oldest segment that the archive's slot must keep, if this node decides that. */
+  private OptionalLong update(Situation now, View view, ArchiveState state)
+      throws IOException, SQLException {
+    if (state.mode().equals("on") && now.primary()) {
+      asStandby.close();
+      return asPrimary.advance(view, state, nodes);
+    }
+    asPrimary.withdrawFindings();
+    if (!state.mode().equals("on")) {
+      asStandby.close();
+      Set<String> kept = new KeptSegments(instance.directory().walDirectory()).list();
+      if (editor.apply(view, BacklogPlan.planWithoutArchive(kept)) && state.mode().equals("off")) {
+        withoutArchive = now.incarnation();
+        session.close();
+      }
+    } else if (now.upstream().isPresent()) {
+      asStandby.startPollingPrimary(view, state, now.upstream().get());
+    } else if (store.read(view).isPresent()) {
+      editor.saveBacklog(view); // what it archived as a primary, for its successor
+    }
+    // With "always", each node archives all that it receives by itself.
+    return now.primary() && state.mode().equals("always")
+        ? OptionalLong.of(view.end())
+        : OptionalLong.empty();
+  }
+
+  /**
+   * Creates the {@code .ready} files for what the next primary has to archive. A failure does not
+   * hold up the promotion.
+   */
+  public void preparePromotion(Position end, Timeline next) {
+    try {
+      if (next.number() > end.timeline().number()) {
+        store.takeOverAtPromotion(end, next);
+      }
+    } catch (IOException e) {
+      LOGGER.warn(
+          "cannot create the .ready files for unarchived WAL; the agent tries again after the promotion: {}",
+          FailureText.describe(e));
+    }
+  }
+
+  /** Notes what this node has archived, before it follows another or its data are replaced. */
+  public void prepareRejoin() {
+    store.invalidateViews();
+    try {
+      store.readOwnStatus();
+    } catch (IOException e) {
+      LOGGER.debug(
+          "cannot read the status files, so some files may be offered to the archive again", e);
+    }
+  }
+
+  @Override
+  public void close() {
+    store.invalidateViews();
+    rounds.enqueue(asStandby::close);
+    rounds.enqueue(session::close);
+    rounds.shutDown();
+  }
+}

@@ -1,0 +1,164 @@
+package dev.primacy.agent.archive.backlog;
+
+import dev.primacy.agent.archive.backlog.BacklogChange.CompletePadding;
+import dev.primacy.agent.archive.backlog.BacklogChange.DeleteKept;
+import dev.primacy.agent.archive.backlog.BacklogChange.ForgetBacklog;
+import dev.primacy.agent.archive.backlog.BacklogChange.Offer;
+import dev.primacy.agent.archive.backlog.BacklogChange.SetStatus;
+import dev.primacy.agent.archive.backlog.BacklogChange.Status;
+import dev.primacy.agent.archive.backlog.BacklogChange.WakeArchiver;
+import dev.primacy.agent.archive.backlog.BacklogStore.View;
+import dev.primacy.postgres.wal.WalFileNames;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+
+/** Decides how WAL files and their archive status must change, without any I/O. */
+final class BacklogPlan {
+
+  /**
+   * The names of a node's files at one moment.
+   *
+   * @param kept see {@link KeptSegments}
+   */
+  record WalFiles(Set<String> inWal, StatusFiles status, Set<String> kept) {}
+
+  private BacklogPlan() {}
+
+  /** Keeps a standby's status files current, so that a promotion has few left to change. */
+  static List<BacklogChange> planStandby(View view, Backlog backlog, WalFiles files) {
+    SegmentChain chain = view.chain();
+    List<BacklogChange> changes = new ArrayList<>();
+    for (String name :
+        files.inWal().stream().filter(ArchiveStatus::isArchivable).sorted().toList()) {
+      boolean isAhead =
+          WalFileNames.isHistory(name)
+              ? WalFileNames.parseTimeline(name) > chain.timeline()
+              : chain.toSegmentNumber(name) >= view.end();
+      boolean isWanted = !isAhead && backlog.needsArchiving(chain, name);
+      boolean isReady = files.status().ready().contains(name);
+      if (isWanted && !isReady && WalFileNames.isSegment(name)) {
+        changes.add(new CompletePadding(name));
+      }
+      if (!isAhead || isReady) {
+        planStatus(name, isWanted, files.status()).ifPresent(changes::add);
+      }
+    }
+    changes.addAll(planDeletions(files.kept(), name -> backlog.needsArchiving(chain, name)));
+    return changes;
+  }
+
+  /**
+   * Returns the waiting segments that a standby must copy: it lacks them, or its slot does not keep
+   * them.
+   *
+   * @param slot the first segment that the archive's slot keeps
+   * @param onPrimary the late segments that the primary has; it reports the others itself
+   */
+  static List<Long> planCopies(
+      View view, Backlog backlog, WalFiles files, long slot, Set<String> onPrimary) {
+    List<Long> copies = new ArrayList<>();
+    for (long segment : backlog.listWanted(view.chain(), view.end())) {
+      String name = view.chain().toFileName(segment);
+      boolean canFetch = !backlog.late().contains(segment) || onPrimary.contains(name);
+      if (!files.kept().contains(name)
+          && (files.inWal().contains(name) ? segment < slot : canFetch)) {
+        copies.add(segment);
+      }
+    }
+    return copies;
+  }
+
+  /**
+   * Sets the status of the files of earlier timelines on a new primary. Those that a restore does
+   * not read are done, because PostgreSQL would archive any old segment without a status, even half
+   * of one.
+   */
+  static List<SetStatus> planTakeover(
+      SegmentChain chain, Backlog backlog, List<String> files, StatusFiles status) {
+    List<SetStatus> changes = new ArrayList<>();
+    for (String name : files) {
+      if (ArchiveStatus.isArchivable(name) && chain.isInherited(name)) {
+        boolean isWanted = backlog.needsArchiving(chain, name);
+        // A segment without a status may lack its padding, or is only kept for reuse.
+        if (!WalFileNames.isSegment(name)
+            || status.has(name)
+            || (!isWanted && chain.toSegmentNumber(name) <= chain.findFirstOfNewestTimeline())) {
+          planStatus(name, isWanted, status).ifPresent(changes::add);
+        }
+      }
+    }
+    Set<String> present = new HashSet<>(files);
+    for (long segment : backlog.listWanted(chain, chain.findFirstOfNewestTimeline())) {
+      String name = chain.toFileName(segment);
+      if (status.has(name) && !present.contains(name)) {
+        changes.add(new SetStatus(name, Status.NONE));
+      }
+    }
+    return changes;
+  }
+
+  /**
+   * Offers a primary's archiver the late segments that have arrived.
+   *
+   * @param awaited the late segments that the archiver has not been offered yet
+   */
+  static List<BacklogChange> planPrimary(
+      SegmentChain chain, Backlog backlog, List<String> awaited, WalFiles files) {
+    List<BacklogChange> changes = new ArrayList<>();
+    awaited.stream()
+        .filter(name -> files.inWal().contains(name) || files.kept().contains(name))
+        .forEach(name -> changes.add(new Offer(name)));
+    if (!changes.isEmpty()) {
+      changes.add(new WakeArchiver());
+    }
+    changes.addAll(
+        planDeletions(
+            files.kept(),
+            name -> backlog.needsArchiving(chain, name) && !files.status().has(name)));
+    return changes;
+  }
+
+  /** Withdraws the inherited files that another node knows to be archived. */
+  static List<BacklogChange> planWithdrawal(
+      SegmentChain chain, Backlog own, Backlog other, StatusFiles status) {
+    List<BacklogChange> changes = new ArrayList<>();
+    for (String name : new TreeSet<>(status.ready())) {
+      if (own.needsArchiving(chain, name)
+          && !other.needsArchiving(chain, name)
+          && chain.isInherited(name)) {
+        changes.add(new SetStatus(name, Status.DONE));
+      }
+    }
+    if (!changes.isEmpty()) {
+      changes.add(new WakeArchiver());
+    }
+    return changes;
+  }
+
+  /** Deletes all that was kept for the archive, because {@code archive_mode} is not on. */
+  static List<BacklogChange> planWithoutArchive(Set<String> kept) {
+    List<BacklogChange> changes = new ArrayList<>(planDeletions(kept, _ -> false));
+    changes.addFirst(new ForgetBacklog());
+    return changes;
+  }
+
+  /** The name of a draft begins with that of its segment. */
+  private static List<DeleteKept> planDeletions(Set<String> kept, Predicate<String> isWanted) {
+    return kept.stream()
+        .filter(file -> !isWanted.test(file.substring(0, Math.min(24, file.length()))))
+        .sorted()
+        .map(DeleteKept::new)
+        .toList();
+  }
+
+  private static Optional<SetStatus> planStatus(String name, boolean isWanted, StatusFiles status) {
+    return status.ready().contains(name) == isWanted && status.done().contains(name) != isWanted
+        ? Optional.empty()
+        : Optional.of(new SetStatus(name, isWanted ? Status.READY : Status.DONE));
+  }
+}

@@ -1,0 +1,143 @@
+package dev.primacy.agent.archive.timeline;
+
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_HISTORY_NOT_ARCHIVED;
+
+import dev.primacy.agent.archive.backlog.Archiver;
+import dev.primacy.api.v1.ServerFinding;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.Findings;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.wal.HistoryFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * Brings the history file of one skipped timeline number into the archive. A restore counts the
+ * numbers upwards, and ends silently at the first that has no file.
+ *
+ * <p>The skipped promotion may have archived its file, or may still do so. So the archiver gets the
+ * same bytes, if they are known. They lie in {@code pg_wal} only for that moment, because a standby
+ * could take them for its own history. A refused file is withdrawn, so that no WAL waits behind it.
+ */
+final class SkippedHistory {
+  private static final int QUICK_ATTEMPTS = 3;
+  private static final Duration RETRY = Duration.ofSeconds(30);
+  private static final Duration LATE_RETRY = Duration.ofHours(1);
+
+  private final LocalInstance instance;
+  private final HistoryFiles history;
+  private final ArchivedHistories archive;
+  private final int number;
+  private final String name;
+  private boolean archived;
+  private boolean doubted;
+  private int refusals;
+  private Deadline retry = Deadline.after(Duration.ZERO);
+  private Optional<ArchiverCounts> atOffer = Optional.empty();
+  // Present until the archiver has gone on to another file. Until then it may read this one again.
+  private Optional<ArchiverCounts> atRefusal = Optional.empty();
+  private Optional<String> replaced = Optional.empty();
+
+  /** The row of {@code pg_stat_archiver}. */
+  record ArchiverCounts(long archived, String lastArchived, long failed, String lastFailed) {}
+
+  SkippedHistory(LocalInstance instance, ArchivedHistories archive, int number) {
+    this.instance = instance;
+    this.history = instance.directory().historyFiles();
+    this.archive = archive;
+    this.number = number;
+    this.name = HistoryFiles.fileName(number);
+  }
+
+  boolean isUrgent() {
+    return atOffer.isPresent() || (!archived && !doubted);
+  }
+
+  void advance(int own, ArchiverCounts now, Deadline deadline) throws IOException {
+    if (archive.hasReadyFile(number)) {
+      withdrawIfRefused(now);
+      return;
+    }
+    archived |= atOffer.isPresent();
+    atOffer = Optional.empty();
+    atRefusal = atRefusal.filter(then -> then.archived() == now.archived());
+    if (atRefusal.isEmpty() && replaced.isPresent()) {
+      DurableFiles.write(history.file(number), replaced.get());
+      replaced = Optional.empty();
+    }
+    boolean due =
+        retry.hasPassed()
+            || (atRefusal.isEmpty() && (refusals < QUICK_ATTEMPTS || archive.isReadable()));
+    // The primary's own file goes first, or a restore would follow the skipped timeline.
+    if (!archived && due && !archive.hasReadyFile(own)) {
+      archiveIfMissing(own, now, deadline);
+    }
+  }
+
+  private void archiveIfMissing(int own, ArchiverCounts now, Deadline deadline) throws IOException {
+    Optional<String> exact = history.reconstructPromotedFile(number);
+    // An archive that is down may answer as if the file were missing.
+    boolean mayOffer =
+        exact.isPresent() || !archive.isReadable() || isArchiveReachable(own, now, deadline);
+    archived = archive.has(name, deadline.limitTo(Duration.ofSeconds(exact.isPresent() ? 5 : 20)));
+    if (archived || deadline.isCancelled()) {
+      return;
+    }
+    if (!mayOffer) {
+      doubted = true;
+      return;
+    }
+    if (replaced.isEmpty()) {
+      replaced = DurableFiles.read(history.file(number));
+    }
+    DurableFiles.write(history.file(number), exact.orElse(HistoryFiles.NEUTRAL));
+    Files.deleteIfExists(history.readyFile(number).resolveSibling(name + ".done"));
+    DurableFiles.write(history.readyFile(number), "");
+    atOffer = Optional.of(now);
+    Archiver.wake(instance);
+  }
+
+  private boolean isArchiveReachable(int own, ArchiverCounts now, Deadline deadline)
+      throws IOException {
+    return archive.has(HistoryFiles.fileName(own), deadline)
+        || (!now.lastArchived().isEmpty() && archive.has(now.lastArchived(), deadline));
+  }
+
+  private void withdrawIfRefused(ArchiverCounts now) throws IOException {
+    if (now.lastFailed().equals(name)
+        && atOffer.filter(then -> then.failed() == now.failed()).isEmpty()) {
+      Files.deleteIfExists(history.readyFile(number));
+      refusals += atRefusal.isEmpty() ? 1 : 0; // otherwise the archive may just be down
+      doubted = true;
+      atOffer = Optional.empty();
+      atRefusal = Optional.of(now);
+      retry =
+          Deadline.after(refusals < QUICK_ATTEMPTS || archive.isReadable() ? RETRY : LATE_RETRY);
+      Archiver.wake(instance);
+    }
+  }
+
+  Optional<ServerFinding> findProblem() {
+    if (archived || !doubted) {
+      return Optional.empty();
+    }
+    String danger = "without it, a restore ends early and shows no error";
+    return Optional.of(
+        archive.isReadable()
+            ? Findings.problem(
+                SERVER_FINDING_KIND_HISTORY_NOT_ARCHIVED,
+                name,
+                "%s, the file of a skipped timeline number, was not found in the archive; %s"
+                    .formatted(name, danger),
+                "the agent archives it as soon as archive_command and backup.restore_command work")
+            : Findings.warning(
+                SERVER_FINDING_KIND_HISTORY_NOT_ARCHIVED,
+                name,
+                "the archive has refused %s, the file of a skipped timeline number, and may already have it; %s"
+                    .formatted(name, danger),
+                "to let Primacy find out, set backup.restore_command"));
+  }
+}

@@ -1,0 +1,245 @@
+package dev.primacy.agent.archive.timeline;
+
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_HISTORY_NOT_STREAMED;
+
+import dev.primacy.agent.archive.WalArchive;
+import dev.primacy.agent.archive.backlog.Archiver;
+import dev.primacy.api.v1.ServerFinding;
+import dev.primacy.core.node.LocalFacts;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Position;
+import dev.primacy.os.BackgroundTask;
+import dev.primacy.os.Deadline;
+import dev.primacy.postgres.Findings;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.gate.ChangeGate;
+import dev.primacy.postgres.gate.ChangeKind;
+import dev.primacy.postgres.session.SuperuserSession;
+import dev.primacy.postgres.wal.HistoryFiles;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Lets a restore find the cluster's timeline in the WAL archive, and reports what only an operator
+ * can repair. It works in the background, so no failover waits for the archive.
+ */
+public final class TimelineWatch {
+  private static final Logger LOGGER = LoggerFactory.getLogger(TimelineWatch.class);
+  private static final String FOREIGN = "timelines in the archive";
+  private static final String SKIPPED = "skipped timeline numbers";
+  private static final Duration SOON = Duration.ofMillis(500);
+  private static final Duration INTERVAL = Duration.ofSeconds(10);
+  private static final Duration ON_STANDBY = Duration.ofSeconds(60);
+  private static final Duration BEFORE_SWITCHOVER = Duration.ofSeconds(5);
+  private static final String ARCHIVER =
+      """
+      select archived_count, coalesce(last_archived_wal, ''), failed_count,
+        coalesce(last_failed_wal, '')
+      from pg_stat_archiver where current_setting('archive_mode') <> 'off'
+      """;
+  // Such a program reports no replay. Neither does a base backup, but its slot is temporary.
+  private static final String STREAMERS =
+      """
+      select distinct application_name
+      from pg_stat_replication left join pg_replication_slots on active_pid = pid
+      where replay_lsn is null and (application_name ~ 'receive_?wal'
+        or slot_type = 'physical' and not temporary and write_lsn is not null
+          and slot_name !~ '^primacy' and application_name <> 'pg_basebackup')
+      order by 1
+      """;
+
+  private final LocalInstance instance;
+  private final ArchivedHistories archive;
+  private final BackgroundTask search = BackgroundTask.create("archived-timelines");
+  private final BackgroundTask upkeep = BackgroundTask.create("history-files");
+  private volatile Optional<Run> current = Optional.empty();
+
+  // Only the upkeep task uses these.
+  private Optional<Run> kept = Optional.empty();
+  private final Map<Integer, SkippedHistory> skipped = new TreeMap<>();
+  // Only the search task uses this.
+  private Optional<Run> waited = Optional.empty();
+
+  /** One start of the server, in one role and on one timeline. */
+  private record Run(long incarnation, boolean primary, Lineage lineage) {
+    int timeline() {
+      return lineage.current().number();
+    }
+  }
+
+  public TimelineWatch(LocalInstance instance, WalArchive archive) {
+    this.instance = instance;
+    this.archive = new ArchivedHistories(instance, archive);
+  }
+
+  /**
+   * Returns the highest number that was found in the archive above the server's own; 0 for none.
+   */
+  public int archivedTimeline() {
+    return archive.highestFound();
+  }
+
+  /** Begins the work that is due, and does not wait for it. */
+  public void checkIfDue(LocalFacts facts) {
+    switchToRun(
+        switch (facts.server()) {
+          case ObservedServer.Primary p ->
+              Optional.of(new Run(facts.incarnation(), true, p.lineage()));
+          case ObservedServer.Standby s ->
+              Optional.of(new Run(facts.incarnation(), false, s.lineage()));
+          case ObservedServer.Unresponsive _ -> current;
+          case ObservedServer.Down _, ObservedServer.Absent _, ObservedServer.Unusable _ ->
+              Optional.empty();
+        });
+    current.ifPresent(run -> {
+      search.start(run.primary() ? INTERVAL : ON_STANDBY, () -> searchArchive(run));
+      upkeep.start(INTERVAL, () -> maintainHistoryFiles(run));
+    });
+  }
+
+  private synchronized void switchToRun(Optional<Run> run) {
+    if (!run.equals(current)) {
+      current = run;
+      instance.findings().publish(FOREIGN, List.of());
+      instance.findings().publish(SKIPPED, List.of());
+      // The failover needs the processors first.
+      search.postpone(SOON);
+      upkeep.postpone(SOON);
+    }
+  }
+
+  private synchronized void publish(Run run, String subject, List<ServerFinding> found) {
+    if (isCurrent(run)) {
+      instance.findings().publish(subject, found);
+    }
+  }
+
+  private boolean isCurrent(Run run) {
+    return current.filter(run::equals).isPresent();
+  }
+
+  /** Asks the archive now, and waits a few seconds at most. May be called from any thread. */
+  public void searchArchiveBeforeSwitchover() {
+    try {
+      archive.findNewestTimelineAbove(
+          instance.directory().historyFiles().findNewestNumber(),
+          Deadline.after(BEFORE_SWITCHOVER));
+    } catch (IOException e) {
+      LOGGER.debug("the switchover goes by what was found in the archive earlier", e);
+    }
+  }
+
+  private void searchArchive(Run run) throws IOException {
+    Deadline deadline = Deadline.after(ArchivedHistories.FOR_FETCH, () -> !isCurrent(run));
+    if (!run.primary()) {
+      archive.findNewestTimelineAbove(run.timeline(), deadline);
+    } else if (archive.isReadable()) {
+      List<ServerFinding> found = archive.review(run.lineage(), deadline);
+      if (!found.isEmpty() || !deadline.hasPassed()) {
+        publish(run, FOREIGN, found);
+      }
+    } else {
+      boolean stuck = waited.equals(Optional.of(run)) && archive.hasReadyFile(run.timeline());
+      waited = Optional.of(run);
+      publish(
+          run,
+          FOREIGN,
+          stuck ? List.of(ArchivedHistories.describePossibleClash(run.timeline())) : List.of());
+    }
+  }
+
+  private void maintainHistoryFiles(Run run) throws IOException, SQLException {
+    if (!kept.equals(Optional.of(run))
+        && instance.gate().run(ChangeKind.ARCHIVE, () -> restoreOriginals(run.lineage()))) {
+      skipped.clear();
+      kept = Optional.of(run);
+    }
+    if (run.primary() && !run.lineage().listSkippedNumbers().isEmpty()) {
+      archiveSkippedHistories(run);
+    }
+  }
+
+  /**
+   * A standby may have fetched a file during a promotion, or the agent may have ended during one.
+   */
+  private void restoreOriginals(Lineage lineage) throws IOException {
+    for (Position branch : lineage.branches()) {
+      if (instance.directory().historyFiles().restoreOriginal(branch.timeline().number())) {
+        Archiver.wake(instance);
+      }
+    }
+  }
+
+  private void archiveSkippedHistories(Run run) throws IOException, SQLException {
+    List<SkippedHistory.ArchiverCounts> archiver;
+    List<String> streamers;
+    try (SuperuserSession session = SuperuserSession.open(instance.config(), INTERVAL)) {
+      archiver =
+          session.query(
+              ARCHIVER,
+              row ->
+                  new SkippedHistory.ArchiverCounts(
+                      row.getLong(1), row.getString(2), row.getLong(3), row.getString(4)));
+      streamers = session.query(STREAMERS, row -> row.getString(1));
+    }
+    List<ServerFinding> found = new ArrayList<>();
+    List<Integer> unstreamed = new ArrayList<>();
+    int copied = instance.config().cluster().postgres().backup().historyCopiedUpTo();
+    for (int number : run.lineage().listSkippedNumbers()) {
+      Deadline deadline = Deadline.after(ArchivedHistories.FOR_FETCH, () -> !isCurrent(run));
+      SkippedHistory file =
+          skipped.computeIfAbsent(number, _ -> new SkippedHistory(instance, archive, number));
+      if (!archiver.isEmpty() && isCurrent(run)) {
+        ChangeGate gate = instance.gate();
+        Deadline whileAllowed =
+            new Deadline(
+                deadline.atNanos(), () -> !gate.allows(ChangeKind.ARCHIVE) || !isCurrent(run));
+        if (gate.run(
+                ChangeKind.ARCHIVE,
+                () -> file.advance(run.timeline(), archiver.getFirst(), whileAllowed))
+            && file.isUrgent()) {
+          upkeep.postpone(SOON);
+        }
+      }
+      file.findProblem().ifPresent(found::add);
+      // Without an archiver, restore_command can only read what was streamed.
+      if (!streamers.isEmpty()
+          && number > copied
+          && !(archiver.isEmpty() && archive.has(HistoryFiles.fileName(number), deadline))) {
+        unstreamed.addFirst(number);
+      }
+    }
+    if (!unstreamed.isEmpty()) {
+      found.add(describeUnstreamedHistory(streamers, unstreamed));
+    }
+    publish(run, SKIPPED, found);
+  }
+
+  private ServerFinding describeUnstreamedHistory(List<String> streamers, List<Integer> numbers) {
+    return Findings.problem(
+        SERVER_FINDING_KIND_HISTORY_NOT_STREAMED,
+        HistoryFiles.fileName(numbers.getLast()),
+        "%s does not fetch the history files of skipped timeline numbers, so a restore from its WAL would end early without an error"
+            .formatted(String.join(", ", streamers)),
+        "copy %s from %s to its directory if missing there, then type: primacy config set backup.history_copied_up_to=%d"
+            .formatted(
+                numbers.stream().map(HistoryFiles::fileName).collect(Collectors.joining(" ")),
+                instance.directory().walDirectory(),
+                numbers.getLast()));
+  }
+
+  /** Ends the work until the next observation. */
+  public void stop() {
+    switchToRun(Optional.empty());
+  }
+}

@@ -1,0 +1,169 @@
+package dev.primacy.agent.clients.health;
+
+import dev.primacy.api.v1.NodeStanding;
+import dev.primacy.core.node.AgentMemory;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.order.Goal;
+import java.net.URI;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+
+/**
+ * Answers health checks from the agent's last report and the managers' last word. Any thread may
+ * use it.
+ */
+public final class HealthChecks {
+
+  // The default of Patroni's ttl, after which its liveness check fails.
+  private static final Duration REPORT_IS_OLD = Duration.ofSeconds(30);
+  private static final Duration HANDOVER = Duration.ofSeconds(5);
+
+  private record Timed<T>(T value, long at) {}
+
+  private final PrimaryEvidence evidence = new PrimaryEvidence();
+  private final Runnable requestCommit;
+  private final LongSupplier nanoTime;
+  private volatile Optional<Timed<AgentReport>> latest = Optional.empty();
+  private volatile Optional<AgentReport> lastAnswering = Optional.empty();
+  private volatile Optional<Timed<PatroniChecks>> lastStreaming = Optional.empty();
+  private volatile NodeStanding lastHeard = NodeStanding.getDefaultInstance();
+  private volatile boolean hadStandbys;
+  private volatile long handoverAt;
+
+  /**
+   * @param requestCommit begins a test commit, whose success is passed to {@link #onCommit}
+   */
+  public HealthChecks(Runnable requestCommit) {
+    this(requestCommit, System::nanoTime);
+  }
+
+  HealthChecks(Runnable requestCommit, LongSupplier nanoTime) {
+    this.requestCommit = requestCommit;
+    this.nanoTime = nanoTime;
+    handoverAt = nanoTime.getAsLong() - HANDOVER.toNanos();
+  }
+
+  public void onReport(AgentReport report) {
+    long now = nanoTime.getAsLong();
+    boolean isObserved = report.memory().goal().isObserving();
+    if (report.memory().goal() instanceof Goal.Adopt
+        || latest
+            .filter(last -> last.value().memory().goal().isObserving() != isObserved)
+            .isPresent()) {
+      handoverAt = now;
+    }
+    if (!(report.server() instanceof ObservedServer.Unresponsive)) {
+      lastAnswering = Optional.of(report);
+    }
+    latest = Optional.of(new Timed<>(report, now));
+    Optional.of(buildChecks(report))
+        .filter(PatroniChecks::isStreaming)
+        .ifPresent(checks -> lastStreaming = Optional.of(new Timed<>(checks, now)));
+  }
+
+  /** Takes the {@link System#nanoTime} at which an acknowledged commit began. */
+  public void onCommit(long begun) {
+    evidence.onCommit(begun);
+  }
+
+  public void onConfirmation(NodeStanding standing) {
+    evidence.onConfirmation(standing);
+    lastHeard = evidence.nodeStatus().orElse(standing);
+    hadStandbys = hasStandbys() || (hadStandbys && isWithin(HANDOVER, handoverAt));
+  }
+
+  /** Whether Primacy controls the server, or is taking it over. */
+  public boolean isManaged() {
+    return latest
+        .map(last -> last.value().memory())
+        .filter(AgentMemory::enrolled)
+        .map(AgentMemory::goal)
+        .filter(goal -> !(goal instanceof Goal.Observe || goal instanceof Goal.Enrol))
+        .isPresent();
+  }
+
+  boolean isServerRunning() {
+    return lastAnswering
+        .filter(report ->
+            report.server() instanceof ObservedServer.Primary
+                || report.server() instanceof ObservedServer.Standby)
+        .isPresent();
+  }
+
+  /** Empty while the agent knows nothing recent about its server. */
+  Optional<AgentReport> findRecentReport() {
+    return latest.filter(last -> isWithin(REPORT_IS_OLD, last.at())).map(Timed::value);
+  }
+
+  boolean passes(URI request) {
+    return findRecentReport()
+        .map(this::buildChecks)
+        .filter(checks -> checks.passes(request) || passedBeforeHandover(checks, request))
+        .isPresent();
+  }
+
+  /**
+   * At an adoption and at a release, a standby connects again. Its lag is then unknown for a
+   * moment.
+   */
+  private boolean passedBeforeHandover(PatroniChecks now, URI request) {
+    return isWithin(HANDOVER, handoverAt)
+        && now.mayServeReads()
+        && !now.isStreaming()
+        && lastAnswering
+            .filter(report -> report.server() instanceof ObservedServer.Standby)
+            .isPresent()
+        && lastStreaming
+            .filter(last -> isWithin(HANDOVER, last.at()) && last.value().passes(request))
+            .isPresent();
+  }
+
+  private PatroniChecks buildChecks(AgentReport report) {
+    return new PatroniChecks(
+        report,
+        currentStanding(),
+        epoch ->
+            report.memory().goal().isObserving()
+                ? isOnlyPrimary(report)
+                : evidence.isCurrent(epoch, requestCommit));
+  }
+
+  private Optional<NodeStanding> currentStanding() {
+    return evidence.findRecentNodeStatus(nanoTime.getAsLong());
+  }
+
+  /**
+   * An observed server gets no test commit. Without managers, their last word holds, unless the
+   * standbys show otherwise: an adoption may have ended, and a failover followed, without this
+   * agent.
+   */
+  private boolean isOnlyPrimary(AgentReport report) {
+    boolean isPrimary =
+        lastAnswering
+            .filter(last ->
+                last.server() instanceof ObservedServer.Primary
+                    && last.facts().incarnation() == report.facts().incarnation())
+            .isPresent();
+    boolean mayBeReplaced =
+        lastHeard.getOtherPrimary()
+            || (hadStandbys && report.memory().goal() instanceof Goal.Adopt);
+    return isPrimary
+        && currentStanding()
+            .map(said -> !said.getOtherPrimary())
+            .orElse(!mayBeReplaced || hasStandbys());
+  }
+
+  private boolean hasStandbys() {
+    return lastAnswering
+        .filter(last ->
+            last.server() instanceof ObservedServer.Primary primary
+                && primary.walsenders().stream().anyMatch(w -> w.streaming() && w.isServer()))
+        .isPresent();
+  }
+
+  private boolean isWithin(Duration time, long since) {
+    return nanoTime.getAsLong() - since < time.toNanos();
+  }
+}

@@ -1,0 +1,147 @@
+package dev.primacy.agent.clients.health;
+
+import dev.primacy.api.v1.NodeStanding;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.order.Goal;
+import java.net.URI;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Answers the health checks that load balancers know from Patroni, with Patroni's meaning
+ * (docs/guides/applications.md).
+ *
+ * @param nodeStatus what the managers say about this node; empty while they are silent
+ * @param isCurrent whether the primary of an epoch was not replaced; this may take a moment
+ */
+record PatroniChecks(
+    AgentReport report, Optional<NodeStanding> nodeStatus, Predicate<Epoch> isCurrent) {
+
+  private static final Pattern BYTES = Pattern.compile("(\\d{1,18}) ?(B|kB|MB|GB|TB|)");
+  private static final List<String> UNITS = List.of("B", "kB", "MB", "GB", "TB");
+  // Patroni's default for maximum_lag_on_failover.
+  private static final String READY_LAG = "1MB";
+
+  /** Returns whether the answer is 200. An unknown path or an unreadable filter gets 503. */
+  boolean passes(URI request) {
+    Map<String, String> query = new TreeMap<>();
+    for (String pair : Objects.requireNonNullElse(request.getQuery(), "").split("&", -1)) {
+      String[] parts = pair.split("=", 2);
+      query.put(parts[0], parts.length == 2 ? parts[1] : "");
+    }
+    return switch (request.getPath().replaceAll("^/|/$", "")) {
+      case "", "primary", "master", "leader", "read-write" -> isPrimary();
+      case "replica" -> isReplica(query);
+      case "read-only" -> isReplica(query) || isPrimary();
+      case "sync", "synchronous", "quorum" -> isReplica(query) && isSynchronous(true);
+      case "async", "asynchronous" -> isReplica(query) && isSynchronous(false);
+      case "read-only-sync", "read-only-synchronous", "read-only-quorum" ->
+          (isReplica(query) && isSynchronous(true)) || isPrimary();
+      case "health" ->
+          report.server() instanceof ObservedServer.Primary
+              || report.server() instanceof ObservedServer.Standby;
+      case "liveness" -> true;
+      case "readiness" -> isReady(query) || isPrimary();
+      default -> false;
+    };
+  }
+
+  private boolean isPrimary() {
+    Goal goal = report.memory().goal();
+    // A busy primary may miss one of its agent's checks.
+    boolean runs =
+        report.server() instanceof ObservedServer.Primary
+            || report.server() instanceof ObservedServer.Unresponsive;
+    return runs
+        && (goal instanceof Goal.BePrimary
+            || goal instanceof Goal.PrepareSwitchover
+            || servesByRealRole()
+            || isPausedWith(Goal.Paused.Serving.WRITES))
+        && isCurrent.test(report.memory().accepted().epoch());
+  }
+
+  private boolean servesByRealRole() {
+    Goal goal = report.memory().goal();
+    return goal instanceof Goal.Adopt || (goal instanceof Goal.Observe observe && observe.serves());
+  }
+
+  /** Whether this is a standby with a known lag. */
+  boolean isStreaming() {
+    return report.server() instanceof ObservedServer.Standby standby
+        && writeLag(standby).isPresent();
+  }
+
+  private boolean isPausedWith(Goal.Paused.Serving serving) {
+    return report.memory().goal().equals(new Goal.Paused(serving));
+  }
+
+  private boolean isSynchronous(boolean wanted) {
+    return nodeStatus.filter(s -> s.getSyncStandby() == wanted).isPresent();
+  }
+
+  /** A detached standby counts too, so that reads continue while there is no primary. */
+  boolean mayServeReads() {
+    return (report.memory().goal() instanceof Goal.BeStandby
+            || report.memory().goal() instanceof Goal.Detached
+            || report.memory().goal() instanceof Goal.CatchUp
+            || servesByRealRole()
+            || isPausedWith(Goal.Paused.Serving.READS))
+        && report.settings().reads();
+  }
+
+  private boolean isReplica(Map<String, String> query) {
+    return report.server() instanceof ObservedServer.Standby standby
+        && mayServeReads()
+        && query.entrySet().stream()
+            .allMatch(filter -> matchesFilter(standby, filter.getKey(), filter.getValue()));
+  }
+
+  private boolean matchesFilter(ObservedServer.Standby standby, String filter, String value) {
+    return switch (filter) {
+      case "lag" -> lagsAtMost(standby, value, true);
+      case "replication_state" -> value.equals("streaming") && writeLag(standby).isPresent();
+      case "tag_zone" -> value.equals(report.settings().zone());
+      default -> !filter.startsWith("tag_");
+    };
+  }
+
+  private boolean isReady(Map<String, String> query) {
+    return report.server() instanceof ObservedServer.Standby standby
+        && !isPausedWith(Goal.Paused.Serving.NOTHING)
+        && (servesByRealRole() || !report.memory().goal().isObserving())
+        && lagsAtMost(
+            standby, query.getOrDefault("lag", READY_LAG), !"write".equals(query.get("mode")));
+  }
+
+  /**
+   * Returns how much WAL has yet to arrive. Only the current primary knows that: a WAL receiver
+   * also runs while it is refused, or waits for a primary that was replaced.
+   */
+  private Optional<Long> writeLag(ObservedServer.Standby standby) {
+    return nodeStatus
+        .filter(_ -> standby.receiving() && !standby.lacksWal())
+        .filter(s -> s.getEpoch() == report.memory().accepted().epoch().number())
+        .filter(NodeStanding::hasWriteLagBytes)
+        .map(NodeStanding::getWriteLagBytes);
+  }
+
+  /** An unknown lag meets no limit. */
+  private boolean lagsAtMost(ObservedServer.Standby standby, String limit, boolean withReplay) {
+    Matcher bytes = BYTES.matcher(limit);
+    Optional<Long> toArrive = writeLag(standby);
+    long toReplay = withReplay ? standby.end().lsn().bytesSince(standby.replayed()) : 0;
+    return toArrive.isPresent()
+        && bytes.matches()
+        && toArrive.get() + toReplay
+            <= Long.parseLong(bytes.group(1))
+                * Math.pow(1024, Math.max(0, UNITS.indexOf(bytes.group(2))));
+  }
+}

@@ -1,5 +1,0 @@
-/** What rewind and clone share: the source, its slots, free space and progress. */
-@NullMarked
-package dev.primacy.agent.copy;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Lets logical replication slots survive a change of primary, and reports those that cannot. */
-@NullMarked
-package dev.primacy.agent.logical;
-
-import org.jspecify.annotations.NullMarked;

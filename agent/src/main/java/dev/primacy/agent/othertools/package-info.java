@@ -1,5 +1,0 @@
-/** Finds other failover tools, such as Patroni, that act on the same data directory. */
-@NullMarked
-package dev.primacy.agent.othertools;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Leaves a plain PostgreSQL server that needs nothing of Primacy's. */
-@NullMarked
-package dev.primacy.agent.release;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,43 @@
+package dev.primacy.agent.replication.copy;
+
+import dev.primacy.core.id.Address;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.OwnedSettings;
+import dev.primacy.postgres.config.EditedFiles;
+import dev.primacy.postgres.config.HostFileBackup;
+import dev.primacy.postgres.config.HostOwnedFiles;
+import dev.primacy.postgres.config.InheritedFiles;
+import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.datadir.StandbyNote;
+import dev.primacy.postgres.disk.DataFiles;
+import java.io.IOException;
+import java.sql.SQLException;
+
+/**
+ * A data directory that was copied from another node, completely or in part. It still has the other
+ * node's settings and durability rule, so a start would make it a second primary.
+ */
+public record CopiedDataDirectory(DataDirectory directory) {
+
+  /**
+   * Turns the copy into data of this host: detached, and with the sentinel as durability rule. The
+   * token is written last.
+   */
+  public void adopt(LocalServerSettings config, Address source, long token)
+      throws SQLException, IOException {
+    directory.sync(); // the copying programs do not: they would sync file by file
+    directory.putStandbySignal();
+    EditedFiles edited = new HostFileBackup(config).restoreInto(directory.path());
+    DurableFiles.write(
+        directory.autoConfFile(),
+        InheritedFiles.chooseAlterSystemSettings(directory, edited)
+            .with(OwnedSettings.buildDetachedSettings(config, directory.readMajorVersion()))
+            .format());
+    new StandbyNote(directory).write();
+    new HostOwnedFiles(config).writeInto(directory.path(), edited);
+    new CopySource(config, source).fetchHistory(directory.historyFiles());
+    DataFiles.keepGroupAccess(config.dataDir(), directory);
+    directory.writeToken(token);
+  }
+}

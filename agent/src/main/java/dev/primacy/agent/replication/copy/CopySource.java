@@ -1,0 +1,359 @@
+package dev.primacy.agent.replication.copy;
+
+import dev.primacy.agent.server.tls.ServerNames;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.node.ObservedServer.Upstream;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.os.TextWithAnyBytes;
+import dev.primacy.postgres.OwnedSettings;
+import dev.primacy.postgres.config.HostOwnedFiles;
+import dev.primacy.postgres.datadir.AutoConf;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.session.ConnInfo;
+import dev.primacy.postgres.session.OwnDatabase;
+import dev.primacy.postgres.session.Queries;
+import dev.primacy.postgres.session.SessionOptions;
+import dev.primacy.postgres.session.SuperuserSession;
+import dev.primacy.postgres.wal.HistoryFiles;
+import dev.primacy.postgres.wal.TwinTimelines;
+import dev.primacy.postgres.wal.WalFileNames;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Properties;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Another node, from which this one reads data, WAL or slots. Primacy connects to it with the
+ * replication role. Each cluster grants that role a few extra rights, which reveal nothing that a
+ * base backup would not.
+ */
+public final class CopySource {
+
+  /** Tells the base backup of a clone from a real backup. */
+  public static final String CLONE_LABEL = "primacy clone";
+
+  private static final String UNDEFINED_FILE = "58P01";
+  private static final int PIECE = 256 * 1024;
+  private static final int CONNECT_SECONDS = 5;
+  private static final int ANSWER_SECONDS = 10;
+  private static final Map<String, String> DRIVER_KEYS =
+      Map.of("channel_binding", "channelBinding", "gssencmode", "gssEncMode");
+  private static final String TABLESPACES =
+      """
+      select oid, pg_tablespace_location(oid) from pg_tablespace
+      where pg_tablespace_location(oid) like '/%'
+      """;
+  private static final String BESIDE_TABLESPACES =
+      """
+      with recursive files (top, path) as (
+        select pg_tablespace_location(t.oid) || '/' || name, 'pg_tblspc/' || t.oid || '/' || name
+        from pg_tablespace t, pg_ls_dir('pg_tblspc/' || t.oid, true, false) name
+        where name !~ ('^(pgsql_tmp|PG_' || current_setting('server_version_num')::int / 10000 || '_)')
+        union all
+        select top, path || '/' || pg_ls_dir(path, true, false) from files
+        where (pg_stat_file(path, true)).isdir)
+      select (array_agg(top order by size desc nulls last))[1] from files, pg_stat_file(path, true)
+      having sum(size) > pg_size_bytes('1GB')
+      """;
+
+  private final LocalServerSettings config;
+  private final Address address;
+
+  public CopySource(LocalServerSettings config, Address address) {
+    this.config = config;
+    this.address = address;
+  }
+
+  /** Returns the statements that grant these rights, for the database {@link OwnDatabase#NAME}. */
+  public static List<String> buildGrantStatements(String role) {
+    return List.of(
+        "grant execute on function primacy.checkpoint() to " + role,
+        "grant usage on schema primacy to " + role,
+        // For the verification of backups.
+        "grant execute on function pg_catalog.pg_create_restore_point(text), pg_catalog.pg_switch_wal() to "
+            + role,
+        "grant connect on database " + OwnDatabase.NAME + " to " + role,
+        """
+        grant execute on function pg_catalog.pg_ls_dir(text, boolean, boolean),
+          pg_catalog.pg_stat_file(text, boolean), pg_catalog.pg_read_binary_file(text),
+          pg_catalog.pg_read_binary_file(text, bigint, bigint, boolean) to
+        """
+            + role);
+  }
+
+  /** Returns the connection string for {@code pg_rewind}. */
+  public String conninfo() {
+    Map<String, String> parameters = new LinkedHashMap<>();
+    parameters.put("host", address.host());
+    parameters.put("port", Integer.toString(address.port()));
+    parameters.put("user", config.replication().user());
+    parameters.put("dbname", OwnDatabase.NAME);
+    // A slow source is waited for. These end the wait for a host that is gone.
+    parameters.put("keepalives_idle", "30");
+    parameters.put("keepalives_interval", "30");
+    return new ConnInfo(parameters).format();
+  }
+
+  /**
+   * Runs a checkpoint on the source, so that its control file names its current timeline. After a
+   * promotion the file names the old timeline until the first checkpoint. {@code pg_rewind} up to
+   * version 15 then finds nothing to do and reports success. The checkpoint writes all changed
+   * pages, so only the deadline limits it.
+   */
+  public EffectOutcome runCheckpoint(Deadline deadline) throws SQLException, IOException {
+    try (Connection connection = connect()) {
+      Optional<String> distrust = OwnDatabase.explainIfUntrusted(connection);
+      if (distrust.isPresent()) {
+        return EffectOutcome.failed(distrust.get());
+      }
+      Statement statement = connection.createStatement(); // ends with the connection
+      try (ResultSet row =
+          statement.executeQuery("select timeline_id from pg_control_checkpoint()")) {
+        if (row.next() && row.getInt(1) == WalFileNames.parseTimeline(readCurrentSegmentName())) {
+          return EffectOutcome.DONE; // another one would only remove WAL
+        }
+      }
+      connection.setNetworkTimeout(Runnable::run, 0);
+      if (LongStatement.run(() -> statement.execute("select primacy.checkpoint()"), deadline)) {
+        return EffectOutcome.DONE;
+      }
+      connection.abort(Runnable::run); // the only way to end the wait of the other thread
+      return EffectOutcome.failed(
+          "the checkpoint on " + address + " took too long or was cancelled");
+    }
+  }
+
+  /** Returns whether the source's WAL reaches back to this position. */
+  public boolean hasWalFrom(Lsn start) throws SQLException, IOException {
+    String query =
+        """
+        select from pg_ls_dir('pg_wal', true, false) name where length(name) = 24
+        and substr(name, 9) = substr(pg_walfile_name('%s'), 9)
+        """
+            .formatted(new Lsn(start.value() + 1));
+    return !query(query, _ -> true).isEmpty();
+  }
+
+  /** Returns the directories of the tablespaces outside the data directory, by OID. */
+  public SortedMap<Long, Path> readTablespaces() throws SQLException, IOException {
+    SortedMap<Long, Path> locations = new TreeMap<>();
+    try (Connection connection = connect();
+        Statement statement = connection.createStatement();
+        ResultSet rows = statement.executeQuery(TABLESPACES)) {
+      while (rows.next()) {
+        locations.put(rows.getLong(1), Path.of(rows.getString(2)));
+      }
+    }
+    return locations;
+  }
+
+  /**
+   * Returns one of the things beside the source's tablespaces, if these are too large for {@code
+   * pg_rewind} to copy them in vain.
+   */
+  public Optional<Path> findLargeForeignFile() throws SQLException, IOException {
+    return query(BESIDE_TABLESPACES, row -> Path.of(row.getString(1))).stream().findFirst();
+  }
+
+  /** Returns the name of the segment file that the source is writing. */
+  public String readCurrentSegmentName() throws SQLException, IOException {
+    return query("select pg_walfile_name(pg_current_wal_flush_lsn())", row -> row.getString(1))
+        .getFirst();
+  }
+
+  private <T> List<T> query(String sql, SuperuserSession.Reader<T> reader)
+      throws SQLException, IOException {
+    try (Connection connection = connect()) {
+      return Queries.queryAll(connection, sql, reader);
+    }
+  }
+
+  /**
+   * Returns the upstream that the source is set to follow; empty unless it is a standby. The role
+   * may not see {@code primary_conninfo}, but it may read the file. An agent reports its standby as
+   * detached only if that file names no upstream.
+   */
+  public Optional<Upstream> readUpstream() throws SQLException, IOException {
+    String sql = "select pg_read_binary_file('postgresql.auto.conf') where pg_is_in_recovery()";
+    try (Connection connection = connectEvenIfFull()) {
+      return Queries.queryAll(connection, sql, row -> TextWithAnyBytes.decode(row.getBytes(1)))
+          .stream()
+          .findFirst()
+          .flatMap(text -> AutoConf.parse(text).getValue(OwnedSettings.PRIMARY_CONNINFO))
+          .flatMap(ConnInfo::parseUpstream);
+    }
+  }
+
+  private Connection connectEvenIfFull() throws SQLException, IOException {
+    try {
+      return connect();
+    } catch (SQLException e) {
+      if (!SuperuserSession.isOutOfConnections(e)) {
+        throw e;
+      }
+      return connectAsWalsender();
+    }
+  }
+
+  /** Which database a server has, and where its flushed WAL ends. */
+  public record Identity(long systemId, int timeline, Lsn end) {}
+
+  public Identity identifySystem() throws SQLException, IOException {
+    try (Connection connection = connectForReplication();
+        Statement statement = connection.createStatement();
+        ResultSet row = statement.executeQuery("IDENTIFY_SYSTEM")) {
+      row.next();
+      return new Identity(
+          Long.parseUnsignedLong(row.getString("systemid")),
+          Integer.parseInt(row.getString("timeline")),
+          Lsn.parse(row.getString("xlogpos")));
+    }
+  }
+
+  /**
+   * Copies the first bytes of a WAL segment, and fills the rest with zeros. Returns false if the
+   * source does not have it.
+   */
+  public boolean copySegment(String name, long bytes, long segmentBytes, Path target)
+      throws SQLException, IOException {
+    try (Connection connection = connect();
+        PreparedStatement read =
+            connection.prepareStatement("select pg_read_binary_file(?, ?, ?, true)");
+        RandomAccessFile file = new RandomAccessFile(target.toFile(), "rw")) {
+      file.setLength(0);
+      for (long at = 0; at < bytes; at += PIECE) {
+        read.setString(1, "pg_wal/" + name);
+        read.setLong(2, at);
+        read.setLong(3, Math.min(PIECE, bytes - at));
+        try (ResultSet row = read.executeQuery()) {
+          byte[] piece = row.next() ? row.getBytes(1) : null;
+          if (piece == null) {
+            return false;
+          }
+          file.write(piece);
+        }
+      }
+      file.setLength(segmentBytes);
+      file.getFD().sync();
+      return true;
+    }
+  }
+
+  /** Writes and flushes one WAL record on the source, so that its flush position moves on. */
+  public void advanceWal() throws SQLException, IOException {
+    try (Connection connection = connect();
+        Statement statement = connection.createStatement()) {
+      statement.execute("select pg_logical_emit_message(true, 'primacy', 'rewind')");
+    }
+  }
+
+  /**
+   * Fetches the timeline history files. A base backup contains only the newest one, but a standby
+   * that follows this node later requests all of them.
+   */
+  void fetchHistory(HistoryFiles copy) throws SQLException, IOException {
+    fetchHistory(copy, copy.findNewestNumber());
+  }
+
+  /** Fetches the missing history files up to that of the timeline {@code own}. */
+  public void fetchHistory(HistoryFiles copy, int own) throws SQLException, IOException {
+    if (own == 1) {
+      return;
+    }
+    try (Connection connection = connectForReplication();
+        Statement statement = connection.createStatement()) {
+      for (int timeline = 2; timeline <= own; timeline++) {
+        if (!copy.exists(timeline)) {
+          Optional<String> text = fetchHistoryFile(statement, timeline);
+          if (text.isPresent()) {
+            DurableFiles.write(copy.file(timeline), text.get());
+          }
+        }
+      }
+    }
+  }
+
+  /** Returns the first timeline from {@code first} on of which the source has a twin. */
+  public OptionalInt findTwinTimeline(HistoryFiles own, int first)
+      throws SQLException, IOException {
+    int newest = own.findNewestNumber();
+    try (Connection connection = connectForReplication();
+        Statement statement = connection.createStatement()) {
+      for (int timeline = Math.max(2, first); timeline <= newest; timeline++) {
+        if (new TwinTimelines(own)
+            .isTwin(timeline, fetchHistoryFile(statement, timeline).orElse(""))) {
+          return OptionalInt.of(timeline);
+        }
+      }
+    }
+    return OptionalInt.empty();
+  }
+
+  private static Optional<String> fetchHistoryFile(Statement statement, int timeline)
+      throws SQLException {
+    try (ResultSet file = statement.executeQuery("TIMELINE_HISTORY " + timeline)) {
+      return file.next()
+          ? Optional.of(TextWithAnyBytes.decode(file.getBytes(2)))
+          : Optional.empty();
+    } catch (SQLException e) {
+      // The source has no file for this number, so its history does not contain it.
+      if (!UNDEFINED_FILE.equals(e.getSQLState())) {
+        throw e;
+      }
+      return Optional.empty();
+    }
+  }
+
+  /** Opens a replication connection, as a WAL receiver does. */
+  public Connection connectForReplication() throws SQLException, IOException {
+    return connect("", Map.of("replication", "true", "preferQueryMode", "simple"));
+  }
+
+  /** Like {@link #connect()}, but takes a place of {@code max_wal_senders}. Close it soon. */
+  public Connection connectAsWalsender() throws SQLException, IOException {
+    return connect(
+        OwnDatabase.NAME, Map.of("replication", "database", "preferQueryMode", "simple"));
+  }
+
+  public Connection connect() throws SQLException, IOException {
+    return connect(OwnDatabase.NAME, Map.of("tcpKeepAlive", "true"));
+  }
+
+  private Connection connect(String database, Map<String, String> options)
+      throws SQLException, IOException {
+    Properties properties = new Properties();
+    options.forEach(properties::setProperty);
+    properties.setProperty("user", config.replication().user());
+    properties.setProperty(
+        "password", HostOwnedFiles.readPassword(config.replication().passwordFile()));
+    config
+        .tlsDirectory()
+        .buildLibpqOptions(address)
+        .forEach((key, value) -> properties.setProperty(DRIVER_KEYS.getOrDefault(key, key), value));
+    properties.remove("sslcert"); // unlike libpq, the driver fails if that file is missing
+    properties.setProperty("sslhostnameverifier", ServerNames.class.getName());
+    properties.setProperty("ApplicationName", "primacy");
+    properties.setProperty("assumeMinServerVersion", "13");
+    properties.setProperty("connectTimeout", Integer.toString(CONNECT_SECONDS));
+    properties.setProperty("socketTimeout", Integer.toString(ANSWER_SECONDS));
+
+    properties.setProperty("options", SessionOptions.forReplicationRole(config));
+    return DriverManager.getConnection("jdbc:postgresql://" + address + "/" + database, properties);
+  }
+}

@@ -1,0 +1,82 @@
+package dev.primacy.agent.replication.copy;
+
+import dev.primacy.core.id.Address;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.os.ProgramRunner;
+import dev.primacy.postgres.datadir.AgentFile;
+import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.session.SessionOptions;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * Fetches the WAL that {@code pg_rewind} omits: what the source wrote during the rewind, up to the
+ * point where the copy is consistent. Without it the server would accept sessions only after it
+ * streams, but the agent must observe it before it may stream.
+ */
+public final class WalFetch {
+
+  private static final String PARTIAL = ".partial";
+
+  private final LocalServerSettings config;
+  private final Address source;
+
+  public WalFetch(LocalServerSettings config, Address source) {
+    this.config = config;
+    this.source = source;
+  }
+
+  /**
+   * Fetches the WAL into {@code copy}.
+   *
+   * @param first the first segment file to fetch; an existing one is replaced
+   * @param until the end; must be before the source's flush position
+   */
+  public EffectOutcome fetchInto(DataDirectory copy, String first, Lsn until, Deadline deadline)
+      throws IOException {
+    Path draft = draftDirectory(copy);
+    DurableFiles.deleteTree(draft);
+    Files.createDirectory(draft);
+    // pg_receivewal has no option for the start. It continues with the newest file that it finds.
+    Files.createFile(draft.resolve(first + PARTIAL));
+    EffectOutcome received =
+        EffectOutcome.of(
+            new ProgramRunner(buildCommand(draft, until))
+                .withEnvironment(SessionOptions.buildEnvironment(config, source))
+                .withEnglishOutput()
+                .run(deadline));
+    if (received instanceof EffectOutcome.Done) {
+      try (DirectoryStream<Path> files = Files.newDirectoryStream(draft)) {
+        for (Path file : files) {
+          String name = String.valueOf(file.getFileName()).replace(PARTIAL, "");
+          DurableFiles.move(file, copy.walDirectory().resolve(name));
+        }
+      }
+    }
+    DurableFiles.deleteTree(draft);
+    return received;
+  }
+
+  public static Path draftDirectory(DataDirectory copy) {
+    return copy.walDirectory().resolve(AgentFile.CLONE_WAL.fileName());
+  }
+
+  private List<String> buildCommand(Path draft, Lsn until) {
+    return List.of(
+        config.programPath("pg_receivewal").toString(),
+        "--directory=" + draft,
+        "--endpos=" + until,
+        "--no-loop",
+        "--host=" + source.host(),
+        "--port=" + source.port(),
+        "--username=" + config.replication().user(),
+        "--no-password");
+  }
+}

@@ -1,0 +1,5 @@
+/** What rewind and clone share: the source, its slots, free space and progress. */
+@NullMarked
+package dev.primacy.agent.replication.copy;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,62 @@
+package dev.primacy.agent.replication.logical;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Decides what PostgreSQL needs in order to copy logical slots, without any I/O. */
+final class LogicalSlotPlan {
+
+  /** One step. It is made only if all earlier steps of its plan were made. */
+  sealed interface Change {}
+
+  /** Drops a former primary's own slot, because the sync worker refuses to overwrite it. */
+  record DropOriginal(String name) implements Change {}
+
+  /** Wakes the sync worker, and lets the primary write the WAL record that a copy waits for. */
+  record HurryCopies() implements Change {}
+
+  /** Sets the defaults of {@code hot_standby_feedback} and {@code sync_replication_slots}. */
+  record Configure(boolean feedback, boolean sync) implements Change {}
+
+  /** Where the server gets its WAL. */
+  enum Source {
+    NONE,
+    PRIMARY,
+    STANDBY
+  }
+
+  private LogicalSlotPlan() {}
+
+  /**
+   * @param ofPrimary the primary's failover slots; empty unless this server streams
+   */
+  static List<Change> plan(
+      SlotSupport support,
+      Source source,
+      List<LogicalSlot> slots,
+      Optional<List<String>> ofPrimary) {
+    boolean canCopy = support == SlotSupport.FAILOVER;
+    if (!canCopy || source == Source.NONE) {
+      // Without an upstream, PostgreSQL would log a complaint at each new connection.
+      return List.of(new Configure(canCopy && !LogicalSlot.listReady(slots).isEmpty(), false));
+    }
+    List<String> wanted = ofPrimary.orElse(List.of());
+    List<Change> changes = new ArrayList<>();
+    slots.stream()
+        .filter(slot -> slot.failover() && slot.isUnreadOriginal() && wanted.contains(slot.name()))
+        .forEach(slot -> changes.add(new DropOriginal(slot.name())));
+    if (source == Source.STANDBY) {
+      changes.addFirst(new Configure(false, false)); // PostgreSQL copies slots only from a primary
+    } else if (ofPrimary.isPresent()) {
+      List<LogicalSlot> copies = slots.stream().filter(LogicalSlot::synced).toList();
+      // Feedback delays vacuum on the primary, so it needs a reason. Only the worker drops a copy.
+      boolean isNeeded = !wanted.isEmpty() || !copies.isEmpty();
+      changes.add(new Configure(isNeeded, isNeeded));
+      if (!LogicalSlot.listReady(copies).equals(wanted)) {
+        changes.add(new HurryCopies());
+      }
+    }
+    return changes;
+  }
+}

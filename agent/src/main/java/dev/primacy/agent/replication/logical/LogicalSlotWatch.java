@@ -1,0 +1,270 @@
+package dev.primacy.agent.replication.logical;
+
+import dev.primacy.agent.replication.logical.LogicalSlotPlan.Change;
+import dev.primacy.agent.replication.logical.LogicalSlotPlan.Configure;
+import dev.primacy.agent.replication.logical.LogicalSlotPlan.DropOriginal;
+import dev.primacy.agent.replication.logical.LogicalSlotPlan.HurryCopies;
+import dev.primacy.agent.replication.logical.LogicalSlotPlan.Source;
+import dev.primacy.api.v1.ServerFinding;
+import dev.primacy.api.v1.ServerFindingKind;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.node.LocalFacts;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.node.ObservedServer.Upstream;
+import dev.primacy.os.BackgroundTask;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.config.HostOwnedFiles;
+import dev.primacy.postgres.datadir.AutoConf;
+import dev.primacy.postgres.gate.ChangeGate;
+import dev.primacy.postgres.gate.ChangeKind;
+import dev.primacy.postgres.session.ConnInfo;
+import dev.primacy.postgres.session.KeptSession;
+import dev.primacy.postgres.session.ServerState;
+import dev.primacy.postgres.session.SuperuserSession;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Looks at the logical slots about once a second, in a thread of its own, so no failover waits for
+ * it. It switches PostgreSQL's synchronization on while there is something to copy.
+ */
+public final class LogicalSlotWatch implements AutoCloseable {
+
+  private static final Logger LOGGER = LoggerFactory.getLogger(LogicalSlotWatch.class);
+
+  private static final String SUBJECT = "logical slots";
+  private static final String FEEDBACK = "hot_standby_feedback";
+  private static final String SYNC = "sync_replication_slots";
+  private static final Duration INTERVAL = Duration.ofSeconds(1);
+  private static final Duration LOSS_IS_SHOWN = Duration.ofDays(1);
+  // After each change of primary, these are true for some seconds.
+  private static final Set<ServerFindingKind> OFTEN_BRIEF =
+      Set.of(
+          ServerFindingKind.SERVER_FINDING_KIND_LOGICAL_SLOT_NOT_COPIED,
+          ServerFindingKind.SERVER_FINDING_KIND_CONSUMERS_WAIT);
+  private static final Duration BRIEF = Duration.ofSeconds(30);
+
+  private final LocalInstance instance;
+
+  private final BackgroundTask rounds = BackgroundTask.create("logical-slots");
+  private volatile Seen seen = Seen.NOTHING;
+  private volatile long incarnationWithoutSlots;
+
+  // Only the thread of a round uses these.
+  private final KeptSession local;
+  private final Map<String, Deadline> lost = new TreeMap<>();
+  private final Map<String, Deadline> hidden = new TreeMap<>();
+  private @Nullable SlotSynchronization synchronization;
+  private List<String> ofPrimary = List.of();
+  private List<String> lacking = List.of();
+
+  /** The slots of one incarnation of the server, if they can survive a failover at all. */
+  private record Seen(long incarnation, List<LogicalSlot> slots) {
+    static final Seen NOTHING = new Seen(0, List.of());
+  }
+
+  public LogicalSlotWatch(LocalInstance instance) {
+    this.instance = instance;
+
+    this.local = new KeptSession(instance.config(), Optional.empty());
+    restoreDefaults();
+  }
+
+  /** Without feedback for a moment, the primary could remove rows that the copies need. */
+  private void restoreDefaults() {
+    try {
+      Path file = new HostOwnedFiles(instance.config()).ownConfFile();
+      Map<String, String> before = AutoConf.parse(DurableFiles.read(file).orElse("")).settings();
+      configure("on".equals(before.get(FEEDBACK)), "on".equals(before.get(SYNC)));
+    } catch (IOException e) {
+      LOGGER.debug("the first round decides on the synchronization of slots", e);
+    }
+  }
+
+  /** Begins a round if one is due, and adds what the last one has seen to the facts. */
+  public LocalFacts observe(LocalFacts facts) {
+    long incarnation = facts.incarnation();
+    boolean answers =
+        facts.server() instanceof ObservedServer.Primary
+            || facts.server() instanceof ObservedServer.Standby;
+    if (answers && facts.token().isPresent() && incarnation != incarnationWithoutSlots) {
+      rounds.start(INTERVAL, () -> runRound(incarnation));
+    } else if (incarnation == 0) {
+      instance.findings().publish(SUBJECT, List.of());
+    }
+    return facts.withFailoverSlots(LogicalSlot.listReady(getLastSeenSlots(incarnation)));
+  }
+
+  /** Returns the walsenders whose consumers can continue on the next primary. */
+  public List<Integer> listResumableSenders(long incarnation) {
+    return getLastSeenSlots(incarnation).stream()
+        .filter(LogicalSlot::failover)
+        .map(LogicalSlot::reader)
+        .toList();
+  }
+
+  private List<LogicalSlot> getLastSeenSlots(long incarnation) {
+    Seen last = seen;
+    return last.incarnation() == incarnation ? last.slots() : List.of();
+  }
+
+  private void runRound(long incarnation) throws SQLException, IOException {
+    try {
+      SuperuserSession session = local.getOrOpen(incarnation, instance.config().times().patience());
+      SlotSupport support = SlotSupport.of(session);
+      if (support != SlotSupport.NONE) {
+        update(incarnation, session, support);
+        return;
+      }
+      publish(List.of());
+      if (apply(session, LogicalSlotPlan.plan(support, Source.NONE, List.of(), Optional.empty()))) {
+        incarnationWithoutSlots = incarnation; // only a restart changes wal_level
+        closeSessions();
+      }
+    } catch (SQLException | IOException e) {
+      disconnect();
+      if (!SuperuserSession.isStartingOrStopping(e)) {
+        throw e;
+      }
+    } finally {
+      local.finishRound();
+    }
+  }
+
+  private void update(long incarnation, SuperuserSession session, SlotSupport support)
+      throws SQLException, IOException {
+    ServerState state = ServerState.read(session);
+    List<LogicalSlot> slots = LogicalSlot.read(session.connection());
+    boolean moves = support == SlotSupport.FAILOVER;
+    seen = moves ? new Seen(incarnation, slots) : Seen.NOTHING;
+    Optional<Upstream> upstream =
+        ConnInfo.parseUpstream(state.settings().primaryConninfo())
+            .filter(u ->
+                state.inRecovery() && Address.parse(u.address()).isPresent() && !u.isForCatchUp());
+    Source source =
+        upstream.map(u -> u.isStandby() ? Source.STANDBY : Source.PRIMARY).orElse(Source.NONE);
+    // What does not depend on the primary must not wait for its answer.
+    apply(session, LogicalSlotPlan.plan(support, source, slots, Optional.empty()));
+    if (!moves || upstream.isEmpty()) {
+      disconnect();
+    } else if (state.isStreaming()) {
+      SlotSynchronization current = connect(upstream.get());
+      ofPrimary = current.readSlotsOfPrimary();
+      current.recordProgress(slots, ofPrimary);
+      apply(session, LogicalSlotPlan.plan(support, source, slots, Optional.of(ofPrimary)));
+      seen = new Seen(incarnation, LogicalSlot.read(session.connection()));
+    }
+    if (state.inRecovery()) {
+      List<String> ready = LogicalSlot.listReady(seen.slots());
+      lacking = ofPrimary.stream().filter(name -> !ready.contains(name)).toList();
+      Optional<List<String>> wanted = Optional.of(ofPrimary).filter(_ -> state.isStreaming());
+      publish(LogicalSlotFindings.checkStandby(session, slots, wanted, source == Source.STANDBY));
+    } else {
+      recordLosses(slots);
+      publish(LogicalSlotFindings.checkPrimary(session, support, slots));
+    }
+  }
+
+  private SlotSynchronization connect(Upstream upstream) throws SQLException, IOException {
+    if (synchronization == null || !synchronization.upstream().equals(upstream)) {
+      disconnect();
+      synchronization = new SlotSynchronization(instance, upstream);
+    }
+    return synchronization;
+  }
+
+  /** Returns whether all changes were made. */
+  private boolean apply(SuperuserSession session, List<Change> changes)
+      throws SQLException, IOException {
+    for (Change change : changes) {
+      if (rounds.isShutDown() || !carryOut(session, change)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private boolean carryOut(SuperuserSession session, Change change)
+      throws SQLException, IOException {
+    ChangeGate gate = instance.gate();
+    return switch (change) {
+      case Configure(boolean feedback, boolean sync) ->
+          gate.run(ChangeKind.SETTINGS, () -> configure(feedback, sync));
+      case HurryCopies() ->
+          gate.run(
+              ChangeKind.SLOTS,
+              () -> Objects.requireNonNull(synchronization).speedUpCopies(session));
+      case DropOriginal(String name) ->
+          gate.call(
+                  ChangeKind.SLOTS,
+                  () -> Objects.requireNonNull(synchronization).dropOriginal(session, name))
+              .orElse(false);
+    };
+  }
+
+  private void configure(boolean feedback, boolean sync) {
+    instance.setDefault(FEEDBACK, feedback ? Optional.of("on") : Optional.empty());
+    instance.setDefault(SYNC, sync ? Optional.of("on") : Optional.empty());
+  }
+
+  /** Many consumers make a missing slot again without a word, so the loss must be told here. */
+  private void recordLosses(List<LogicalSlot> slots) {
+    List<String> copied =
+        LogicalSlot.listReady(slots.stream().filter(LogicalSlot::synced).toList());
+    lacking.stream()
+        .filter(name -> !copied.contains(name))
+        .forEach(name -> lost.put(name, Deadline.after(LOSS_IS_SHOWN)));
+    lacking = List.of();
+    ofPrimary = List.of();
+  }
+
+  private void publish(List<ServerFinding> found) {
+    hidden.keySet().retainAll(found.stream().map(ServerFinding::getName).toList());
+    lost.values().removeIf(Deadline::hasPassed);
+    instance
+        .findings()
+        .publish(
+            SUBJECT,
+            Stream.concat(
+                    found.stream().filter(this::isShown),
+                    lost.keySet().stream().map(LogicalSlotFindings::describeLoss))
+                .toList());
+  }
+
+  private boolean isShown(ServerFinding finding) {
+    return !OFTEN_BRIEF.contains(finding.getKind())
+        || hidden.computeIfAbsent(finding.getName(), _ -> Deadline.after(BRIEF)).hasPassed();
+  }
+
+  private void disconnect() {
+    if (synchronization != null) {
+      synchronization.close();
+      synchronization = null;
+    }
+  }
+
+  private void closeSessions() {
+    disconnect();
+    local.close();
+  }
+
+  @Override
+  public void close() {
+    rounds.enqueue(this::closeSessions);
+    rounds.shutDown();
+  }
+}

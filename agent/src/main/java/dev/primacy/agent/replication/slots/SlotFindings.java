@@ -1,0 +1,146 @@
+package dev.primacy.agent.replication.slots;
+
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_SLOTS_NOT_KEPT;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_SLOT_LOST;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_SLOT_NEAR_LIMIT;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_SLOT_NOT_ON_PRIMARY;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNREAD_SLOT;
+
+import dev.primacy.api.v1.ServerFinding;
+import dev.primacy.core.units.Amounts;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.postgres.Findings;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Finds the slots of a server that need an operator.
+ *
+ * @param withoutRoom see {@link SlotPlan#withoutRoom}
+ * @param primary the primary's slots, if this server is a standby and could read them
+ */
+record SlotFindings(
+    SlotFacts local, List<String> withoutRoom, Optional<UpstreamSlots.Originals> primary) {
+
+  List<ServerFinding> findAll() {
+    List<ServerFinding> found = new ArrayList<>();
+    for (Slot slot : local.listWithLimits()) {
+      if (!slot.synced()) {
+        (local.isCopy(slot)
+                ? primary.flatMap(originals -> checkCopy(slot, originals))
+                : checkOriginal(slot))
+            .ifPresent(found::add);
+      }
+    }
+    primary.stream()
+        .flatMap(originals -> originals.slots().stream())
+        .filter(slot -> slot.isForeign() && local.find(slot.name()).isEmpty())
+        .filter(slot -> slot.position().filter(local.server()::isBeyondDisk).isPresent())
+        .forEach(slot -> found.add(describeMissingCopy(slot, "the disk")));
+    if (!withoutRoom.isEmpty()) {
+      found.add(
+          Findings.problem(
+              SERVER_FINDING_KIND_SLOTS_NOT_KEPT,
+              "max_replication_slots",
+              "max_replication_slots is %d, which leaves no room for the slots %s; replication goes on, but this node keeps no WAL for them"
+                  .formatted(local.server().maxSlots(), String.join(", ", withoutRoom)),
+              "drop unused slots, or raise it with: primacy config edit"));
+    }
+    return found;
+  }
+
+  private Optional<ServerFinding> checkOriginal(Slot slot) {
+    if (slot.isNearLimit()) {
+      return Optional.of(describeNearLimit(slot));
+    }
+    if (SlotNames.isOwn(slot.name())) {
+      return Optional.empty();
+    }
+    if (slot.lost()) {
+      return Optional.of(
+          Findings.problem(
+              SERVER_FINDING_KIND_SLOT_LOST,
+              slot.name(),
+              "the replication slot %s is lost, usually because it needed more WAL than max_slot_wal_keep_size; its reader has a gap, and needs a new slot and a new copy of the data"
+                  .formatted(slot.name()),
+              "first " + describeDrop(slot)));
+    }
+    if (local.lacksWal(slot)) {
+      return Optional.of(
+          Findings.problem(
+              SERVER_FINDING_KIND_SLOT_LOST,
+              slot.name(),
+              "the replication slot %1$s needs WAL from %2$s on, which this node does not have, so its reader cannot go on"
+                  .formatted(slot.name(), slot.position().orElse(Lsn.ZERO)),
+              "give the reader the missing files from the archive or from pg_wal of another node; or start it anew, and first "
+                  + describeDrop(slot)));
+    }
+    if (!slot.active() && slot.keptBytes() > local.server().usualBytes()) {
+      return Optional.of(
+          Findings.problem(
+              SERVER_FINDING_KIND_UNREAD_SLOT,
+              slot.name(),
+              "the replication slot %s keeps %s of WAL, and no program reads it"
+                  .formatted(slot.name(), Amounts.formatBytes(slot.keptBytes())),
+              "if it is no longer needed, " + describeDrop(slot)));
+    }
+    return Optional.empty();
+  }
+
+  /** Leaves out what the primary reports itself. */
+  private static Optional<ServerFinding> checkCopy(Slot copy, UpstreamSlots.Originals originals) {
+    Optional<Slot> original = originals.find(copy.name());
+    if (original.isEmpty() && copy.isForeign() && !originals.hasDropped(copy.name())) {
+      return Optional.of(
+          Findings.problem(
+              SERVER_FINDING_KIND_SLOT_NOT_ON_PRIMARY,
+              copy.name(),
+              "the primary lacks the replication slot %1$s of its predecessor, so its reader cannot go on there; this node still keeps WAL for it"
+                  .formatted(copy.name()),
+              "run on the primary: select pg_create_physical_replication_slot('%1$s', true); or, if it is no longer needed, %2$s"
+                  .formatted(copy.name(), describeDrop(copy))));
+    }
+    if (copy.lost() && copy.isForeign() && original.flatMap(Slot::position).isPresent()) {
+      return Optional.of(describeMissingCopy(copy, "max_slot_wal_keep_size"));
+    }
+    return original
+        .filter(slot -> copy.isNearLimit() && !slot.isNearLimit())
+        .map(_ -> describeNearLimit(copy));
+  }
+
+  private static ServerFinding describeMissingCopy(Slot slot, String limit) {
+    return Findings.problem(
+        SERVER_FINDING_KIND_SLOTS_NOT_KEPT,
+        slot.name(),
+        "the replication slot %s needs more WAL than %s allows on this standby, so its reader would have a gap after a failover"
+            .formatted(slot.name(), limit),
+        "let the reader catch up");
+  }
+
+  private static ServerFinding describeNearLimit(Slot slot) {
+    String outcome = "its reader has a gap";
+    String remedy = "let the reader catch up";
+    if (slot.name().equals(SlotNames.ARCHIVE)) {
+      outcome = "a failover could leave a hole in the archive";
+      remedy = "repair the archiver";
+    } else if (SlotNames.isOwn(slot.name())) {
+      outcome = "its node needs the archive or a new clone";
+      remedy = "let that node catch up";
+    }
+    return Findings.problem(
+        SERVER_FINDING_KIND_SLOT_NEAR_LIMIT,
+        slot.name(),
+        "the replication slot %s keeps %s of WAL; after another %s, it is given up to protect the disk, and %s"
+            .formatted(
+                slot.name(),
+                Amounts.formatBytes(slot.keptBytes()),
+                Amounts.formatBytes(Math.max(0, slot.safeBytes().orElse(0L))),
+                outcome),
+        remedy + ", or add disk space and see max_slot_wal_keep_size");
+  }
+
+  private static String describeDrop(Slot slot) {
+    return "run on this node: select pg_drop_replication_slot('%s')".formatted(slot.name());
+  }
+}

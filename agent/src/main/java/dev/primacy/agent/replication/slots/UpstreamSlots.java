@@ -1,0 +1,163 @@
+package dev.primacy.agent.replication.slots;
+
+import dev.primacy.agent.replication.copy.CopySource;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.os.TaskSupervisor;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.session.SuperuserSession;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the slots of one primary for a standby, over a connection that it keeps. A cascading
+ * standby has a second one, for the standby that it streams from.
+ */
+final class UpstreamSlots implements AutoCloseable {
+
+  private static final int ANSWER_MILLIS = 3000;
+  private static final String SERVER =
+      "select redo_lsn, pg_read_binary_file('%s', 0, 1000000, true), current_setting('archive_mode') <> 'off' from pg_control_checkpoint() where pg_is_in_recovery() = ?"
+          .formatted(ForeignSlotsFile.PATH);
+
+  /**
+   * The primary's slots at one moment.
+   *
+   * @param checkpoint where its last checkpoint began
+   * @param notes the text of its {@link ForeignSlotsFile}
+   * @param before its slots at the reading before; its agent may not have noted them
+   */
+  record Originals(
+      List<Slot> slots, Lsn checkpoint, boolean archives, String notes, List<Slot> before) {
+
+    Optional<Slot> find(String name) {
+      return slots.stream()
+          .filter(slot -> slot.physical() && !slot.temporary() && slot.name().equals(name))
+          .findAny();
+    }
+
+    /** Whether a standby could begin to stream through the slot. */
+    boolean hasUsable(String name) {
+      return find(name).filter(slot -> !slot.active() && !slot.lost()).isPresent();
+    }
+
+    boolean hasDropped(String name) {
+      return find(name).isEmpty()
+          && (ForeignSlotsFile.mentions(notes, name)
+              || before.stream().anyMatch(slot -> slot.isForeign() && slot.name().equals(name)));
+    }
+  }
+
+  private final LocalInstance instance;
+  private final Address address;
+  private final boolean isStandby;
+  private @Nullable Connection connection;
+  private List<Slot> last = List.of();
+  private boolean closed;
+
+  UpstreamSlots(LocalInstance instance, Address address, boolean isStandby) {
+    this.isStandby = isStandby;
+    this.instance = instance;
+    this.address = address;
+  }
+
+  /** Returns the slots; empty while that server has the other role. */
+  synchronized Optional<Originals> read() throws SQLException, IOException {
+    if (closed) {
+      return Optional.empty();
+    }
+    CopySource source = new CopySource(instance.config(), address);
+    try {
+      Connection open = connection != null ? connection : source.connect();
+      connection = open;
+      return read(open);
+    } catch (SQLException e) {
+      disconnect();
+      if (!SuperuserSession.isOutOfConnections(e)) {
+        throw e;
+      }
+    }
+    // After a failover, applications may take every connection before this agent comes.
+    try (Connection brief = source.connectAsWalsender()) {
+      return read(brief);
+    }
+  }
+
+  private Optional<Originals> read(Connection open) throws SQLException {
+    try (PreparedStatement server = open.prepareStatement(SERVER);
+        PreparedStatement slots = open.prepareStatement(Slot.ALL)) {
+      open.setNetworkTimeout(Runnable::run, ANSWER_MILLIS);
+      server.setBoolean(1, isStandby);
+      ResultSet row = server.executeQuery();
+      if (!row.next()) {
+        return Optional.empty();
+      }
+      List<Slot> found = new ArrayList<>();
+      ResultSet rows = slots.executeQuery();
+      while (rows.next()) {
+        found.add(Slot.read(rows));
+      }
+      byte[] notes = row.getBytes(2);
+      Originals originals =
+          new Originals(
+              found,
+              Lsn.parse(row.getString(1)),
+              row.getBoolean(3),
+              notes == null ? "" : new String(notes, StandardCharsets.UTF_8),
+              last);
+      last = found;
+      return Optional.of(originals);
+    }
+  }
+
+  /** Does nothing while the server has no connection to spare. */
+  synchronized void apply(List<SlotChange> changes, BooleanSupplier isOutdated)
+      throws SQLException, IOException {
+    if (connection != null) {
+      createEditor(connection).apply(changes, isOutdated);
+    }
+  }
+
+  /** See {@link SlotEditor#drop}. */
+  synchronized void drop(String slot, String reason) throws SQLException {
+    if (connection != null) {
+      createEditor(connection).drop(slot, reason);
+    }
+  }
+
+  private SlotEditor createEditor(Connection open) {
+    CopySource source = new CopySource(instance.config(), address);
+    return new SlotEditor(
+        instance, isStandby ? "the upstream" : "the primary", open, source::connectForReplication);
+  }
+
+  private void disconnect() {
+    try (Connection _ = connection) {
+      connection = null;
+    } catch (SQLException e) {
+      // The connection has ended already.
+    }
+  }
+
+  /** Does not wait for a reading, which may hang on a failed primary. */
+  @Override
+  public void close() {
+    TaskSupervisor.spawn(
+        "close-sessions",
+        () -> {
+          synchronized (this) {
+            closed = true;
+            disconnect();
+          }
+        });
+  }
+}

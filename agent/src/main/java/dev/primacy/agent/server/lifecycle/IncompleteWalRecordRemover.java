@@ -1,0 +1,86 @@
+package dev.primacy.agent.server.lifecycle;
+
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
+import dev.primacy.monitor.IncarnationObservations;
+import dev.primacy.monitor.WalEndFinder;
+import dev.primacy.os.Deadline;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.WalOriginals;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.session.ServerState;
+import dev.primacy.postgres.wal.WholeRecords;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Removes the last WAL record of a standby if the record is incomplete and continues in the next
+ * segment. A standby often has such a record if its primary fails during a bulk load.
+ *
+ * <p>The next primary's timeline begins before this record. But PostgreSQL asks the next primary
+ * only for the rest of the record, in the next segment. If that segment does not exist yet, the
+ * standby receives nothing, and commits wait for it. If it exists, the standby acknowledges WAL
+ * that it does not have, and PostgreSQL 15 panics. Without the record, PostgreSQL asks for all the
+ * WAL that it lacks. The server must be stopped for this; the agent then starts it again.
+ */
+public final class IncompleteWalRecordRemover {
+
+  private static final Logger LOGGER = LoggerFactory.getLogger(IncompleteWalRecordRemover.class);
+
+  private final LocalInstance instance;
+
+  public IncompleteWalRecordRemover(LocalInstance instance) {
+    this.instance = instance;
+  }
+
+  /**
+   * Returns where such a record begins; empty if there is none, or if the end of the server's WAL
+   * is not known yet.
+   */
+  Optional<Position> find(IncarnationObservations observations, ServerState state)
+      throws IOException {
+    Optional<Lsn> last = observations.findFinalWalEnd(state);
+    if (last.isEmpty()) {
+      return Optional.empty();
+    }
+    WholeRecords records =
+        new WholeRecords(instance.directory().walDirectory(), state.settings().segmentBytes());
+    Optional<Position> end = WalEndFinder.findEndUpTo(instance.directory(), last.get(), state);
+    return end.isPresent()
+            && records.continuesInNextSegment(end.get().timeline().number(), end.get().lsn())
+        ? end
+        : Optional.empty();
+  }
+
+  /** Stops the server, and removes the record that begins at {@code start}. */
+  EffectOutcome remove(Position start, Deadline deadline) throws SQLException, IOException {
+    EffectOutcome stopped = new ServerStopper(instance).stop(deadline);
+    if (stopped instanceof EffectOutcome.Done) {
+      instance.directory().segments().removeIncomplete(start, new WalOriginals(instance)::saveCopy);
+    }
+    return stopped;
+  }
+
+  /**
+   * Removes such a record from a standby that already asks for the wrong segment. The end of its
+   * WAL was not known when it began to follow the primary.
+   */
+  public void removeIfNeeded(ObservedServer.Standby standby) throws SQLException, IOException {
+    if (standby.upstream().isEmpty()
+        || instance.directory().historyFiles().findNewestNumber()
+            == standby.end().timeline().number()) {
+      return;
+    }
+    Lsn awaited = instance.readState().received().orElse(Lsn.ZERO);
+    if (instance.directory().segments().isStartSkipped(standby.end(), awaited)) {
+      LOGGER.warn(
+          "the last record of the WAL is incomplete; PostgreSQL starts again without that record");
+      // If the server cannot be stopped now, the next observation tries again.
+      EffectOutcome _ = remove(standby.end(), Deadline.after(instance.config().times().effect()));
+    }
+  }
+}

@@ -1,0 +1,119 @@
+package dev.primacy.agent.server.lifecycle;
+
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.os.Deadline;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.config.StandbyLimits;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.session.ReplayBlockReason;
+import dev.primacy.postgres.session.SuperuserSession;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Lets replay go on if a pause or a reader keeps the standby from getting WAL. PostgreSQL connects
+ * to an upstream only when it has replayed all local WAL, and commits may wait for this standby. If
+ * PostgreSQL has paused the replay itself, because a setting is lower than on the primary, the
+ * server ends, and the agent starts it with the primary's value.
+ */
+public final class ReplayUnblocker {
+
+  private static final Logger LOGGER = LoggerFactory.getLogger(ReplayUnblocker.class);
+  // A receiver that has got a whole timeline waits until replay asks it for the next one.
+  private static final String GETS_NO_WAL =
+      """
+      select pg_is_in_recovery() and not exists (
+        select from pg_stat_activity left join pg_stat_wal_receiver r using (pid)
+        where backend_type = 'walreceiver' and r.status is distinct from 'waiting')
+      """;
+  private static final String IS_PAUSED =
+      "select pg_is_in_recovery() and pg_is_wal_replay_paused()";
+  private static final String RESUME =
+      "select pg_wal_replay_resume() where pg_is_in_recovery() and pg_is_wal_replay_paused()";
+  // Finds the sessions that block replay. A snapshot blocks a cleanup, and a lock blocks another
+  // lock. PostgreSQL does not show which session pins a page, so every active one counts.
+  private static final String READERS_IN_THE_WAY =
+      """
+      select pg_terminate_backend(r.pid) from pg_stat_activity s join pg_stat_activity r
+          on r.backend_type = 'client backend' and r.application_name <> 'primacy'
+      where s.backend_type = 'startup'
+        and (s.wait_event like 'RecoveryConflict%' and r.backend_xmin is not null
+          or s.wait_event_type = 'BufferPin' and r.state <> 'idle'
+          or s.wait_event_type = 'Lock' and exists (
+            select from pg_locks w join pg_locks h
+                on (h.locktype, h.database, h.relation) = (w.locktype, w.database, w.relation)
+            where w.pid = s.pid and not w.granted and h.granted and h.pid = r.pid))
+      """;
+  private static final Duration INTERVAL = Duration.ofSeconds(1);
+
+  private final LocalInstance instance;
+  private volatile boolean acknowledges;
+  private Deadline next = Deadline.after(Duration.ZERO);
+
+  /**
+   * @param acknowledges whether the node may be a synchronous standby; otherwise its readers stay
+   */
+  public ReplayUnblocker(LocalInstance instance, boolean acknowledges) {
+    this.instance = instance;
+    this.acknowledges = acknowledges;
+  }
+
+  public boolean acknowledges() {
+    return acknowledges;
+  }
+
+  public void mayAcknowledge(boolean may) {
+    acknowledges = may;
+  }
+
+  /** Removes what blocks the replay if it has to, at once if no WAL receiver runs. */
+  public void unblockIfNeeded(ObservedServer.Standby standby) throws SQLException, IOException {
+    // Without an upstream, it has to replay only until the end of its WAL is known.
+    boolean mayRest = standby.upstream().isEmpty() && standby.settled();
+    if (mayRest || (standby.receiving() && !next.hasPassed())) {
+      return;
+    }
+    next = Deadline.after(INTERVAL);
+    SuperuserSession session = instance.session();
+    // That pause would never end, and commits with remote_apply would wait for it.
+    if (session.queryOne(IS_PAUSED, row -> row.getBoolean(1))
+        && StandbyLimits.areTooLow(session, instance.config())) {
+      LOGGER.warn(
+          "PostgreSQL is restarted: it replays no WAL, because the primary has a higher max_connections or a similar limit");
+      EffectOutcome _ = new ServerStopper(instance).beginCleanStop();
+      return;
+    }
+    if (!session.queryOne(GETS_NO_WAL, row -> row.getBoolean(1))) {
+      return;
+    }
+    resume(session);
+    if (acknowledges
+        && instance.readState().heldUp().equals(Optional.of(ReplayBlockReason.IN_CONFLICT))) {
+      terminateBlockingSessions(session);
+    }
+  }
+
+  public static void resume(SuperuserSession session) throws SQLException {
+    if (!session.query(RESUME, row -> true).isEmpty()) {
+      LOGGER.warn(
+          "replay was paused, and is resumed: until then this standby would get no new WAL");
+    }
+  }
+
+  /**
+   * Terminates the sessions that block replay. Replay waits for them as long as {@code
+   * max_standby_streaming_delay} allows, perhaps forever, and reads no new value meanwhile. Readers
+   * can repeat their queries, but no client may be able to write until then.
+   */
+  public static void terminateBlockingSessions(SuperuserSession session) throws SQLException {
+    int ended = session.query(READERS_IN_THE_WAY, row -> true).size();
+    if (ended > 0) {
+      LOGGER.warn(
+          "sessions that blocked replay were terminated, because commits may wait: {}", ended);
+    }
+  }
+}

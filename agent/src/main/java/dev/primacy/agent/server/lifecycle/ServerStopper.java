@@ -1,0 +1,129 @@
+package dev.primacy.agent.server.lifecycle;
+
+import dev.primacy.os.Deadline;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.process.Libc;
+import dev.primacy.postgres.process.Postmaster;
+import dev.primacy.postgres.process.RunningProcesses;
+import dev.primacy.postgres.process.SharedMemory;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Stops the server reliably: the postmaster and every process that is attached to its shared
+ * memory. A busy backend can outlive a killed postmaster. In a test, it committed and was
+ * acknowledged 53 s later.
+ */
+public final class ServerStopper {
+
+  private static final Duration INTERVAL = Duration.ofMillis(1);
+
+  private final LocalInstance instance;
+
+  public ServerStopper(LocalInstance instance) {
+    this.instance = instance;
+  }
+
+  public EffectOutcome stop(Deadline deadline) throws SQLException, IOException {
+    Optional<Postmaster> running = instance.findPostmaster(); // also reads the memory key
+    if (running.isPresent()) {
+      stopImmediately(running.get(), deadline);
+      if (running.get().isAlive()) {
+        killOneByOne(running.get(), deadline);
+      }
+    }
+    boolean dead = deadline.limitTo(INTERVAL.multipliedBy(50)).await(INTERVAL, instance::hasEnded);
+    if (!dead) {
+      killSharedMemoryHolders();
+      dead = deadline.await(INTERVAL.multipliedBy(5), instance::hasEnded);
+    }
+    return dead
+        ? EffectOutcome.DONE
+        : EffectOutcome.failed(
+            "some processes do not exit%s; a process in state D waits for a disk"
+                .formatted(instance.describeSurvivingProcesses()));
+  }
+
+  /**
+   * Begins a fast shutdown and returns without waiting. The postmaster writes a last checkpoint and
+   * sends the remaining WAL to its standbys. Later observations notice its end.
+   */
+  public EffectOutcome beginCleanStop() throws IOException {
+    Optional<Postmaster> running = instance.findPostmaster();
+    boolean signalled = running.isEmpty() || running.get().signal(Libc.SIGINT);
+    return EffectOutcome.doneIf(signalled, "the postmaster cannot be signalled");
+  }
+
+  /** Requests an immediate stop and returns without waiting. May be called from any thread. */
+  public void requestImmediateShutdown() {
+    findPostmaster().ifPresent(p -> p.signal(Libc.SIGQUIT));
+  }
+
+  /**
+   * Requests a fast shutdown of one incarnation and returns without waiting. Returns false if that
+   * one does not run any more. May be called from any thread.
+   */
+  public boolean requestFastShutdown(long incarnation) {
+    return findPostmaster()
+        .filter(p -> p.incarnation() == incarnation)
+        .filter(p -> p.signal(Libc.SIGINT))
+        .isPresent();
+  }
+
+  private Optional<Postmaster> findPostmaster() {
+    try {
+      return Postmaster.of(instance.config().dataDir());
+    } catch (IOException e) {
+      throw new UncheckedIOException("postmaster.pid cannot be read", e);
+    }
+  }
+
+  private void stopImmediately(Postmaster postmaster, Deadline deadline)
+      throws SQLException, IOException {
+    if (isFrozen(postmaster)) {
+      return; // a frozen postmaster would act on the signal only after it is resumed
+    }
+    postmaster.signal(Libc.SIGQUIT);
+    deadline
+        .limitTo(instance.config().times().immediate())
+        .await(INTERVAL, () -> !postmaster.isAlive());
+  }
+
+  private static boolean isFrozen(Postmaster postmaster) {
+    return RunningProcesses.find(postmaster.pid()).filter(p -> p.state() == 'T').isPresent();
+  }
+
+  /**
+   * Kills the child processes and then the postmaster. The children have left its process group, so
+   * they are found by their parent. The postmaster is frozen first, so that it starts no new ones.
+   */
+  private static void killOneByOne(Postmaster postmaster, Deadline deadline)
+      throws SQLException, IOException {
+    postmaster.signal(Libc.SIGSTOP);
+    deadline.await(
+        INTERVAL,
+        () -> {
+          List<RunningProcesses.ProcessInfo> living =
+              postmaster.listChildren().stream().filter(p -> !p.isZombie()).toList();
+          living.forEach(child -> Libc.kill(child.pid(), Libc.SIGKILL));
+          return living.isEmpty();
+        });
+    postmaster.signal(Libc.SIGKILL);
+  }
+
+  /** Kills the processes that remain after only the postmaster was killed. */
+  private void killSharedMemoryHolders() throws IOException {
+    if (instance.findPostmaster().isPresent()) {
+      return;
+    }
+    Optional<SharedMemory> memory = instance.lastSharedMemory();
+    if (memory.isPresent()) {
+      memory.get().listAttachedPids().forEach(pid -> Libc.kill(pid, Libc.SIGKILL));
+    }
+  }
+}

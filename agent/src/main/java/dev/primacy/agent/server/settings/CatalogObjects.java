@@ -1,0 +1,79 @@
+package dev.primacy.agent.server.settings;
+
+import dev.primacy.agent.replication.copy.CopySource;
+import dev.primacy.postgres.EpochMarkerTable;
+import dev.primacy.postgres.session.OwnDatabase;
+import dev.primacy.postgres.session.SqlText;
+import dev.primacy.postgres.session.SuperuserSession;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.postgresql.PGConnection;
+
+/** Creates roles and databases, where they do not exist yet. */
+public record CatalogObjects(SuperuserSession session) {
+
+  public void createRole(String name, String attributes) throws SQLException {
+    if (!exists("pg_roles where rolname", name)) {
+      session.execute("create role " + SqlText.quoteIdentifier(name) + " " + attributes);
+    }
+  }
+
+  /**
+   * Sets a role's password. The driver computes the hash, so that the password never appears in a
+   * statement log.
+   */
+  public void setPassword(String role, String password) throws SQLException {
+    session
+        .connection()
+        .unwrap(PGConnection.class)
+        .alterUserPassword(role, password.toCharArray(), "scram-sha-256");
+  }
+
+  public void createDatabase(String name, String owner) throws SQLException {
+    if (!exists("pg_database where datname", name)) {
+      // Nobody can be connected to template0, which would make this fail.
+      session.execute(
+          "create database %s owner %s template template0"
+              .formatted(SqlText.quoteIdentifier(name), SqlText.quoteIdentifier(owner)));
+    }
+  }
+
+  /**
+   * Creates what Primacy keeps in its own database, in one transaction. The session must be in that
+   * database, and the database must be trusted.
+   *
+   * @param copier the role that may copy this server's files, if there is one
+   */
+  public void createSchema(Optional<String> copier) throws SQLException {
+    List<String> statements = new ArrayList<>();
+    statements.add("revoke all on database " + OwnDatabase.NAME + " from public");
+    statements.add("create schema if not exists primacy");
+    statements.add(EpochMarkerTable.TABLE);
+    // Before PostgreSQL 15 only a superuser may run a checkpoint.
+    statements.add(
+        """
+        create or replace function primacy.checkpoint() returns void language sql
+        security definer set search_path = pg_catalog as 'checkpoint'
+        """);
+    statements.add("revoke execute on function primacy.checkpoint() from public");
+    copier
+        .map(SqlText::quoteIdentifier)
+        .map(CopySource::buildGrantStatements)
+        .ifPresent(statements::addAll);
+    // With it, a standby gets usable copies of logical slots sooner. PostgreSQL 15 lacks it.
+    if (copier.isPresent() && exists("pg_proc where proname", "pg_log_standby_snapshot")) {
+      statements.add(
+          "grant execute on function pg_log_standby_snapshot() to "
+              + SqlText.quoteIdentifier(copier.get()));
+    }
+    session.execute("begin;" + String.join(";", statements) + ";commit");
+  }
+
+  private boolean exists(String where, String name) throws SQLException {
+    return session.queryOne(
+        "select count(*) from " + where + " = " + SqlText.quoteLiteral(name),
+        row -> row.getInt(1) > 0);
+  }
+}

@@ -1,0 +1,128 @@
+package dev.primacy.agent.server.settings;
+
+import dev.primacy.agent.server.tls.CertificateChange;
+import dev.primacy.api.v1.ConfigurationChecked;
+import dev.primacy.core.cluster.ClusterConfiguration;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.OwnedParameters;
+import dev.primacy.postgres.config.ConfigurationFiles;
+import dev.primacy.postgres.config.ParameterCheck;
+import dev.primacy.postgres.config.ServerTlsSettings;
+import dev.primacy.postgres.config.TrialStart;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.session.SuperuserSession;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** Finds out what a configuration of the cluster would mean for this node. It changes nothing. */
+public record ConfigurationCheck(LocalInstance instance) {
+
+  // The agent passes it on the command line, and repeats it in postgresql.auto.conf.
+  private static final String FULL_PAGES = "full_page_writes";
+
+  /** Returns why this node cannot use the configuration. */
+  List<String> findProblems(ClusterConfiguration configuration) {
+    LocalServerSettings wanted = instance.hostSettings().withClusterConfiguration(configuration);
+    try {
+      List<String> problems = new ArrayList<>(TrialStart.findProblems(wanted));
+      if (problems.stream().noneMatch(problem -> problem.startsWith("parameters.ssl"))) {
+        CertificateChange.findProblem(instance.config(), wanted).ifPresent(problems::add);
+      }
+      return problems;
+    } catch (IOException e) {
+      return List.of(describeFailure(e));
+    }
+  }
+
+  /** Returns the answer for an operator who wants to change to this configuration. */
+  public ConfigurationChecked check(ClusterConfiguration proposed) {
+    var answer = ConfigurationChecked.newBuilder().addAllProblems(findProblems(proposed));
+    try {
+      return (answer.getProblemsCount() > 0 ? answer : addEffects(proposed, answer)).build();
+    } catch (IOException e) {
+      return answer.addProblems(describeFailure(e)).build();
+    }
+  }
+
+  private ConfigurationChecked.Builder addEffects(
+      ClusterConfiguration proposed, ConfigurationChecked.Builder answer) throws IOException {
+    LocalServerSettings host = instance.hostSettings();
+    Map<String, String> before = resolveParameters(instance.config().cluster());
+    Map<String, String> after = resolveParameters(proposed);
+    SortedSet<String> changed = new TreeSet<>(before.keySet());
+    changed.addAll(after.keySet());
+    changed.removeIf(name -> Objects.equals(before.get(name), after.get(name)));
+    Map<String, String> overriding = ConfigurationFiles.findOverrides(host);
+    overriding.remove(FULL_PAGES);
+    host.parameters().keySet().forEach(name -> overriding.putIfAbsent(name, "the host's file"));
+    ServerTlsSettings.of(host.withClusterConfiguration(proposed))
+        .map(ServerTlsSettings::buildSettings)
+        .orElse(Map.of())
+        .forEach((name, value) -> {
+          if (!value.equals(after.getOrDefault(name, value))) {
+            overriding.putIfAbsent(name, "agent.postgres.tls");
+          }
+        });
+    SortedSet<String> needRestart = new TreeSet<>(ParameterCheck.readAtStart(host.binDir()));
+    needRestart.add(FULL_PAGES);
+    needRestart.retainAll(changed);
+    if (!needRestart.isEmpty()) {
+      // Without a configured value, the agent switches full pages on, whatever the files say.
+      Map<String, String> next = new TreeMap<>(after);
+      next.putIfAbsent(FULL_PAGES, "on");
+      for (var running : readRunningValues()) {
+        String name = running.getKey();
+        if (needRestart.contains(name)
+            && running
+                .getValue()
+                .equals(ParameterCheck.computeValue(host.with(next, host.hba()), name))) {
+          needRestart.remove(name);
+        }
+      }
+    }
+    for (String name : changed) {
+      if (overriding.containsKey(name)) {
+        answer.addOverridden("%s is overridden by %s".formatted(name, overriding.get(name)));
+      } else if (needRestart.contains(name)) {
+        answer.addNeedsRestart(name);
+      }
+    }
+    return answer;
+  }
+
+  /**
+   * Returns the parameters in force; none if the server does not answer at once. One that
+   * PostgreSQL has computed also occurs with its default, such as -1.
+   */
+  private List<Map.Entry<String, String>> readRunningValues() {
+    try (SuperuserSession session =
+        SuperuserSession.open(instance.config(), instance.config().times().observation())) {
+      return session.query(
+          "select name, coalesce(reset_val, '') from pg_settings union"
+              + " select name, coalesce(boot_val, '') from pg_settings where source = 'default'",
+          row -> Map.entry(row.getString(1), row.getString(2)));
+    } catch (SQLException e) {
+      return List.of();
+    }
+  }
+
+  private Map<String, String> resolveParameters(ClusterConfiguration configuration) {
+    return OwnedParameters.removeFrom(
+            instance
+                .hostSettings()
+                .with(Map.of(), List.of())
+                .withClusterConfiguration(configuration))
+        .parameters();
+  }
+
+  private static String describeFailure(IOException e) {
+    return "PostgreSQL cannot check it: " + e.getMessage();
+  }
+}

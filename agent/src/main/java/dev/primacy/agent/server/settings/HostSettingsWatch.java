@@ -1,0 +1,224 @@
+package dev.primacy.agent.server.settings;
+
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_CONNECTIONS_TAKEN;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_HOST_FILE_REFUSED;
+
+import dev.primacy.agent.adoption.systemd.FormerUnits;
+import dev.primacy.api.v1.ServerFinding;
+import dev.primacy.core.node.LocalFacts;
+import dev.primacy.os.Deadline;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.SettingsWriter;
+import dev.primacy.postgres.config.ClientRulesFile;
+import dev.primacy.postgres.config.ConfigurationFiles;
+import dev.primacy.postgres.config.DebianCluster;
+import dev.primacy.postgres.config.HostOwnedFiles;
+import dev.primacy.postgres.config.SettingsReview;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.disk.LostAndFound;
+import dev.primacy.postgres.session.SuperuserSession;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies changes of this host's configuration file to the running server, by reloads and never by
+ * a restart, and collects the findings for operators, such as settings that still differ.
+ */
+public final class HostSettingsWatch {
+
+  private static final Duration INTERVAL = Duration.ofSeconds(5);
+  // By then each process has loaded the changed files.
+  private static final Duration AFTER_RELOAD = Duration.ofMillis(300);
+
+  // PostgreSQL 15 does not know reserved_connections.
+  private static final String TAKEN_CONNECTIONS =
+      """
+      select used, most from (
+        select count(*) as used, current_setting('max_connections')::int as most
+        from pg_stat_activity where backend_type = 'client backend') s
+      where used >= most - current_setting('superuser_reserved_connections')::int
+        - coalesce(current_setting('reserved_connections', true)::int, 0)
+      """;
+
+  private final LocalInstance instance;
+  private final RevertedSettings reverted;
+  private final ClientRulesFile rules = new ClientRulesFile();
+  private SortedMap<String, Long> limits = new TreeMap<>();
+  private List<ServerFinding> reviewed = List.of();
+  private long reviewedIncarnation;
+  private long loadedVersion;
+  private boolean mustReload;
+  // Operators' requests: those that wait for a reload, and those that wait for the review after it.
+  private final Queue<CompletableFuture<List<ServerFinding>>> requested =
+      new ConcurrentLinkedQueue<>();
+  private final List<CompletableFuture<List<ServerFinding>>> reloading = new ArrayList<>();
+  private long loadedTlsChange;
+  private @Nullable LocalServerSettings loaded;
+  private Deadline next = Deadline.after(Duration.ZERO);
+  private volatile Optional<String> refused = Optional.empty();
+
+  public HostSettingsWatch(LocalInstance instance, RevertedSettings reverted) {
+    this.instance = instance;
+    this.reverted = reverted;
+  }
+
+  /**
+   * Remembers that the host's configuration file was refused when it was read again, to report it.
+   * May be called from any thread.
+   *
+   * @param problem the first problem; empty if the file was accepted
+   */
+  public void refuse(Optional<String> problem) {
+    refused = problem;
+  }
+
+  /** Brings the running server up to date from time to time, and reviews it. */
+  public void reconcile(LocalFacts facts) throws SQLException, IOException {
+    LocalServerSettings wanted = instance.config();
+    long tlsChange = wanted.tlsDirectory().path().toFile().lastModified();
+    for (var request = requested.poll(); request != null; request = requested.poll()) {
+      reloading.add(request);
+      mustReload = true;
+    }
+    if (mustReload
+        || next.hasPassed()
+        || tlsChange != loadedTlsChange
+        || !wanted.equals(loaded)
+        || reviewedIncarnation != facts.incarnation()) {
+      next = Deadline.after(INTERVAL);
+      boolean reloads = writeAndReload(wanted);
+      LostAndFound.makeReadable(wanted.directory());
+      if (reloads) {
+        next = Deadline.after(AFTER_RELOAD);
+      }
+      review(wanted);
+      loaded = wanted;
+      loadedTlsChange = tlsChange;
+      reviewedIncarnation = facts.incarnation();
+      if (!reloads) {
+        loadedVersion = wanted.cluster().version();
+        reloading.forEach(request -> request.complete(listFindings(facts)));
+        reloading.clear();
+      }
+    }
+  }
+
+  /**
+   * Lets the next observation reload the server, and returns the findings after that; empty if none
+   * has done it in time. Call it from another thread.
+   */
+  public Optional<List<ServerFinding>> reload(Duration limit) {
+    CompletableFuture<List<ServerFinding>> request = new CompletableFuture<>();
+    requested.add(request);
+    Optional<List<ServerFinding>> found =
+        request
+            .thenApply(Optional::of)
+            .completeOnTimeout(Optional.empty(), limit.toMillis(), TimeUnit.MILLISECONDS)
+            .join();
+    request.cancel(false);
+    requested.removeIf(CompletableFuture::isDone);
+    return found;
+  }
+
+  /** Returns the version of the cluster's configuration that the server has, or will start with. */
+  public long configurationVersion(LocalFacts facts) {
+    return isReviewed(facts) && loadedVersion > 0
+        ? loadedVersion
+        : instance.config().cluster().version();
+  }
+
+  /** Reviews the running server from time to time, and changes nothing. */
+  public void reviewIfDue(LocalFacts facts) throws SQLException, IOException {
+    if (next.hasPassed() || reviewedIncarnation != facts.incarnation()) {
+      next = Deadline.after(INTERVAL);
+      // Later versions wait for the end of the pause.
+      loadedVersion = loadedVersion > 0 ? loadedVersion : instance.config().cluster().version();
+      review(instance.config());
+      reviewedIncarnation = facts.incarnation();
+    }
+  }
+
+  private void review(LocalServerSettings wanted) throws SQLException, IOException {
+    SuperuserSession session = instance.session();
+    SettingsReview settings = SettingsReview.read(session, new HostOwnedFiles(wanted));
+    limits = settings.limits();
+    List<ServerFinding> findings = new ArrayList<>(settings.findings());
+    List<ServerFinding> obstacles = ConfigurationFiles.findObstacles(wanted);
+    for (ServerFinding obstacle : obstacles) {
+      // Another finding about that setting may advise a restart.
+      findings.removeIf(other -> other.getName().equals(obstacle.getName()));
+    }
+    findings.addAll(obstacles);
+    findings.addAll(rules.errors());
+    reviewed = findings; // also if one of the checks below fails
+    findings.addAll(checkFreeConnections(session));
+    findings.addAll(LostAndFound.review(wanted.directory()));
+    findings.addAll(DebianCluster.review(wanted.dataDir()));
+    findings.addAll(new FormerUnits(wanted).review());
+  }
+
+  /** Finds that PostgreSQL refuses new clients, because others use all of its connections. */
+  private static List<ServerFinding> checkFreeConnections(SuperuserSession session)
+      throws SQLException {
+    return session.query(
+        TAKEN_CONNECTIONS,
+        row ->
+            ServerFinding.newBuilder()
+                .setKind(SERVER_FINDING_KIND_CONNECTIONS_TAKEN)
+                .setName("max_connections")
+                .setValue(row.getString(1))
+                .setOther(row.getString(2))
+                .build());
+  }
+
+  /** Whether the server still is the one that was last reviewed. */
+  private boolean isReviewed(LocalFacts facts) {
+    return reviewedIncarnation != 0 && reviewedIncarnation == facts.incarnation();
+  }
+
+  public LocalFacts addLimits(LocalFacts facts) {
+    return isReviewed(facts) ? facts.withLimits(limits) : facts;
+  }
+
+  public List<ServerFinding> listFindings(LocalFacts facts) {
+    if (!isReviewed(facts)) {
+      return List.of();
+    }
+    List<ServerFinding> findings = new ArrayList<>(reviewed);
+    findings.addAll(reverted.findings());
+    refused
+        .map(problem ->
+            ServerFinding.newBuilder()
+                .setKind(SERVER_FINDING_KIND_HOST_FILE_REFUSED)
+                .setCause(problem)
+                .build())
+        .ifPresent(findings::add);
+    return findings;
+  }
+
+  /** Writes the host's files, and loads them if one has changed. Returns whether one has. */
+  private boolean writeAndReload(LocalServerSettings wanted) throws SQLException, IOException {
+    SuperuserSession session = instance.session();
+    HostOwnedFiles files = new HostOwnedFiles(wanted);
+    mustReload |= files.refresh(); // remembered, because the next steps may fail
+    mustReload |= rules.refresh(session, wanted);
+    mustReload |= ClientRulesFile.refreshUserMaps(session, wanted);
+    boolean changed = mustReload;
+    mustReload = false;
+    if (changed) {
+      new SettingsWriter(instance).reload();
+    }
+    return changed;
+  }
+}

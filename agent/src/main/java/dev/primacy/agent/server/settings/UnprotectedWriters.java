@@ -1,0 +1,70 @@
+package dev.primacy.agent.server.settings;
+
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNPROTECTED_WRITER;
+
+import dev.primacy.api.v1.ServerFinding;
+import dev.primacy.postgres.Findings;
+import dev.primacy.postgres.session.SuperuserSession;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.List;
+
+/**
+ * Finds the subscriptions, roles and databases whose commits do not wait until a standby has
+ * flushed them. Their {@code synchronous_commit} overrides the server's, so Primacy can only report
+ * them.
+ *
+ * <p>The {@code SET} clause of a function is harmless, because it ends before the commit.
+ */
+public final class UnprotectedWriters {
+
+  // All databases share these catalogs. A value is stored as it was typed.
+  // The workers of pglogical commit with "off" or "local", whatever is configured.
+  private static final String ALL =
+      """
+      select writer, level, place, remedy from (
+        select format('the subscription %I of the database %I', subname, datname), subsynccommit,
+          'in that database', format('alter subscription %I set (synchronous_commit = on)', subname)
+        from pg_subscription join pg_database d on d.oid = subdbid
+        union all
+        select coalesce('the ' || target, 'every role'), split_part(setting, '=', 2),
+          'on the primary', format('alter %s reset synchronous_commit', coalesce(target, 'role all'))
+        from pg_db_role_setting
+          left join pg_roles r on r.oid = setrole
+          left join pg_database d on d.oid = setdatabase,
+          unnest(setconfig) setting,
+          nullif(concat_ws(' in ', 'role ' || quote_ident(rolname), 'database ' || quote_ident(datname)), '') target
+        where setting ~* '^synchronous_commit='
+        union all
+        select distinct format('pglogical in the database %I', datname), 'off or local', '', ''
+        from pg_stat_activity where backend_type like 'pglogical apply %' and datname is not null
+      ) writers (writer, level, place, remedy)
+      where lower(level) not in ('on', 'true', 'yes', '1', 'remote_apply') order by 1
+      """;
+
+  private UnprotectedWriters() {}
+
+  /**
+   * Returns a finding for each writer. It must not be part of an observation: {@code DROP
+   * SUBSCRIPTION} locks its catalog for as long as it waits for the publisher.
+   */
+  public static List<ServerFinding> find(SuperuserSession session) throws SQLException {
+    return session.query(ALL, UnprotectedWriters::toFinding);
+  }
+
+  private static ServerFinding toFinding(ResultSet row) throws SQLException {
+    String writer = row.getString("writer");
+    String statement = row.getString("remedy");
+    String remedy =
+        statement.isEmpty()
+            ? "no setting changes that, so compare its tables after a failover, or use a subscription of PostgreSQL"
+            : "run %s: %s".formatted(row.getString("place"), statement);
+    String sentence =
+        "%s has synchronous_commit = %s, so a failover may lose its last commits without an error"
+            .formatted(writer, row.getString("level"));
+    return Findings.problem(SERVER_FINDING_KIND_UNPROTECTED_WRITER, writer, sentence, remedy)
+        .toBuilder()
+        .setWarning(statement.isEmpty())
+        .build();
+  }
+}

@@ -1,5 +1,0 @@
-/** Keeps the settings, roles and tables in place that Primacy needs on a server. */
-@NullMarked
-package dev.primacy.agent.settings;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Runs the commands that an operator has configured. */
-@NullMarked
-package dev.primacy.agent.shell;
-
-import org.jspecify.annotations.NullMarked;

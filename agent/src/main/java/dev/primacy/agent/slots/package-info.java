@@ -1,5 +1,0 @@
-/** Keeps the physical replication slots of the primary, and their copies on each standby. */
-@NullMarked
-package dev.primacy.agent.slots;
-
-import org.jspecify.annotations.NullMarked;

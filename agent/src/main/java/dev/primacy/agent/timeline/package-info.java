@@ -1,5 +1,0 @@
-/** Lets a restore find the cluster's timeline in the WAL archive. */
-@NullMarked
-package dev.primacy.agent.timeline;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Gives PostgreSQL its certificate, and verifies the certificates of all nodes' servers. */
-@NullMarked
-package dev.primacy.agent.tls;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Restores the newest backup on trial, for {@code primacy backup verify}. */
-@NullMarked
-package dev.primacy.agent.verify;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,455 @@
+package dev.primacy.agent.archive.backlog;
+
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_ARCHIVED_FILE_DIFFERS;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_ARCHIVE_HOLE;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNARCHIVED_WAL_NOT_KEPT;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.agent.replication.slots.SlotNames;
+import dev.primacy.agent.server.OrdinaryUser;
+import dev.primacy.agent.server.TestCluster;
+import dev.primacy.agent.server.TestServer;
+import dev.primacy.api.v1.ServerFinding;
+import dev.primacy.api.v1.ServerFindingKind;
+import dev.primacy.core.cluster.BackupSettings;
+import dev.primacy.core.cluster.CloneSettings;
+import dev.primacy.core.cluster.ClusterConfiguration;
+import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.cluster.PostgresConfiguration;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.node.LocalEffect;
+import dev.primacy.core.node.LocalEffect.Clone;
+import dev.primacy.core.node.LocalEffect.CreateDatabaseCluster;
+import dev.primacy.core.node.LocalEffect.Detach;
+import dev.primacy.core.node.LocalEffect.LoadRule;
+import dev.primacy.core.node.LocalEffect.Promote;
+import dev.primacy.core.node.LocalEffect.StartDetached;
+import dev.primacy.core.node.LocalEffect.Stop;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.wal.OrderedTimeline;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.wal.Timeline;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.wal.WalFileNames;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Tests that the archive gets every segment once, with the command of PostgreSQL's manual. */
+@ExtendWith(OrdinaryUser.class)
+class BacklogKeeperIT {
+
+  private static final int SEGMENT = 1 << 20;
+
+  private final List<TestServer> running = new ArrayList<>();
+  private final Map<String, String> nodes = new TreeMap<>();
+  private TestCluster cluster;
+  private Path archive;
+  private Path down;
+  private Path hung;
+
+  private boolean canAsk;
+  private int timeline = 1;
+  private int rows;
+
+  @BeforeEach
+  void begin() throws IOException {
+    cluster = new TestCluster();
+    archive = Files.createDirectory(cluster.root().resolve("archive"));
+    down = cluster.root().resolve("down");
+    hung = cluster.root().resolve("hung");
+  }
+
+  @AfterEach
+  void withdrawFindings() throws IOException {
+    cluster.close();
+  }
+
+  @Test
+  void aRestoreHasEveryRowAfterAllHostsWereReplacedWhileTheArchiveWasDown() throws Exception {
+    canAsk = true;
+    TestServer a = first();
+    TestServer backup = copy("backup", a);
+    Files.createFile(down);
+    TestServer b = standby("b", a);
+    write(a, 3);
+    lose(a, b);
+    await(() -> b.standby().settled());
+    promote(b, new OrderedTimeline(new Timeline(++timeline, 4700), b.standby().end()));
+    String oldest = waiting(b).getFirst();
+    write(b, 3);
+
+    TestServer c = copy("c", b);
+    Path obstacle = Files.createFile(wal(c).resolve(KeptSegments.DIRECTORY));
+    follow(c, b);
+    await(() -> finding(c, SERVER_FINDING_KIND_UNARCHIVED_WAL_NOT_KEPT).contains(oldest));
+    Files.delete(obstacle);
+    await(() -> finding(c, SERVER_FINDING_KIND_UNARCHIVED_WAL_NOT_KEPT).isEmpty());
+    write(b, 1);
+    b.execute("checkpoint");
+    catchUp(c, b);
+    c.execute("checkpoint");
+    failOver(b, c);
+    c.kill();
+    c.does(new Stop());
+    c.restartAgent(settings(c));
+    c.does(new StartDetached());
+    promote(c);
+    Files.delete(down);
+
+    assertComplete(c);
+    assertThat(archive.resolve("00000002.history")).content().contains("no recovery target");
+    assertThat(restore(backup)).isEqualTo(rows);
+    awaitSlotAtEnd(c);
+  }
+
+  @Test
+  void filesFromTheLastSecondOfTheOldPrimaryAreComparedWithTheArchive() throws Exception {
+    canAsk = true;
+    TestServer a = first();
+    TestServer b = standby("b", a);
+    Files.createFile(down);
+    write(a, 3);
+    List<String> names = waiting(a);
+    for (String name : names) {
+      Files.copy(wal(a).resolve(name), archive.resolve(name), StandardCopyOption.REPLACE_EXISTING);
+    }
+    Path cut = archive.resolve(names.getLast());
+    Files.write(cut, Arrays.copyOf(Files.readAllBytes(cut), 100));
+    failOver(a, b);
+    Files.delete(down);
+
+    await(() ->
+        finding(b, SERVER_FINDING_KIND_ARCHIVED_FILE_DIFFERS)
+            .contains("beginning of " + names.getLast()));
+    Files.delete(cut);
+    assertComplete(b);
+  }
+
+  @Test
+  void aHungArchiverDoesNotHoldUpASwitchoverAndTheOldPrimaryTellsWhatItArchived() throws Exception {
+    TestServer a = first();
+    TestServer b = standby("b", a);
+    running.clear(); // no agent learns of the next files
+    write(a, 2);
+    await(() -> waiting(a).isEmpty());
+    Files.createFile(hung);
+    write(a, 2);
+    await(() -> Files.size(hung) > 0);
+
+    a.local.setGoal(new Goal.StopPrimary());
+    a.does(new LocalEffect.StopCleanly());
+    await(() -> a.facts().server() instanceof ObservedServer.Down ended && !ended.attached());
+
+    assertThat(a.facts().stopHeldUpBy()).doesNotContain("immediately");
+    assertThat(ProcessHandle.of(Long.parseLong(Files.readString(hung).strip()))).isPresent();
+    b.does(new Detach());
+    await(() -> b.standby().settled());
+    assertThat(a.config.directory().findCleanWalEnd()).hasValue(b.standby().end());
+    promote(b);
+    running.add(b);
+    Files.delete(hung);
+    follow(a, b);
+    assertComplete(b);
+    await(() -> waiting(a).isEmpty());
+  }
+
+  @Test
+  void aPausedAgentDeletesNothingWhenArchivingIsSwitchedOff() throws Exception {
+    TestServer a = first();
+    a.local.setGoal(new Goal.Paused(Goal.Paused.Serving.WRITES));
+    var _ = a.facts();
+    // With this value, the slot still advances, which shows that a round has run.
+    a.execute("alter system set archive_mode = always");
+    Files.createFile(down);
+    a.restartByHand();
+    Path kept = Files.createDirectories(wal(a).resolve(KeptSegments.DIRECTORY));
+    Path segment = Files.createFile(kept.resolve(WalFileNames.formatSegmentName(1, 1, SEGMENT)));
+    write(a, 2);
+
+    awaitSlotAtEnd(a);
+    assertThat(segment).exists();
+    assertThat(a.config.dataDir().resolve(Backlog.FILE)).exists();
+
+    a.manage();
+    await(() -> Files.notExists(segment));
+  }
+
+  @Test
+  void aCancelledSwitchoverLetsTheArchiverGoOn() throws Exception {
+    TestServer a = first();
+    Position end = new Position(Timeline.FIRST, a.primary().flushed());
+    Goal.BePrimary stay =
+        new Goal.BePrimary(
+            new Epoch(1),
+            PrimaryEpoch.Origin.BOOTSTRAPPED,
+            Timeline.FIRST,
+            end,
+            1,
+            DurabilityRule.NONE_REQUIRED,
+            1,
+            false);
+    a.local.setGoal(new Goal.PrepareSwitchover(stay, 7));
+    a.does(new LocalEffect.Checkpoint(7));
+    await(() -> a.facts().server() instanceof ObservedServer.Primary p && p.checkpointed() == 7);
+    write(a, 2);
+    assertThat(waiting(a)).hasSizeGreaterThanOrEqualTo(2);
+
+    a.local.setGoal(stay);
+
+    assertComplete(a);
+  }
+
+  @Test
+  @Tag("basic")
+  void aSegmentWithoutItsPaddingIsArchivedWithThePrimarysBytes() throws Exception {
+    TestServer a = first();
+    TestServer b = standby("b", a);
+    await(() -> waiting(a).isEmpty() && waiting(b).isEmpty());
+    Files.createFile(down);
+    write(a, 2);
+    String name = waiting(a).getLast();
+    byte[] original = Files.readAllBytes(wal(a).resolve(name));
+    lose(a, b);
+    byte[] reused = original.clone();
+    Arrays.fill(reused, SEGMENT / 2, SEGMENT - 10_000, (byte) 7);
+    Files.write(wal(b).resolve(name), reused, StandardOpenOption.WRITE);
+    new ArchiveStatus(wal(b)).set(name, BacklogChange.Status.NONE);
+
+    promote(b);
+
+    await(() -> waiting(b).contains(name));
+    Files.delete(down);
+    assertComplete(b);
+    assertThat(Arrays.mismatch(Files.readAllBytes(archive.resolve(name)), original)).isEqualTo(-1);
+  }
+
+  @Test
+  void aHoleIsFilledFromAnotherNodeOrReportedUntilTheNextBackup() throws Exception {
+    canAsk = true;
+    TestServer a = first();
+    TestServer b = standby("b", a);
+    TestServer c = standby("c", a);
+    Files.createFile(down);
+    write(a, 4);
+    List<String> names = waiting(a).reversed();
+    await(() -> waiting(c).contains(names.getFirst()));
+    TestCluster.detachInOrder(c, b);
+    lose(a);
+    Files.delete(wal(b).resolve(names.get(1)));
+    Files.delete(wal(b).resolve(names.get(2)));
+    Files.delete(wal(c).resolve(names.get(2)));
+    promote(b);
+    Files.delete(down);
+
+    await(() -> Files.exists(archive.resolve(names.get(1))));
+    Files.write(wal(b).resolve(names.get(2)), new byte[100]); // an operator's unfinished copy
+    b.restartAgent(settings(b));
+    await(() -> finding(b, SERVER_FINDING_KIND_ARCHIVE_HOLE).contains("file " + names.get(2)));
+    b.execute("select pg_backup_start('new', true)", "select pg_backup_stop(false)");
+    await(() -> finding(b, SERVER_FINDING_KIND_ARCHIVE_HOLE).isEmpty());
+  }
+
+  private LocalServerSettings settings(TestServer server) {
+    SortedMap<String, String> parameters = new TreeMap<>();
+    parameters.put("archive_mode", "on");
+    parameters.put("wal_keep_size", "0");
+    parameters.put(
+        "archive_command",
+        ("if [ -e %1$s ]; then echo $$ >>%1$s; tail --follow=name %1$s; exit 1; fi;"
+                + " test ! -e %2$s && test ! -f %3$s/%%f && cp %%p %3$s/%%f")
+            .formatted(hung, down, archive));
+    BackupSettings backup =
+        new BackupSettings(
+            Optional.of(restoreCommand()).filter(_ -> canAsk),
+            BackupSettings.DEFAULT.maxArchiveDelay(),
+            Optional.empty(),
+            Optional.empty());
+    PostgresConfiguration postgres =
+        new PostgresConfiguration(
+            parameters,
+            List.of(),
+            List.of(),
+            new TreeMap<>(Map.of("wal_segsize", "1")),
+            backup,
+            CloneSettings.DEFAULT);
+    return server.config.withClusterConfiguration(
+        new ClusterConfiguration(1, Policy.QUORUM, postgres));
+  }
+
+  private String restoreCommand() {
+    return "cp " + archive + "/%f %p";
+  }
+
+  private TestServer server(String name) throws IOException {
+    TestServer server = cluster.server(name);
+    server.restartAgent(settings(server));
+    return server;
+  }
+
+  private TestServer first() throws Exception {
+    TestServer a = server("a");
+    a.does(new CreateDatabaseCluster(cluster.number()));
+    a.does(new LoadRule(cluster.number(), DurabilityRule.NONE_REQUIRED));
+    a.execute("create table public.t (n int)");
+    join(a);
+    return a;
+  }
+
+  private TestServer copy(String name, TestServer primary) throws IOException {
+    TestServer server = server(name);
+    server.does(new Clone(primary.address(), cluster.number()));
+    return server;
+  }
+
+  private TestServer standby(String name, TestServer primary) throws Exception {
+    TestServer server = copy(name, primary);
+    follow(server, primary);
+    return server;
+  }
+
+  private void follow(TestServer server, TestServer primary) {
+    server.does(new StartDetached());
+    TestCluster.attach(server, primary, cluster.number());
+    join(server);
+  }
+
+  private void join(TestServer server) {
+    running.add(server);
+    nodes.put(server.node.toString(), server.address());
+    running.forEach(one -> one.local.setNodes(nodes));
+
+    await(() -> Files.exists(server.config.dataDir().resolve(Backlog.FILE)));
+    String slots =
+        "select count(*) from pg_replication_slots where slot_name = '" + SlotNames.ARCHIVE + "'";
+    await(() -> server.sql(slots).equals("1"));
+  }
+
+  private void write(TestServer primary, int segments) throws SQLException {
+    for (int i = 0; i < segments; i++) {
+      primary.execute("insert into public.t values (" + rows++ + ")", "select pg_switch_wal()");
+    }
+    primary.execute(
+        "select pg_logical_emit_message(true, '', 'so that a fork is inside a segment')");
+  }
+
+  private void catchUp(TestServer standby, TestServer primary) throws SQLException {
+    String written = primary.sql("select pg_current_wal_flush_lsn()");
+    await(() -> standby.sql("select pg_last_wal_replay_lsn() >= '" + written + "'").equals("t"));
+  }
+
+  private void failOver(TestServer primary, TestServer next) throws Exception {
+    lose(primary, next);
+    promote(next);
+  }
+
+  private void lose(TestServer primary, TestServer next) throws Exception {
+    catchUp(next, primary);
+    lose(primary);
+    next.does(new Detach());
+  }
+
+  private void lose(TestServer primary) {
+    running.remove(primary);
+    primary.does(new Stop());
+  }
+
+  private void promote(TestServer server, OrderedTimeline... skipped) {
+    await(() -> server.facts().server() instanceof ObservedServer.Standby s && s.settled());
+    timeline++;
+    server.does(
+        new Promote(
+            new Timeline(timeline, 4700L + timeline),
+            cluster.number(),
+            DurabilityRule.NONE_REQUIRED,
+            List.of(skipped)));
+  }
+
+  /** The archive must hold exactly the files that a restore reads. */
+  private void assertComplete(TestServer primary) throws Exception {
+    write(primary, 1);
+    ObservedServer.Primary seen = primary.primary();
+    SegmentChain chain = new SegmentChain(seen.lineage(), SEGMENT);
+    List<String> needed = new ArrayList<>();
+    long first =
+        chain.toSegmentNumber(
+            DurableFiles.listNames(archive).stream()
+                .filter(WalFileNames::isSegment)
+                .min(String::compareTo)
+                .orElseThrow());
+    LongStream.range(first, chain.toSegmentNumber(seen.flushed()))
+        .forEach(n -> needed.add(chain.toFileName(n)));
+    IntStream.rangeClosed(2, timeline).forEach(n -> needed.add("%08X.history".formatted(n)));
+    await(() -> DurableFiles.listNames(archive).containsAll(needed) && waiting(primary).isEmpty());
+    assertThat(DurableFiles.listNames(archive))
+        .filteredOn(name -> !name.endsWith(".backup"))
+        .containsExactlyInAnyOrderElementsOf(needed);
+  }
+
+  private void awaitSlotAtEnd(TestServer primary) {
+    String isAtEnd =
+        "select pg_current_wal_lsn() - min(restart_lsn) < %d from pg_replication_slots where slot_name = '%s'"
+            .formatted(SEGMENT, SlotNames.ARCHIVE);
+    await(() -> primary.sql(isAtEnd).equals("t"));
+  }
+
+  private int restore(TestServer backup) throws Exception {
+    Path data = backup.config.dataDir();
+    Files.move(data.resolve("standby.signal"), data.resolve("recovery.signal"));
+    String options = "-c archive_mode=off -c restore_command='" + restoreCommand() + "'";
+    backup.byHand().pgCtl("start", "-o", options);
+    await(() -> backup.sql("select pg_is_in_recovery()").equals("f"));
+    return Integer.parseInt(backup.sql("select count(*) from public.t"));
+  }
+
+  private static Path wal(TestServer server) {
+    return server.config.directory().walDirectory();
+  }
+
+  private static List<String> waiting(TestServer server) throws IOException {
+    return new ArchiveStatus(wal(server))
+        .read().ready().stream().filter(WalFileNames::isSegment).sorted().toList();
+  }
+
+  private static String finding(TestServer server, ServerFindingKind kind) {
+    return server.details().getFindingsList().stream()
+        .filter(found -> found.getKind() == kind)
+        .map(ServerFinding::getCause)
+        .collect(Collectors.joining());
+  }
+
+  /** Lets the agents observe meanwhile, which begins their work in the background. */
+  private void await(Callable<Boolean> condition) {
+    TestCluster.await()
+        .atMost(Duration.ofSeconds(45))
+        .pollInterval(Duration.ofMillis(50))
+        .until(() -> {
+          running.forEach(TestServer::facts);
+          return condition.call();
+        });
+  }
+}

@@ -1,0 +1,174 @@
+package dev.primacy.agent.replication.copy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.agent.server.OrdinaryUser;
+import dev.primacy.agent.server.TestCluster;
+import dev.primacy.agent.server.TestServer;
+import dev.primacy.api.v1.ServerActivity;
+import dev.primacy.api.v1.ServerInventory;
+import dev.primacy.monitor.ActivityInspector;
+import dev.primacy.monitor.InventoryScan;
+import dev.primacy.os.ProgramRunner;
+import dev.primacy.postgres.process.Libc;
+import dev.primacy.postgres.session.SuperuserSession;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Tests which activity is found on a real server before a switchover. */
+@ExtendWith(OrdinaryUser.class)
+class ActivityInspectorIT {
+
+  private TestCluster cluster;
+  private TestServer a;
+
+  @BeforeEach
+  void begin() throws IOException {
+    cluster = new TestCluster();
+    a = cluster.primary("a");
+  }
+
+  @AfterEach
+  void end() throws IOException {
+    cluster.close();
+  }
+
+  private static ServerActivity inspect(TestServer server) {
+    return inspect(server, ActivityInspector.LONG_TRANSACTION);
+  }
+
+  private static ServerActivity inspect(TestServer server, Duration longAs) {
+    return switch (new ActivityInspector(server.config, longAs).inspect()) {
+      case ActivityInspector.Result.Found(var found) -> found.toBuilder().clearInventory().build();
+      case ActivityInspector.Result.Failed(var reason) -> throw new AssertionError(reason);
+    };
+  }
+
+  @Test
+  void aQuietServerIsQuiet() {
+    ServerActivity found = inspect(a);
+    assertThat(found.getCollationsMap()).as("all sort by code points").isEmpty();
+    assertThat(found).isEqualTo(ServerActivity.getDefaultInstance());
+  }
+
+  @Test
+  void standbysAreInspectedToo() throws IOException {
+    assertThat(inspect(cluster.standby("b", a, 11))).isEqualTo(ServerActivity.getDefaultInstance());
+  }
+
+  @Test
+  void anUnreachableServerIsReportedInTime() throws Exception {
+    a.signalAll(Libc.SIGSTOP);
+    try {
+      long began = System.nanoTime();
+      assertThat(new ActivityInspector(a.config).inspect())
+          .isInstanceOf(ActivityInspector.Result.Failed.class);
+      assertThat(Duration.ofNanos(System.nanoTime() - began)).isLessThan(Duration.ofSeconds(4));
+    } finally {
+      a.signalAll(Libc.SIGCONT);
+    }
+  }
+
+  @Test
+  void preparedTransactionsAndPhysicalSlotsAreCounted() throws Exception {
+    a.stopCleanly();
+    a.parameter("max_prepared_transactions", "5");
+    a.parameter("wal_level", "logical");
+    startAsPrimary();
+    try (SuperuserSession session = a.session()) {
+      session.execute("create table public.t (i int)");
+      session.execute("select pg_create_logical_replication_slot('cdc', 'test_decoding')");
+      session.execute("select pg_create_physical_replication_slot('backup')");
+      session.execute("select pg_create_physical_replication_slot('" + CloneSlots.PREFIX + "1')");
+      session.execute("begin; insert into public.t values (1); prepare transaction 'one'");
+    }
+    ServerActivity found = inspect(a);
+    assertThat(found.getPreparedTransactions()).isEqualTo(1);
+    assertThat(found.getReplicationSlotsList()).containsExactly("backup");
+  }
+
+  private void startAsPrimary() throws Exception {
+    a.config.directory().removeStandbySignal();
+    a.byHand().pgCtl("start");
+  }
+
+  @Test
+  void aBackupIsSeenWhileItRuns() throws Exception {
+    Path copy = cluster.root().resolve("copy");
+    ProgramRunner command =
+        new ProgramRunner(
+            List.of(
+                a.config.programPath("pg_basebackup").toString(),
+                "--host=127.0.0.1",
+                "--port=" + a.config.listen().port(),
+                "--username=" + a.config.replication().user(),
+                "--pgdata=" + copy,
+                "--max-rate=32k",
+                "--checkpoint=fast"));
+    Process backup =
+        command
+            .withEnvironment(Map.of("PGPASSFILE", a.config.passFile().toString()))
+            .start(cluster.root().resolve("log"));
+    try {
+      TestCluster.await().until(() -> inspect(a).getBackups() == 1);
+    } finally {
+      backup.destroyForcibly();
+    }
+  }
+
+  @Test
+  void aTransactionIsLongOnlyAfterAMinute() throws Exception {
+    try (SuperuserSession session = a.session()) {
+      session.execute("set application_name = 'report'");
+      session.execute("begin");
+      assertThat(inspect(a).getLongTransactions()).isZero();
+      ServerActivity found = inspect(a, Duration.ZERO);
+      assertThat(found.getLongTransactions()).isEqualTo(1);
+      assertThat(found.getOldestTransactionMillis()).isPositive();
+    }
+    assertThat(inspect(a, Duration.ZERO).getLongTransactions()).isZero();
+  }
+
+  /** Both servers share one host, so the catalogs are made to name what it lacks. */
+  @Test
+  void findsWhatApplicationsWouldLackInEveryDatabase() throws Exception {
+    String odd = "a/b?user=x +";
+    a.execute(
+        "create database shop",
+        "update pg_database set datcollate = 'xx_XX' where datname = 'shop'",
+        "create database \"" + odd + "\"");
+    try (SuperuserSession session = SuperuserSession.open(a.config, odd, TestServer.PATIENCE)) {
+      session.execute(
+          """
+          create collation public."o'dd?" (locale = 'C');
+          create unlogged table public.cart (name text collate public."o'dd?");
+          insert into public.cart values ('one');
+          update pg_collation set collcollate = 'xx_XX', collctype = 'xx_XX' where oid >= 16384;
+          create extension hstore schema public;
+          update pg_proc set probin = '$libdir/gone' where proname = 'akeys'
+          """);
+      TestServer b = cluster.standby("b", a, 11);
+      session.execute("begin; lock table public.cart");
+
+      assertThat(inventory(a).getUnloggedList()).containsExactly(odd + ".public.cart (8 kB)");
+      assertThat(inventory(b).getMissingList())
+          .satisfiesExactly(
+              library -> assertThat(library).isEqualTo("the library $libdir/gone"),
+              collation -> assertThat(collation).contains("collation", "o'dd?"),
+              database -> assertThat(database).contains("database shop with the locale xx_XX"));
+    }
+    a.execute("drop database \"" + odd + "\"", "create database another");
+  }
+
+  private static ServerInventory inventory(TestServer server) {
+    return TestCluster.await()
+        .until(() -> InventoryScan.scan(server.config), found -> !found.getIncomplete());
+  }
+}

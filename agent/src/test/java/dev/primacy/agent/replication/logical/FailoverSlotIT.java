@@ -1,0 +1,117 @@
+package dev.primacy.agent.replication.logical;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.agent.server.TestCluster;
+import dev.primacy.agent.server.TestServer;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.node.LocalEffect;
+import dev.primacy.core.wal.Timeline;
+import dev.primacy.postgres.process.Libc;
+import java.sql.SQLException;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests logical failover slots. Maven runs it only on the newest PostgreSQL. */
+class FailoverSlotIT extends LogicalServers {
+
+  private static final String LIST = "show synchronized_standby_slots";
+  private static final String WORKER =
+      "from pg_stat_activity where backend_type = 'slotsync worker'";
+
+  @BeforeEach
+  void makeSlot() throws SQLException {
+    a.sql("select pg_create_logical_replication_slot('cdc', 'test_decoding', failover => true)");
+  }
+
+  @Test
+  void aConsumerSeesOnlyWhatTheStandbysOfTheRuleHave() throws Exception {
+    TestServer b = standby("b");
+    TestServer c = standby("c");
+    a.does(new LocalEffect.LoadRule(cluster.number(), rule(b, c)));
+    var _ = consume(a);
+    until(() -> b.facts().failoverSlots().contains("cdc"));
+
+    c.does(new LocalEffect.Stop());
+    requireHeldBack(a, "without c");
+    a.does(new LocalEffect.LoadRule(cluster.number(), rule(b)));
+    until(() -> consumed().contains("without c"));
+
+    b.does(new LocalEffect.Detach());
+    requireHeldBack(a, "on the isolated primary");
+    promote(b, rule());
+    var _ = consume(b);
+    requireHeldBack(b, "before any standby follows");
+
+    b.does(new LocalEffect.LoadRule(cluster.number(), DurabilityRule.NONE_REQUIRED));
+    until(() -> consumed().contains("before any standby follows"));
+    assertThat(consumed()).doesNotContain("isolated");
+    awaitFinding(b, "may see commits that a failover takes back");
+
+    a.execute("alter system reset synchronized_standby_slots");
+    until(() -> a.primary().loaded().isEmpty()); // so the agent loads the rule again
+  }
+
+  @Test
+  void aFormerPrimaryGetsACopyInPlaceOfItsOwnSlot() throws Exception {
+    TestServer b = standby("b");
+    a.does(new LocalEffect.LoadRule(cluster.number(), rule(b)));
+    Process silent = consume(a);
+    until(() -> b.facts().failoverSlots().contains("cdc"));
+    Libc.kill((int) silent.pid(), Libc.SIGSTOP);
+    a.sql("select pg_logical_emit_message(true, '', 'unread')");
+
+    stopPrimary();
+    assertThat(a.facts().stopHeldUpBy()).doesNotContain("terminated the");
+    promote(b, rule(a));
+    a.does(new LocalEffect.StartDetached());
+    assertThat(a.sql(LIST)).isEqualTo("no_synchronous_standby");
+    attach(a, b);
+    var _ = consume(b);
+
+    until(() -> consumed().contains("unread"));
+    until(() ->
+        a.sql(
+                "select bool_and(synced and not temporary) from pg_replication_slots where slot_type = 'logical'")
+            .startsWith("t"));
+  }
+
+  @Test
+  void aFailoverWaitsNeitherForTheWorkerNorForACopyAndTellsOfTheLoss() throws Exception {
+    a.execute("create table public.newer_than_the_slot ()");
+    TestServer b = standby("b");
+    until(() -> b.sql("select count(*) from pg_replication_slots where synced").equals("1"));
+    a.signalAll(Libc.SIGSTOP);
+    try {
+      b.sql("select pg_reload_conf()");
+      TestCluster.await().until(() -> b.sql("select wait_event " + WORKER).startsWith("Libpq"));
+      b.does(new LocalEffect.Detach());
+      TestCluster.await().until(() -> b.sql("select count(*) " + WORKER).equals("0"));
+      promote(b, rule(a));
+    } finally {
+      a.signalAll(Libc.SIGCONT);
+    }
+
+    awaitFinding(b, "the logical slot cdc was lost");
+    until(() -> b.sql("show sync_replication_slots").equals("off"));
+  }
+
+  private void requireHeldBack(TestServer primary, String change) throws Exception {
+    primary.sql("select pg_logical_emit_message(true, '', '%s')".formatted(change));
+    String waiting =
+        "select count(*) from pg_stat_activity where wait_event = 'WaitForStandbyConfirmation'";
+    until(() -> consumed().contains(change) || primary.sql(waiting).equals("1"));
+    assertThat(consumed()).doesNotContain(change);
+  }
+
+  private void promote(TestServer server, DurabilityRule rule) {
+    server.does(new LocalEffect.Detach());
+    TestCluster.await().until(() -> server.standby().settled());
+    server.does(new LocalEffect.Promote(new Timeline(2, 4711), cluster.number(), rule));
+  }
+
+  private static DurabilityRule rule(TestServer... standbys) {
+    return DurabilityRule.anyOf(1, Stream.of(standbys).map(s -> s.admission(1)).toList());
+  }
+}

@@ -1,0 +1,75 @@
+package dev.primacy.agent.server.lifecycle;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.agent.server.HeldReplay;
+import dev.primacy.agent.server.LocalPostgres;
+import dev.primacy.agent.server.OrdinaryUser;
+import dev.primacy.agent.server.TestCluster;
+import dev.primacy.agent.server.TestServer;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.node.LocalEffect.Attach;
+import dev.primacy.core.node.LocalEffect.Promote;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Timeline;
+import java.io.IOException;
+import java.time.Duration;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Tests a standby that has to follow a new primary while a reader blocks its replay. */
+@ExtendWith(OrdinaryUser.class)
+class ReplayUnblockerIT {
+
+  private static final Promote PROMOTION =
+      new Promote(new Timeline(2, 4711), 13, DurabilityRule.NONE_REQUIRED);
+
+  private TestCluster cluster;
+  private TestServer a;
+  private TestServer b;
+
+  @BeforeEach
+  void begin() throws IOException {
+    cluster = new TestCluster();
+    a = cluster.primary("a");
+    b = cluster.standby("b", a, 11);
+  }
+
+  @AfterEach
+  void end() throws IOException {
+    cluster.close();
+  }
+
+  @Test
+  void aReaderIsEndedIfCommitsMayWaitForTheStandby() throws Exception {
+    try (HeldReplay held = new HeldReplay()) {
+      followsWhileBlocked(held);
+      TestCluster.await().until(() -> b.standby().receiving());
+    }
+  }
+
+  @Test
+  void aReaderStaysOnAStandbyThatNeverAcknowledges() throws Exception {
+    b.local.close();
+    b.local = new LocalPostgres(b.config, () -> {}, false, _ -> {});
+    b.manage();
+    try (HeldReplay held = new HeldReplay()) {
+      followsWhileBlocked(held);
+      TestCluster.await().during(Duration.ofMillis(500)).until(() -> !b.standby().receiving());
+      assertThat(b.sql("select count(*) from pg_stat_activity where application_name = 'report'"))
+          .isEqualTo("1");
+    }
+  }
+
+  private void followsWhileBlocked(HeldReplay held) throws Exception {
+    TestServer c = cluster.standby("c", a, 12);
+    held.readWhatIsDropped(b, a);
+    TestCluster.detachInOrder(b, c);
+    c.does(PROMOTION);
+    String name = b.admission(14).applicationName();
+    b.does(new Attach(new ObservedServer.Upstream(c.address(), name), 14, Lineage.FIRST));
+  }
+}

@@ -1,0 +1,45 @@
+package dev.primacy.agent.server.lifecycle;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.agent.server.LocalPostgres;
+import dev.primacy.agent.server.OrdinaryUser;
+import dev.primacy.agent.server.TestCluster;
+import dev.primacy.agent.server.TestServer;
+import dev.primacy.core.node.LocalEffect;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.monitor.HostNames;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Tests a standby whose upstream has a name that only the agent can look up. */
+@ExtendWith(OrdinaryUser.class)
+class UpstreamIpAddressIT {
+  private volatile String ip = "127.0.0.2";
+
+  @Test
+  void theReceiverLooksUpNoNameAndStillFollowsItToANewAddress() throws Exception {
+    try (TestCluster cluster = new TestCluster()) {
+      TestServer primary = cluster.primary("a");
+      TestServer standby = cluster.detached("b");
+      standby.local.close();
+      standby.local =
+          new LocalPostgres(
+              standby.config, () -> {}, true, _ -> {}, new HostNames(_ -> Optional.of(ip)));
+      standby.manage();
+      ObservedServer.Upstream upstream =
+          new ObservedServer.Upstream("a.invalid:" + primary.config.listen().port(), "b_11");
+
+      standby.does(new LocalEffect.Attach(upstream, 11, Lineage.FIRST));
+      assertThat(standby.sql("show primary_conninfo")).contains("hostaddr='127.0.0.2'");
+      ip = "127.0.0.1";
+
+      TestCluster.await()
+          .until(() ->
+              standby.standby().receiving() && primary.primary().findWalsender("b_11").isPresent());
+      assertThat(standby.standby().upstream()).contains(upstream);
+    }
+  }
+}

@@ -1,0 +1,35 @@
+package dev.primacy.agent.server.lifecycle;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.agent.server.OrdinaryUser;
+import dev.primacy.agent.server.TestCluster;
+import dev.primacy.agent.server.TestServer;
+import dev.primacy.agent.server.settings.CatalogReconcilerIT;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Tests that a standby which could not connect again says so, even while it still streams. */
+@ExtendWith(OrdinaryUser.class)
+class UpstreamLoginIT {
+
+  @Test
+  void aStandbyWithAWrongPasswordSaysSoUntilItHasTheRightOne() throws Exception {
+    try (TestCluster cluster = new TestCluster()) {
+      TestServer primary = cluster.primary("a");
+      TestServer standby = cluster.standby("b", primary, 11);
+      assertThat(standby.facts().trouble()).isEmpty();
+      LocalServerSettings wrong = CatalogReconcilerIT.withPasswordFile(standby, "mistyped");
+      standby.restartAgent(wrong);
+      String file = wrong.replication().passwordFile().toString();
+      TestCluster.await()
+          .until(() -> standby.facts().trouble().filter(t -> t.contains(file)).isPresent());
+      assertThat(((ObservedServer.Standby) standby.facts().server()).receiving()).isTrue();
+      DurableFiles.write(wrong.replication().passwordFile(), "pass:replication");
+      TestCluster.await().until(() -> standby.facts().trouble().isEmpty());
+    }
+  }
+}
