@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * build machine may be busy; only a real defect exceeds them.
  */
 @ExtendWith(OrdinaryUser.class)
+@Tag("nightly")
 class FiguresIT {
 
   private static final int ROUNDS = 5;

@@ -14,6 +14,7 @@ import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * the size of the database.
  */
 @ExtendWith(OrdinaryUser.class)
+@Tag("nightly")
 class RejoinFiguresIT {
 
   private static final int MEGABYTES =
