@@ -3,7 +3,6 @@ package dev.primacy.postgres.config;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.ProgramRunner;
-import dev.primacy.postgres.OwnedParameters;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import java.io.File;
 import java.io.IOException;
@@ -63,11 +62,16 @@ public final class TrialStart {
     this.directory = directory;
   }
 
-  /** Returns all reasons for which Primacy or PostgreSQL cannot use these settings. */
-  public static List<String> findProblems(LocalServerSettings config) throws IOException {
+  /**
+   * Returns the known refusals, and all reasons for which PostgreSQL cannot use the other settings.
+   */
+  public static List<String> findProblems(
+      LocalServerSettings config, List<ParameterCheck.Refusal> known) throws IOException {
     Path directory = Files.createTempDirectory("primacy-trial");
     try {
-      return new TrialStart(config, directory).run();
+      TrialStart trial = new TrialStart(config, directory);
+      known.forEach(trial::refuse);
+      return trial.run();
     } finally {
       DurableFiles.deleteTree(directory);
     }
@@ -85,8 +89,7 @@ public final class TrialStart {
   }
 
   private void checkValues() throws IOException {
-    OwnedParameters.findConflicts(config).forEach(this::refuse);
-    config = OwnedParameters.removeFrom(config);
+
     ParameterCheck.findRefusals(config.binDir(), config.parameters()).forEach(this::refuse);
     splitList(config.parameters().getOrDefault(SOCKETS, ""))
         .filter(name -> name.startsWith("/") && !new File(name).canWrite())

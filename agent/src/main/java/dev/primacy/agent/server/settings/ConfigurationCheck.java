@@ -31,7 +31,10 @@ public record ConfigurationCheck(LocalInstance instance) {
   List<String> findProblems(ClusterConfiguration configuration) {
     LocalServerSettings wanted = instance.hostSettings().withClusterConfiguration(configuration);
     try {
-      List<String> problems = new ArrayList<>(TrialStart.findProblems(wanted));
+      List<String> problems =
+          new ArrayList<>(
+              TrialStart.findProblems(
+                  OwnedParameters.removeFrom(wanted), OwnedParameters.findConflicts(wanted)));
       if (problems.stream().noneMatch(problem -> problem.startsWith("parameters.ssl"))) {
         CertificateChange.findProblem(instance.config(), wanted).ifPresent(problems::add);
       }
