@@ -340,7 +340,7 @@ public record PrimaryChoiceResult(
    * Returns the primary if it has not served since a pause. The choice needs its WAL end anyway,
    * and only that node has the rows of unlogged tables.
    */
-  private static Optional<NodeId> findPrimaryStoppedInPause(ClusterView view) {
+  public static Optional<NodeId> findPrimaryStoppedInPause(ClusterView view) {
     return Optional.of(view.state().primaryEpochs().getLast())
         .filter(view.state().pauses()::leavesInDoubt)
         .map(last -> last.primary());

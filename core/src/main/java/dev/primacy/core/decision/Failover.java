@@ -262,6 +262,7 @@ public final class Failover {
       ClusterView view, ChoosingPrimary begun, PrimaryChoice choice) {
     return begun
             .preferred()
+            .or(() -> PrimaryChoiceResult.findPrimaryStoppedInPause(view))
             .filter(p -> !p.equals(choice.candidate()))
             .flatMap(view::findReportEvenIfLate)
             .filter(

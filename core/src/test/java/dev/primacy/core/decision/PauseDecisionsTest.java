@@ -15,6 +15,7 @@ import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.PrimaryBuilder;
+import dev.primacy.core.given.Texts;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.Switchover;
@@ -74,6 +75,16 @@ final class PauseDecisionsTest {
     List.of("a", "b", "c").forEach(name -> cluster.candidate(name, "1:100"));
 
     assertThat(step(cluster).state().primary()).contains(node("c"));
+  }
+
+  @Test
+  void itsStartIsAwaitedAlthoughTheStandbysHaveAllOfItsWal() {
+    ClusterBuilder cluster = failingOver(three().paused().resumed());
+    cluster.sees("a", new ObservedServer.Down(false, Optional.of(Texts.at("1:100"))));
+
+    assertThat(decide(cluster)).isEqualTo(new Decision.Hold(NoActionReason.WAITING_FOR_TARGET));
+    assertThat(decide(cluster.given(v -> v.operationMillis(10_000))))
+        .isInstanceOf(Decision.Commit.class);
   }
 
   @Test

@@ -54,7 +54,7 @@ public final class NoActionText {
           "the primary writes a checkpoint before it stops";
       case NO_ACTION_REASON_WAITING_FOR_PRIMARY_TO_STOP -> "the old primary is being stopped";
       case NO_ACTION_REASON_WAITING_FOR_TARGET ->
-          "waiting until the requested new primary is ready";
+          "waiting until the preferred new primary is ready";
       case NO_ACTION_REASON_NODE_CLAIMED_TWICE ->
           "no failover: two agents claim to be the same node, so the managers trust neither";
       case NO_ACTION_REASON_NOBODY_COULD_REPLACE_IT ->
