@@ -145,13 +145,23 @@ public final class CandidateRanking {
   private boolean lacksStandbys(FailoverCandidate primary) {
     ZonePromise zones = new ZonePromise(view.state());
     return (zones.isEnabled() || view.state().asyncFallbackDelay().isEmpty())
-        && candidates.stream()
-                .map(FailoverCandidate::node)
+        && view.state().nodes().ids().stream()
+                .filter(this::isAvailable)
                 .filter(node ->
                     view.canAcknowledgeFor(primary.node(), node)
                         && zones.allows(primary.node(), node))
                 .count()
             < view.state().policy().required();
+  }
+
+  /**
+   * A delayed standby that still replays is no candidate yet, but it will follow the new primary.
+   */
+  private boolean isAvailable(NodeId node) {
+    return candidates.stream().anyMatch(c -> c.node().equals(node))
+        || (view.isDelayed(node)
+            && view.runningStandby(node).filter(s -> s.isDetached()).isPresent()
+            && !view.state().isOutOfService(node));
   }
 
   private long bytesToFetch(FailoverCandidate candidate) {

@@ -157,6 +157,13 @@ final class ZonePromiseTest {
   }
 
   @Test
+  void aStandbyThatStillReplaysCountsForTheOnlyWritablePrimary() {
+    ClusterBuilder cluster = settled(cluster("x y z y", ON + " standbys=2"));
+    cluster.sees("d", aStandby().delayed().build());
+    assertThat(failOver(cluster, "100 100")).isEqualTo("c: 2 of [b]");
+  }
+
+  @Test
   void aNewPrimaryDoesNotWaitForASecondFallback() {
     ClusterBuilder cluster = settled(lose(cluster("x x x y", FALLBACK), "d", 30_000));
 
