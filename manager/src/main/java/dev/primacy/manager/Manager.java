@@ -15,6 +15,7 @@ import dev.primacy.manager.control.ControlLoop;
 import dev.primacy.manager.control.HighWaterMarkFile;
 import dev.primacy.manager.control.LeadershipMover;
 import dev.primacy.manager.control.ReplicatedClusters;
+import dev.primacy.manager.diagnostics.InspectedProblems;
 import dev.primacy.manager.fences.FenceRunner;
 import dev.primacy.manager.fences.FenceTests;
 import dev.primacy.manager.group.DissolveGroupHandler;
@@ -42,6 +43,7 @@ import dev.primacy.metrics.GaugeReadings;
 import dev.primacy.metrics.ManagerMetric;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.monitor.Prober;
+import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.WallClock;
 import dev.primacy.tls.CertificateLimits;
 import dev.primacy.tls.RevokedCertificates;
@@ -73,6 +75,7 @@ public final class Manager implements AutoCloseable {
   private final LeadershipMover placement;
   private final PauseExpiry pauseExpiry;
   private final MembershipWatch membership;
+  private final BackgroundTask inspections = BackgroundTask.create("inspections");
   private final SeenCertificates callers = new SeenCertificates();
   private final CompletableFuture<End> ended = new CompletableFuture<>();
 
@@ -126,7 +129,8 @@ public final class Manager implements AutoCloseable {
     poolers = new PoolerStreams(loop::snapshots, log::status, this::post);
     ReplicatedClusters clusters = new ReplicatedClusters(log, loop::snapshots, peers::ping);
     StatusQueries questions =
-        new StatusQueries(settings, log, clusters, peers, agents, poolers, fenceTests);
+        new StatusQueries(
+            settings, log, clusters, peers, agents, poolers, fenceTests, new InspectedProblems());
     DissolveGroupHandler leaveGroup =
         new DissolveGroupHandler(
             settings, member, peers, reason -> ended.complete(new End(reason, true)));
@@ -170,6 +174,8 @@ public final class Manager implements AutoCloseable {
             log::status,
             metrics,
             (exchange, limits) -> StatusPage.of(questions, limits).handle(exchange));
+    inspections.repeat(
+        InspectedProblems.INTERVAL, InspectedProblems.INTERVAL, questions::inspectDueClusters);
     pauseExpiry = new PauseExpiry(clusters, log::status, history::add);
     placement = new LeadershipMover(settings.id(), log, loop::snapshots, Manager::now);
     membership =
@@ -264,6 +270,7 @@ public final class Manager implements AutoCloseable {
   @Override
   public void close() {
     membership.close();
+    inspections.cancel();
     placement.close();
     pauseExpiry.close();
     marks.close();

@@ -152,7 +152,7 @@ public enum ManagerMetric implements Metric {
       "primacy_diagnostic",
       GAUGE,
       LEADING_MANAGER,
-      "1 for each problem and each warning that is found without an inspection; otherwise absent.",
+      "1 for each problem, and for each warning that needs no inspection; otherwise absent.",
       "cluster",
       "node",
       "code",

@@ -7,6 +7,7 @@ import dev.primacy.api.v1.ExplainResponse;
 import dev.primacy.api.v1.HistoryResponse;
 import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.StatusResponse;
+import dev.primacy.consensus.LogStatus;
 import dev.primacy.consensus.ReplicatedLog;
 import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.Entry;
@@ -23,6 +24,7 @@ import dev.primacy.manager.config.ManagerSettings;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
 import dev.primacy.manager.control.ReplicatedClusters;
 import dev.primacy.manager.diagnostics.Diagnostics;
+import dev.primacy.manager.diagnostics.InspectedProblems;
 import dev.primacy.manager.fences.FenceFindings;
 import dev.primacy.manager.fences.FenceTests;
 import dev.primacy.manager.group.ManagerStatusMapper;
@@ -43,6 +45,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Answers the requests that change nothing, from the newest state that this manager has seen. */
 public record StatusQueries(
@@ -52,7 +55,8 @@ public record StatusQueries(
     PeerManagers peers,
     AgentStreams agents,
     PoolerStreams poolers,
-    FenceTests fenceTests) {
+    FenceTests fenceTests,
+    InspectedProblems inspected) {
 
   StatusResponse buildStatus(StatusRequest request) {
     if (request.getManagersOnly()) {
@@ -70,7 +74,28 @@ public record StatusQueries(
    * within the limits.
    */
   public StatusResponse buildStatus(String cluster, CertificateLimits limits) {
-    return Diagnostics.addTo(collectFacts(cluster, limits).build(), WallClock.millis());
+    StatusResponse.Builder response = collectFacts(cluster, limits);
+    response
+        .getClustersBuilderList()
+        .forEach(each -> each.addAllDiagnostics(inspected.get(new ClusterId(each.getName()))));
+    return Diagnostics.addTo(response.build(), WallClock.millis());
+  }
+
+  /** Keeps the {@link InspectedProblems} of a leader current. */
+  public void inspectDueClusters() {
+    boolean leads = log.status().role() == LogStatus.Role.LEADER;
+    for (ClusterId id : inspected.beginRound(leads ? clusters.snapshots().keySet() : List.of())) {
+      Snapshot snapshot = clusters.snapshots().get(id);
+      if (snapshot != null) {
+        var tests = fenceTests.runOnAllManagers(id.name(), CertificateLimits.NONE);
+        inspected.put(
+            id,
+            Stream.concat(
+                    collectWarnings(snapshot.view()).stream(),
+                    FenceFindings.deriveFromTests(snapshot.view(), tests).stream())
+                .toList());
+      }
+    }
   }
 
   private StatusResponse.Builder collectFacts(String cluster, CertificateLimits limits) {
@@ -129,9 +154,14 @@ public record StatusQueries(
       for (int i = 0; i < found.size(); i++) {
         ClusterStatus.Builder each = response.getClustersBuilder(i);
         ClusterView view = clusters.snapshot(each.getName()).view();
-        each.addAllDiagnostics(found.get(i).join())
-            .addAllZoneLosses(ZoneLosses.assess(view, response.getManagersList()))
-            .addAllDiagnostics(FenceFindings.deriveFromTests(view, tests));
+        List<Diagnostic> all =
+            Stream.concat(
+                    found.get(i).join().stream(),
+                    FenceFindings.deriveFromTests(view, tests).stream())
+                .toList();
+        inspected.put(view.state().id(), all);
+        each.addAllDiagnostics(all)
+            .addAllZoneLosses(ZoneLosses.assess(view, response.getManagersList()));
       }
     }
     return Diagnostics.addTo(response.build(), WallClock.millis());

@@ -140,6 +140,9 @@ class FencesIT {
     awaitOutput("check", "the fence command of n3 works on m1, m2 and m3");
     Files.createFile(container.broken());
     awaitOutput("check", "fails its test");
+    assertThat(String.join("\n", Run.of(cluster, "status", "--output", "json").out()))
+        .as("without an inspection of its own")
+        .contains("fails its test");
 
     Repair network = CLUSTER.testbed().partition(CONTAINED, Direction.BOTH);
     try {

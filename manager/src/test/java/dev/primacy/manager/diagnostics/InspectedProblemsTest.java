@@ -1,0 +1,42 @@
+package dev.primacy.manager.diagnostics;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.api.v1.Severity;
+import dev.primacy.core.id.ClusterId;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+final class InspectedProblemsTest {
+  private static final ClusterId ORDERS = new ClusterId("orders");
+  private static final Diagnostic PROBLEM =
+      Diagnostic.newBuilder().setSeverity(Severity.SEVERITY_PROBLEM).build();
+
+  private final InspectedProblems problems = new InspectedProblems();
+
+  @Test
+  void aClusterIsInspectedOftenOnlyWhileItHasAProblem() {
+    problems.put(ORDERS, List.of(PROBLEM));
+    assertThat(countInspectionsInTenRounds()).isEqualTo(10);
+
+    problems.put(
+        ORDERS, List.of(PROBLEM.toBuilder().setSeverity(Severity.SEVERITY_WARNING).build()));
+    assertThat(countInspectionsInTenRounds()).isEqualTo(1);
+  }
+
+  @Test
+  void aFormerLeaderForgetsWhatItNoLongerInspects() {
+    problems.put(ORDERS, List.of(PROBLEM));
+    assertThat(problems.beginRound(List.of())).isEmpty();
+    assertThat(problems.get(ORDERS)).isEmpty();
+  }
+
+  private int countInspectionsInTenRounds() {
+    return Stream.generate(() -> problems.beginRound(List.of(ORDERS)))
+        .limit(10)
+        .mapToInt(List::size)
+        .sum();
+  }
+}
