@@ -34,7 +34,7 @@ public record LocalClusterLayout(
     List<PlannedManager> managers,
     List<PlannedNode> nodes) {
 
-  private static final int MANAGERS = 3;
+  public static final int MANAGERS = 3;
   private static final int API = 17_400;
   private static final int RAFT = 17_410;
   private static final int MANAGER_HTTP = 17_420;

@@ -21,11 +21,13 @@ import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.ManagerClient;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /** The playground's cluster, with the faults and requests that only tests and benchmarks need. */
 public final class ChaosCluster extends LocalCluster {
@@ -43,15 +45,31 @@ public final class ChaosCluster extends LocalCluster {
 
   /** Starts all processes and waits until the cluster is ready, with progress messages. */
   public void start(Duration limit, Consumer<String> progress) {
-    start(Map.of(), limit, progress);
+    start(Map.of(), () -> awaitSteady(limit, progress), progress);
   }
 
-  /** The same, with further keys of the cluster's configuration. */
-  public void start(Map<String, String> settings, Duration limit, Consumer<String> progress) {
+  /** The same, with further keys of the cluster's configuration, and a wait that suits them. */
+  public void start(Map<String, String> settings, Runnable awaitReady, Consumer<String> progress) {
     startManagers(progress);
     startNodes(settings, progress);
-    awaitSteady(limit, progress);
+    awaitReady.run();
     createApplicationDatabase(progress);
+  }
+
+  /** Returns the variables with which a command finds the managers and its certificate. */
+  public Map<String, String> buildOperatorEnvironment() {
+    String managers =
+        plan().managers().stream()
+            .map(manager -> manager.api().toString())
+            .collect(Collectors.joining(","));
+    Map<String, String> environment = new HashMap<>();
+    environment.put("HOME", plan().directory().toString());
+    environment.put("PRIMACY_MANAGERS", managers);
+    environment.put("PRIMACY_CLIENT_FILE", "none");
+    if (plan().hasTls()) {
+      environment.put("PRIMACY_CERTIFICATES", plan().tlsDirectory().toString());
+    }
+    return environment;
   }
 
   /** Explains the last change of primary. */

@@ -1,12 +1,10 @@
 package dev.primacy.chaos;
 
-import dev.primacy.core.id.Address;
 import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.operatorclient.ConnectionString;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Comparator;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
@@ -90,10 +88,5 @@ public final class ChaosWriter extends AcknowledgedWriter {
                 Comparator.comparing(address -> !rows.lastServer().equals(Optional.of(address))))
             .toList(),
         LONGEST_COMPARISON);
-  }
-
-  /** Compares the acknowledged rows with the table on another server, such as a restored backup. */
-  public Comparison compareOn(Address server) throws SQLException {
-    return compare(snapshotRows().numbers(), List.of(server), LONGEST_COMPARISON);
   }
 }

@@ -29,7 +29,7 @@ public record ClusterUnderTest(ChaosCluster cluster, Optional<HostNetworkNamespa
     void apply();
   }
 
-  static final Repair HEALS_BY_ITSELF = () -> {};
+  public static final Repair HEALS_BY_ITSELF = () -> {};
 
   /** Prepares a cluster without starting it. */
   public static ClusterUnderTest prepare(LocalClusterLayout.Spec spec, boolean onNetworks) {
@@ -41,7 +41,8 @@ public record ClusterUnderTest(ChaosCluster cluster, Optional<HostNetworkNamespa
           throw new CommandFailure(
               Exit.CONFIGURATION, "this fault needs network namespaces: " + why);
         });
-    HostNetworkNamespaces networks = HostNetworkNamespaces.make(spec.nodes());
+    HostNetworkNamespaces networks =
+        HostNetworkNamespaces.make(Math.max(spec.nodes(), LocalClusterLayout.MANAGERS));
     return new ClusterUnderTest(
         new ChaosCluster(spec, Optional.of(networks)), Optional.of(networks));
   }
@@ -94,7 +95,7 @@ public record ClusterUnderTest(ChaosCluster cluster, Optional<HostNetworkNamespa
     return Optional.of(cluster.explain().getOperation());
   }
 
-  ManagerId leader() {
+  public ManagerId leader() {
     return LocalCluster.findLeader(cluster.fetchStatus().orElseThrow()).orElseThrow();
   }
 
@@ -147,7 +148,7 @@ public record ClusterUnderTest(ChaosCluster cluster, Optional<HostNetworkNamespa
     };
   }
 
-  Repair partition(NodeId node, Direction direction) {
+  public Repair partition(NodeId node, Direction direction) {
     return cut(node, direction)::close;
   }
 

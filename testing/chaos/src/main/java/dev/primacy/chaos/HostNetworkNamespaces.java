@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 
@@ -134,6 +135,24 @@ public final class HostNetworkNamespaces implements HostPlacement, AutoCloseable
   @Override
   public List<String> commandPrefix(int host) {
     return List.of("nsenter", "--net=/proc/" + holders.get(host).pid() + "/ns/net", "--");
+  }
+
+  /** Returns all processes that run on a host, including those whose parent has ended. */
+  public List<ProcessHandle> listProcesses(int host) {
+    long holder = holders.get(host).pid();
+    Optional<Path> wanted = findNamespace(holder);
+    return ProcessHandle.allProcesses()
+        .filter(process -> process.pid() != holder)
+        .filter(process -> wanted.isPresent() && findNamespace(process.pid()).equals(wanted))
+        .toList();
+  }
+
+  private static Optional<Path> findNamespace(long pid) {
+    try {
+      return Optional.of(Files.readSymbolicLink(Path.of("/proc/" + pid + "/ns/net")));
+    } catch (IOException e) {
+      return Optional.empty(); // the process has ended
+    }
   }
 
   /** Drops a host's packets in the given direction, except those within the host. */

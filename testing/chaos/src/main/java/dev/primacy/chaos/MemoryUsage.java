@@ -41,6 +41,10 @@ public record MemoryUsage(long managers, long agents) {
     return pids.stream().mapToLong(pid -> resident(pid, field)).max().orElse(0);
   }
 
+  public static long readResidentMib(long pid) {
+    return resident(pid, "VmRSS:");
+  }
+
   private static long resident(long pid, String field) {
     try (Stream<String> lines = Files.lines(Path.of("/proc/" + pid + "/status"))) {
       return lines

@@ -146,6 +146,22 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
     return cluster;
   }
 
+  static RealCluster on(LoopDisks disks, int nodes) {
+    return on(
+        new StorageSetup() {
+          @Override
+          public void build(ChaosCluster cluster) throws IOException {
+            disks.build(cluster);
+          }
+
+          @Override
+          public void remove() {
+            disks.remove();
+          }
+        },
+        nodes);
+  }
+
   static RealCluster on(StorageSetup storageSetup, int nodes) {
     return new RealCluster(nodes, false, false, storageSetup);
   }
@@ -206,7 +222,7 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
    * Returns a directory in memory if there is room, because waiting for a disk is much of the time
    * of a rejoin. The tests end processes but never the kernel, so a disk would show no more.
    */
-  private static Path newDirectory() throws IOException {
+  static Path newDirectory() throws IOException {
     boolean hasRoom =
         Files.isWritable(MEMORY) && MEMORY.toFile().getUsableSpace() > ROOM_FOR_CLUSTER;
     return hasRoom && allowsPrograms(MEMORY)

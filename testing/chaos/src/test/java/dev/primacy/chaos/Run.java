@@ -43,7 +43,7 @@ record Run(int exit, List<String> out, List<String> err) {
   /** The same, with further environment variables. */
   static CompletableFuture<Run> inBackground(
       ChaosCluster cluster, Map<String, String> variables, String... arguments) {
-    Map<String, String> environment = environment(cluster);
+    Map<String, String> environment = cluster.buildOperatorEnvironment();
     environment.putAll(variables);
     return CompletableFuture.supplyAsync(
             () -> call(environment, arguments), Thread.ofPlatform().daemon()::start)
@@ -84,7 +84,7 @@ record Run(int exit, List<String> out, List<String> err) {
     List<String> command = new ArrayList<>(prefix);
     command.add(directory.resolve("program").resolve("primacy").toString());
     command.addAll(Arrays.asList(arguments));
-    Map<String, String> environment = environment(cluster);
+    Map<String, String> environment = cluster.buildOperatorEnvironment();
     // An agent's cache has most classes that a command needs.
     List<Path> caches = StartupCacheTraining.listCacheFiles(directory.resolve("program/lib"));
     Path cache = arguments[0].equals("manager") ? caches.getFirst() : caches.getLast();
@@ -92,21 +92,6 @@ record Run(int exit, List<String> out, List<String> err) {
       environment.put("PRIMACY_JAVA_OPTS", JVM_OPTIONS + " -XX:AOTCache=" + cache);
     }
     return start(command, environment);
-  }
-
-  private static Map<String, String> environment(ChaosCluster cluster) {
-    String managers =
-        cluster.plan().managers().stream()
-            .map(manager -> manager.api().toString())
-            .collect(Collectors.joining(","));
-    Map<String, String> environment = new HashMap<>();
-    environment.put("HOME", cluster.plan().directory().toString());
-    environment.put("PRIMACY_MANAGERS", managers);
-    environment.put("PRIMACY_CLIENT_FILE", "none");
-    if (cluster.plan().hasTls()) {
-      environment.put("PRIMACY_CERTIFICATES", cluster.plan().tlsDirectory().toString());
-    }
-    return environment;
   }
 
   /** Starts the program of this source tree. */

@@ -13,7 +13,7 @@ import picocli.CommandLine.Command;
         "Measures failovers in a test cluster on this host, and checks every acknowledged write.",
     subcommands = {
       FailoverBench.class,
-      ArchiveBench.class,
+      SoakBench.class,
       FleetBench.class,
       SaturationBench.class,
       SlowHostsBench.class,

@@ -6,25 +6,19 @@ import dev.primacy.chaos.ChaosCluster;
 import dev.primacy.chaos.ClusterUnderTest;
 import dev.primacy.core.id.Address;
 import dev.primacy.localcluster.LocalClusterLayout;
-import dev.primacy.localcluster.OsUser;
-import dev.primacy.localcluster.PostgresPrograms;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Option;
+import picocli.CommandLine.Mixin;
 
 /** A measurement that runs on one new cluster of three nodes. */
 public abstract class OneClusterBench implements Callable<Integer> {
@@ -33,17 +27,7 @@ public abstract class OneClusterBench implements Callable<Integer> {
   private static final Duration LONGEST_COMMAND = Duration.ofMinutes(15);
   private static final int NODES = 3;
 
-  @Option(
-      names = "--dir",
-      paramLabel = "DIR",
-      description = "A new or empty directory for all files. Default: a temporary one.")
-  private @Nullable Path dir;
-
-  @Option(
-      names = "--bin-dir",
-      paramLabel = "DIR",
-      description = "The directory of PostgreSQL's programs. Default: the newest installed.")
-  private @Nullable Path binDir;
+  @Mixin private final ClusterOptions options = new ClusterOptions();
 
   final PrintStream out = new PrintStream(System.out, true, StandardCharsets.UTF_8);
 
@@ -58,38 +42,17 @@ public abstract class OneClusterBench implements Callable<Integer> {
     return false;
   }
 
-  /** Makes what the cluster needs before its start, and returns keys of its configuration. */
-  Map<String, String> prepare(LocalClusterLayout layout) throws IOException {
-    return Map.of();
-  }
-
   /** Prints the figures, and returns whether the cluster did all that it must. */
   abstract boolean measure(ClusterUnderTest testbed) throws IOException, SQLException;
 
   @Override
   public Integer call() throws IOException, SQLException {
     checkOptions();
-    Path directory =
-        dir == null ? Files.createTempDirectory("primacy-bench-") : dir.toAbsolutePath();
-    FailoverBench.requireNew(directory);
-    Path programs =
-        binDir != null
-            ? PostgresPrograms.requireIn(binDir.toAbsolutePath())
-            : PostgresPrograms.find().orElseThrow(FailoverBench::noPostgres);
-    LocalClusterLayout.Spec spec =
-        new LocalClusterLayout.Spec(
-            directory,
-            programs,
-            OsUser.forCaller(),
-            NODES,
-            false,
-            LocalClusterLayout.Spec.ANY_NUMBER,
-            needsTls());
-    FailoverBench.rehearse(spec, out); // it removes the directory again
+    LocalClusterLayout.Spec spec = options.prepareSpec(NODES, needsTls(), out);
     ClusterUnderTest testbed = ClusterUnderTest.prepare(spec, needsNetworks());
     Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(testbed::close));
     out.println(MachineInfo.here());
-    testbed.cluster().start(prepare(testbed.cluster().plan()), TIMEOUT, out::println);
+    testbed.cluster().start(TIMEOUT, out::println);
     boolean isGood = measure(testbed);
     testbed.close();
     if (isGood) {

@@ -4,6 +4,7 @@ import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
+import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -17,10 +18,10 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * An ext4 file system of its own for the data of each node and manager, mounted from a file, and
- * frozen.
+ * An ext4 file system of its own for the data of each node and manager, mounted from a file. It can
+ * hang or fill up.
  */
-final class LoopDisks implements RealCluster.StorageSetup {
+public final class LoopDisks {
 
   /** A disk that hangs, until this is closed: reads go on, writes wait. */
   interface Hung extends AutoCloseable {
@@ -39,7 +40,6 @@ final class LoopDisks implements RealCluster.StorageSetup {
   private final SortedMap<NodeId, Path> ofAgents = new TreeMap<>();
   private final SortedMap<ManagerId, Path> ofManagers = new TreeMap<>();
 
-  @Override
   public void build(ChaosCluster cluster) throws IOException {
     for (PlannedNode node : cluster.plan().nodes()) {
       Path disk = Files.createDirectory(node.directory().resolve("disk"));
@@ -83,6 +83,16 @@ final class LoopDisks implements RealCluster.StorageSetup {
     return freeze(Optional.ofNullable(ofData.get(node)).orElseThrow());
   }
 
+  /** Takes all space that PostgreSQL may use on its disk. */
+  public ClusterUnderTest.Repair fill(NodeId node) {
+    Path disk = Optional.ofNullable(ofData.get(node)).orElseThrow();
+    String ballast = disk.resolve("ballast").toString();
+    // The excess comes from root's reserve, so that deleting a few files frees nothing.
+    long bytes = disk.toFile().getUsableSpace() + BYTES / 100;
+    SetupCommand.require(List.of("fallocate", "--length", Long.toString(bytes), ballast), "");
+    return () -> SetupCommand.require(List.of("rm", ballast), "");
+  }
+
   Hung hangAgentToo(NodeId node) {
     Hung data = hang(node);
     Hung agent = freeze(Optional.ofNullable(ofAgents.get(node)).orElseThrow());
@@ -100,9 +110,7 @@ final class LoopDisks implements RealCluster.StorageSetup {
   private static Hung freeze(Path mount) {
     try {
       Process guard =
-          new ProcessBuilder("sh", "-c", FREEZE, "sh", mount.toString())
-              .redirectError(ProcessBuilder.Redirect.INHERIT)
-              .start();
+          new ProgramRunner(List.of("sh", "-c", FREEZE, "sh", mount.toString())).start();
       // Its only line; it comes, or the guard ends.
       if (!"frozen".equals(guard.inputReader().readLine())) {
         throw new IllegalStateException("cannot freeze a file system");
@@ -124,12 +132,12 @@ final class LoopDisks implements RealCluster.StorageSetup {
     }
   }
 
-  @Override
   public void remove() {
     for (SortedMap<?, Path> mounts : List.of(ofManagers, ofAgents, ofData)) {
       mounts
           .values()
-          .forEach(mount -> SetupCommand.require(List.of("umount", mount.toString()), ""));
+          .forEach(
+              mount -> SetupCommand.require(List.of("umount", "--lazy", mount.toString()), ""));
       mounts.clear();
     }
   }

@@ -1,9 +1,7 @@
-package dev.primacy.chaos.bench;
+package dev.primacy.chaos.soak;
 
-import dev.primacy.chaos.ChaosWriter;
 import dev.primacy.chaos.SetupCommand;
 import dev.primacy.core.id.Address;
-import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.localcluster.NodePostgres;
@@ -12,11 +10,13 @@ import dev.primacy.operatorclient.Exit;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -26,11 +26,11 @@ import java.util.Set;
  * A WAL archive with one backup, which can be made slow or unavailable. It notes the checksum of
  * every file that it is offered, so it notices a name with two contents, whatever the tool does.
  */
-record UnreliableArchive(LocalClusterLayout layout, Tool tool) {
+public record UnreliableArchive(LocalClusterLayout layout, Tool tool) {
 
   private static final Duration LONGEST_PROGRAM = Duration.ofMinutes(15);
 
-  enum Tool {
+  public enum Tool {
     /** {@code pg_basebackup} and a directory that refuses a name that it already has. */
     PLAIN,
     PGBACKREST
@@ -39,6 +39,8 @@ record UnreliableArchive(LocalClusterLayout layout, Tool tool) {
   enum Condition {
     WORKING("true"),
     SLOW("sleep 2"),
+    /** It reports success, and stores nothing. */
+    DISCARDING("case $0 in */push) exit 0; esac"),
     DOWN("echo 'the archive is down' >&2; exit 1");
 
     private final String shell;
@@ -72,13 +74,13 @@ record UnreliableArchive(LocalClusterLayout layout, Tool tool) {
         "push",
         "sum=$(cksum <\"$2\") || exit 1; echo \"$1 $sum\" >>\"$here/offered\"\n"
             + choose(
-                "cp \"$2\" \"$here/$$\" && ln \"$here/$$\" \"$here/repository/$1\"; code=$?;"
+                "gzip -1 <\"$2\" >\"$here/$$\" && ln \"$here/$$\" \"$here/repository/$1\"; code=$?;"
                     + " rm -f \"$here/$$\"; exit $code",
                 "backrest --pg1-path=\"$PWD\" archive-push \"$2\""));
     script(
         "get",
         choose(
-            "cp \"$here/repository/$1\" \"$2\"",
+            "test -f \"$here/repository/$1\" && gzip -d <\"$here/repository/$1\" >\"$2\"",
             "backrest --pg1-path=\"${PGBACKREST_PG1_PATH:-$PWD}\" archive-get \"$1\" \"$2\""));
     script(
         "backup",
@@ -121,15 +123,19 @@ record UnreliableArchive(LocalClusterLayout layout, Tool tool) {
             .formatted(layout.binDir(), body));
   }
 
-  void set(Condition condition) throws IOException {
-    DurableFiles.move(Files.writeString(file("next"), condition.shell), file("condition"));
+  void set(Condition condition) {
+    try {
+      DurableFiles.move(Files.writeString(file("next"), condition.shell), file("condition"));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
-  void backUp(PlannedNode primary) {
+  void backUp(PlannedNode primary) throws IOException {
     run(
         "sh",
         file("backup").toString(),
-        primary.dataDir().toString(),
+        primary.dataDir().toRealPath().toString(),
         primary.socketDir().toString(),
         Integer.toString(primary.postgres().port()));
   }
@@ -145,12 +151,11 @@ record UnreliableArchive(LocalClusterLayout layout, Tool tool) {
 
   /**
    * Restores the backup with PostgreSQL's defaults and none of Primacy's code: as far as the
-   * archive reaches, on the latest timeline. Then looks there for the writer's rows.
+   * archive reaches, on the latest timeline. Then reads the workload's rows there.
    */
-  AcknowledgedWriter.Comparison restoreAndCompare(ChaosWriter writer)
-      throws IOException, SQLException {
+  BitSet restoreAndReadRows(Workload workload) throws IOException, SQLException {
     Path copy = file("restored");
-    Address address = new Address("127.0.0.1", BareServer.freePort());
+    Address address = new Address("127.0.0.1", 5432); // the soak has its own network
     run("sh", file("restore").toString(), copy.toString());
     Files.deleteIfExists(copy.resolve("standby.signal"));
     Files.writeString(copy.resolve("recovery.signal"), "");
@@ -179,7 +184,7 @@ record UnreliableArchive(LocalClusterLayout layout, Tool tool) {
         throw new CommandFailure(
             Exit.FAILED, "the restore did not end; see " + file("restored.log"));
       }
-      return writer.compareOn(address);
+      return workload.readRows(address);
     } catch (NoSuchFileException e) {
       throw new CommandFailure(Exit.FAILED, "the restore failed; see " + file("restored.log"));
     } finally {

@@ -23,7 +23,7 @@ import org.postgresql.replication.PGReplicationStream;
  * A consumer on pgjdbc's replication stream. It collects the inserted IDs, and finds each new
  * primary.
  */
-final class ChangeStream implements AutoCloseable {
+public final class ChangeStream implements AutoCloseable {
 
   private static final Pattern INSERT = Pattern.compile("INSERT: id\\[integer]:(\\d+)");
   private static final Duration PAUSE = Duration.ofMillis(50);
@@ -41,17 +41,17 @@ final class ChangeStream implements AutoCloseable {
     this.slot = slot;
   }
 
-  static ChangeStream start(ConnectionString target, String slot) {
+  public static ChangeStream start(ConnectionString target, String slot) {
     ChangeStream stream = new ChangeStream(target, slot);
     Thread.ofPlatform().name("change-stream").daemon().start(stream::run);
     return stream;
   }
 
-  List<Integer> ids() {
+  public List<Integer> ids() {
     return ids.stream().sorted().toList();
   }
 
-  String lastError() {
+  public String lastError() {
     return lastError;
   }
 

@@ -1,0 +1,49 @@
+package dev.primacy.chaos.bench;
+
+import dev.primacy.localcluster.LocalClusterLayout;
+import dev.primacy.localcluster.OsUser;
+import dev.primacy.localcluster.PostgresPrograms;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options that say where a benchmark's cluster lies, and which PostgreSQL it runs. */
+final class ClusterOptions {
+  @Option(
+      names = "--dir",
+      paramLabel = "DIR",
+      description = "A new or empty directory for all files. Default: a temporary one.")
+  private @Nullable Path dir;
+
+  @Option(
+      names = "--bin-dir",
+      paramLabel = "DIR",
+      description = "The directory of PostgreSQL's programs. Default: the newest installed.")
+  private @Nullable Path binDir;
+
+  /** Checks the options, and makes the start-up caches if they are missing. */
+  LocalClusterLayout.Spec prepareSpec(int nodes, boolean hasTls, PrintStream out)
+      throws IOException {
+    Path directory =
+        dir == null ? Files.createTempDirectory("primacy-bench-") : dir.toAbsolutePath();
+    FailoverBench.requireNew(directory);
+    Path programs =
+        binDir != null
+            ? PostgresPrograms.requireIn(binDir.toAbsolutePath())
+            : PostgresPrograms.find().orElseThrow(FailoverBench::noPostgres);
+    LocalClusterLayout.Spec spec =
+        new LocalClusterLayout.Spec(
+            directory,
+            programs,
+            OsUser.forCaller(),
+            nodes,
+            false,
+            LocalClusterLayout.Spec.ANY_NUMBER,
+            hasTls);
+    FailoverBench.rehearse(spec, out); // it removes the directory again
+    return spec;
+  }
+}
