@@ -154,11 +154,7 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
       if (joined.filter(JoinedGroup::isComplete).isPresent()) {
         return Optional.empty();
       }
-      if (joined.filter(m -> !m.log().status().alive()).isPresent()) {
-        throw new IOException(
-            "the Raft log failed while this manager was being added to its group;"
-                + " start the manager again");
-      }
+      leaveIfShutDown();
       boolean mayFound = mayBootstrapGroup();
       if (mayFound && !RaftDirectory.isUnused(settings.dataDir())) {
         LOGGER.info("{} has files now: its volume was mounted late", settings.dataDir());
@@ -182,6 +178,18 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
 
   private synchronized Optional<JoinedGroup> joinedGroup() {
     return Optional.ofNullable(joining);
+  }
+
+  /**
+   * Ends the attempt to join if its Raft server has shut down. A leader that has given the attempt
+   * up causes that, when the newcomer asks it for a vote. The next attempt gets a new incarnation.
+   */
+  private synchronized void leaveIfShutDown() {
+    if (joining != null && !joining.log().status().alive()) {
+      joining.log().close();
+      joining = null;
+      unusable = Optional.of("the last attempt to add it has failed");
+    }
   }
 
   /** Ends the attempt to join if the group has gone on without this manager. */
