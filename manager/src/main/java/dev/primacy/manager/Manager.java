@@ -75,7 +75,7 @@ public final class Manager implements AutoCloseable {
   private final LeadershipMover placement;
   private final PauseExpiry pauseExpiry;
   private final MembershipWatch membership;
-  private final BackgroundTask inspections = BackgroundTask.create("inspections");
+  private final BackgroundTask inspections;
   private final SeenCertificates callers = new SeenCertificates();
   private final CompletableFuture<End> ended = new CompletableFuture<>();
 
@@ -174,8 +174,7 @@ public final class Manager implements AutoCloseable {
             log::status,
             metrics,
             (exchange, limits) -> StatusPage.of(questions, limits).handle(exchange));
-    inspections.repeat(
-        InspectedProblems.INTERVAL, InspectedProblems.INTERVAL, questions::inspectDueClusters);
+    inspections = questions.startInspecting();
     pauseExpiry = new PauseExpiry(clusters, log::status, history::add);
     placement = new LeadershipMover(settings.id(), log, loop::snapshots, Manager::now);
     membership =

@@ -2,11 +2,16 @@ package dev.primacy.manager.diagnostics;
 
 import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.core.id.ClusterId;
+import dev.primacy.os.BackgroundTask;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The problems that the last inspection of each cluster has found. An inspection opens a session in
@@ -15,6 +20,7 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class InspectedProblems {
   public static final Duration INTERVAL = Duration.ofMinutes(1);
+  private static final Logger LOGGER = LoggerFactory.getLogger(InspectedProblems.class);
   private static final int ROUNDS_WHILE_WELL = 10;
 
   private final Map<ClusterId, List<Diagnostic>> byCluster = new ConcurrentHashMap<>();
@@ -30,11 +36,37 @@ public final class InspectedProblems {
   }
 
   /**
-   * Returns the clusters to inspect now. Call it once in each {@link #INTERVAL}.
+   * Inspects the clusters that are due, one after the other, in each interval until the task is
+   * cancelled.
    *
    * @param led the clusters that this manager leads; all others are forgotten
    */
-  public List<ClusterId> beginRound(Collection<ClusterId> led) {
+  public BackgroundTask startInspecting(
+      Duration interval,
+      Supplier<Collection<ClusterId>> led,
+      Function<ClusterId, List<Diagnostic>> inspection) {
+    BackgroundTask task = BackgroundTask.create("inspections");
+    task.repeat(
+        interval, interval, () -> beginRound(led.get()).forEach(id -> inspect(id, inspection)));
+    return task;
+  }
+
+  private void inspect(ClusterId cluster, Function<ClusterId, List<Diagnostic>> inspection) {
+    try {
+      put(cluster, inspection.apply(cluster));
+    } catch (RuntimeException bug) {
+      // Otherwise the clusters after this one would never be inspected.
+      LOGGER
+          .atError()
+          .addKeyValue("cluster", cluster)
+          .setCause(bug)
+          .log(
+              "a bug has interrupted the regular inspection; failovers are not affected; please report it with these lines");
+    }
+  }
+
+  /** Returns the clusters to inspect now. */
+  List<ClusterId> beginRound(Collection<ClusterId> led) {
     byCluster.keySet().retainAll(led);
     round++;
     return led.stream().filter(id -> round % ROUNDS_WHILE_WELL == 0 || !get(id).isEmpty()).toList();

@@ -31,6 +31,7 @@ import dev.primacy.manager.group.ManagerStatusMapper;
 import dev.primacy.manager.operator.PreflightWarnings.Inspected;
 import dev.primacy.manager.peers.PeerManagers;
 import dev.primacy.manager.rpc.CallerCheck;
+import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.WallClock;
 import dev.primacy.tls.CertificateLimits;
 import dev.primacy.wire.ApiEnums;
@@ -82,20 +83,26 @@ public record StatusQueries(
   }
 
   /** Keeps the {@link InspectedProblems} of a leader current. */
-  public void inspectDueClusters() {
-    boolean leads = log.status().role() == LogStatus.Role.LEADER;
-    for (ClusterId id : inspected.beginRound(leads ? clusters.snapshots().keySet() : List.of())) {
-      Snapshot snapshot = clusters.snapshots().get(id);
-      if (snapshot != null) {
-        var tests = fenceTests.runOnAllManagers(id.name(), CertificateLimits.NONE);
-        inspected.put(
-            id,
-            Stream.concat(
-                    collectWarnings(snapshot.view()).stream(),
-                    FenceFindings.deriveFromTests(snapshot.view(), tests).stream())
-                .toList());
-      }
+  public BackgroundTask startInspecting() {
+    return inspected.startInspecting(
+        InspectedProblems.INTERVAL,
+        () ->
+            log.status().role() == LogStatus.Role.LEADER
+                ? clusters.snapshots().keySet()
+                : List.of(),
+        this::inspectCluster);
+  }
+
+  private List<Diagnostic> inspectCluster(ClusterId id) {
+    Snapshot snapshot = clusters.snapshots().get(id);
+    if (snapshot == null) {
+      return List.of();
     }
+    var tests = fenceTests.runOnAllManagers(id.name(), CertificateLimits.NONE);
+    return Stream.concat(
+            collectWarnings(snapshot.view()).stream(),
+            FenceFindings.deriveFromTests(snapshot.view(), tests).stream())
+        .toList();
   }
 
   private StatusResponse.Builder collectFacts(String cluster, CertificateLimits limits) {
