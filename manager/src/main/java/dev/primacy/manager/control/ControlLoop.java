@@ -15,7 +15,6 @@ import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.NoActionReason;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -28,13 +27,9 @@ import java.util.SequencedSet;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the controllers of all clusters in one thread. It takes inputs from a bounded queue, and
@@ -77,6 +72,9 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
   private sealed interface Event {
     record ToCluster(ClusterId cluster, ControllerInput input) implements Event {}
 
+    record RoutineReport(ClusterId cluster, ControllerInput input, MonoTime arrival)
+        implements Event {}
+
     record Applied(AllClusters states) implements Event {}
 
     record Leadership(OptionalLong term) implements Event {}
@@ -100,7 +98,8 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
   private final Consumer<String> fatal;
   private final Runnable onIteration;
 
-  private final BlockingQueue<Event> inbox = new ArrayBlockingQueue<>(INBOX);
+  private final BatchingQueue<Event> inbox =
+      new BatchingQueue<>(INBOX, Event.RoutineReport.class::isInstance);
   private final ConcurrentSkipListMap<ClusterId, Snapshot> snapshots =
       new ConcurrentSkipListMap<>();
   private final Map<ClusterId, SupervisedController> controllers = new LinkedHashMap<>();
@@ -109,7 +108,7 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
   // The clusters whose proposals found no room, oldest first.
   private final SequencedSet<ClusterId> waitingProposals = new LinkedHashSet<>();
   private int proposalsUnderWay;
-  // When the inputs of this iteration had all arrived.
+  // The time for the controllers. They decide by when the inputs of this iteration had all arrived.
   private MonoTime now = new MonoTime(System.nanoTime());
   private OptionalLong term = OptionalLong.empty();
   private int counted;
@@ -156,7 +155,16 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
    */
   public void post(ClusterId cluster, ControllerInput input) {
     if (!isRepeated(input) || inbox.size() < OBSERVATIONS) {
-      mustPost(new Event.ToCluster(cluster, input));
+      MonoTime arrival = new MonoTime(System.nanoTime());
+      Snapshot last = snapshots.get(cluster);
+      boolean isRoutine =
+          last != null
+              && input instanceof ControllerInput.Reported(var report)
+              && RoutineReports.isRoutine(report, last.view(), arrival);
+      mustPost(
+          isRoutine
+              ? new Event.RoutineReport(cluster, input, arrival)
+              : new Event.ToCluster(cluster, input));
     }
   }
 
@@ -198,7 +206,7 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
   public void run() {
     try {
       while (running) {
-        runIteration(inbox.poll(nextTick() - System.nanoTime(), TimeUnit.NANOSECONDS));
+        runIteration();
         onIteration.run();
       }
     } catch (InterruptedException e) {
@@ -218,22 +226,33 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
     }
   }
 
-  private void runIteration(@Nullable Event first) {
+  private void runIteration() throws InterruptedException {
     // Later inputs wait for the next iteration. Otherwise a steady flow would keep all results
     // unpublished.
-    List<Event> events = new ArrayList<>();
-    if (first != null) {
-      events.add(first);
-    }
-    inbox.drainTo(events);
+    long delay = RoutineReports.computeDelayNanos(controllers.size());
+    List<Event> events = inbox.takeAll(nextTick(), delay);
     // Only now: a lease must be counted from after the arrival of its request.
-    now = new MonoTime(System.nanoTime());
-    events.forEach(this::handle);
+    MonoTime taken = new MonoTime(System.nanoTime());
+    // A report that had to wait counts from its arrival, or a silence after it would be noticed
+    // late.
+    // Any longer wait is this loop's backlog, and no silence.
+    advanceTo(new MonoTime(taken.nanos() - delay));
+    for (Event event : events) {
+      advanceTo(event instanceof Event.RoutineReport report ? report.arrival() : taken);
+      handle(event);
+    }
+    advanceTo(taken);
     tickIfDue();
     wakeWaitingProposers();
     touched.forEach(this::runController);
     touched.forEach(this::publish);
     touched.clear();
+  }
+
+  private void advanceTo(MonoTime time) {
+    if (now.isBefore(time)) {
+      now = time;
+    }
   }
 
   private void handle(Event event) {
@@ -244,6 +263,7 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
         }
         passToController(cluster, input);
       }
+      case Event.RoutineReport(var cluster, var input, _) -> passToController(cluster, input);
       case Event.Applied(var states) -> onApplied(states);
       case Event.Leadership(var newTerm) -> {
         term = newTerm;
