@@ -42,6 +42,13 @@ public final class FleetBench extends OneClusterBench {
       description = "How long the load is measured at each size. Default: 10.")
   private int restSeconds = 10;
 
+  @Option(
+      names = "--warm-up",
+      paramLabel = "SECONDS",
+      description =
+          "How long the managers run before that, for the optimizing compiler. Default: 1.")
+  private int warmUpSeconds = 1;
+
   @Option(names = "--tls", description = "Secure all connections to the managers.")
   private boolean tls;
 
@@ -50,6 +57,7 @@ public final class FleetBench extends OneClusterBench {
     sizes.forEach(size -> requireAtMost("--clusters", size, 2000));
     requireAtMost("--trials", trials, 100);
     requireAtMost("--rest", restSeconds, 3600);
+    requireAtMost("--warm-up", warmUpSeconds, 3600);
   }
 
   @Override
@@ -63,7 +71,12 @@ public final class FleetBench extends OneClusterBench {
     try (FleetTrials fleet = new FleetTrials(testbed.cluster(), out)) {
       for (int size : new TreeSet<>(sizes)) {
         if (all.stream().allMatch(FleetFigures::holds)) {
-          all.add(fleet.measure(size, Duration.ofSeconds(restSeconds), trials));
+          all.add(
+              fleet.measure(
+                  size,
+                  Duration.ofSeconds(warmUpSeconds),
+                  Duration.ofSeconds(restSeconds),
+                  trials));
         }
       }
     }

@@ -72,13 +72,15 @@ final class FleetTrials implements AutoCloseable {
     fleet = new Fleet(real.plan());
   }
 
-  FleetFigures measure(int size, Duration rest, int crashes) throws IOException, SQLException {
+  FleetFigures measure(int size, Duration warmUp, Duration rest, int crashes)
+      throws IOException, SQLException {
     Optional<Load> load = Optional.empty();
     Optional<Duration> crashGap = Optional.empty();
     Optional<Stall> stall = Optional.empty();
     Optional<String> problem = Optional.empty();
     try {
       growTo(size);
+      var _ = Deadline.after(warmUp).await(STATUS_POLL, () -> false);
       load = Optional.of(load(rest));
       readEverything();
       crashGap = Optional.of(crashes(crashes));
@@ -160,6 +162,10 @@ final class FleetTrials implements AutoCloseable {
     say(
         "the status took %s; the three metrics pages took %s, and have %d lines"
             .formatted(seconds(status), seconds(since(began)), pages.lines().size()));
+    began = System.nanoTime();
+    var _ =
+        managers.queryLeader(o -> o.status(StatusRequest.newBuilder().setInspect(true).build()));
+    say("an inspection of all clusters took " + seconds(since(began)));
     long slow = pages.clustersWithSilenceLimitAbove(Policy.Times.DEFAULT.silent());
     if (slow > 0) {
       say("in %d, reports were so late that a silent primary gets more time".formatted(slow));
