@@ -19,7 +19,6 @@ import dev.primacy.agent.server.LocalPostgres;
 import dev.primacy.agent.server.ServerWatch;
 import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.Refusal;
-import dev.primacy.api.v1.AgentMessage;
 import dev.primacy.api.v1.Hello;
 import dev.primacy.api.v1.KeptRecord;
 import dev.primacy.api.v1.ManagerMessage;
@@ -574,8 +573,7 @@ public final class Agent implements AutoCloseable {
             .build();
     checks.onReport(report);
     lastReport = Optional.of(new AgentGauges.TimedReport(report, details, System.nanoTime()));
-    AgentMessage message =
-        AgentMessage.newBuilder().setReport(ReportMapper.write(report, details)).build();
+    var message = ReportMapper.write(report, details);
     sendToAll(link -> link.sendReport(message));
     role.onReport(report);
   }

@@ -23,6 +23,7 @@ import dev.primacy.core.order.Order;
 import dev.primacy.core.order.RecordCopy;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.wire.OrderMapper;
+import dev.primacy.wire.ReportEncoder;
 import dev.primacy.wire.ReportMapper;
 import dev.primacy.wire.ValueMapper;
 import io.grpc.ChannelCredentials;
@@ -45,6 +46,7 @@ public final class CallingAgent {
   private static final int SOON = 10;
 
   private final List<Order> orders = new CopyOnWriteArrayList<>();
+  private final ReportEncoder reports = new ReportEncoder();
   private final String node;
   private final long instance;
   private final ManagedChannel channel;
@@ -110,10 +112,7 @@ public final class CallingAgent {
             memory,
             facts,
             new MonoTime(0));
-    requests.onNext(
-        AgentMessage.newBuilder()
-            .setReport(ReportMapper.write(report, ServerDetails.getDefaultInstance()))
-            .build());
+    requests.onNext(reports.encode(ReportMapper.write(report, ServerDetails.getDefaultInstance())));
   }
 
   public void report(CertificateStatus certificate) {

@@ -2,6 +2,7 @@ package dev.primacy.wire;
 
 import dev.primacy.api.v1.HighWaterMark;
 import dev.primacy.api.v1.Loaded;
+import dev.primacy.api.v1.ReportUpdate;
 import dev.primacy.api.v1.Server;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.Shutdown;
@@ -64,6 +65,23 @@ public final class ReportMapper {
               memory.get(),
               facts.get(),
               new MonoTime(report.getAskedNanos())));
+    } catch (IllegalArgumentException e) {
+      return Optional.empty();
+    }
+  }
+
+  /** Like {@link #read}, but takes all that an update cannot change from the report before it. */
+  static Optional<AgentReport> readUpdate(AgentReport before, ReportUpdate update) {
+    try {
+      return readServer(update.getServer())
+          .map(server ->
+              new AgentReport(
+                  before.node(),
+                  before.settings(),
+                  before.incarnation(),
+                  before.memory(),
+                  before.facts().withServer(server),
+                  new MonoTime(update.getAskedNanos())));
     } catch (IllegalArgumentException e) {
       return Optional.empty();
     }

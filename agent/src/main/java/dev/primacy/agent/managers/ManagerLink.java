@@ -3,6 +3,7 @@ package dev.primacy.agent.managers;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.ActivityFound;
 import dev.primacy.api.v1.AgentMessage;
+import dev.primacy.api.v1.AgentReport;
 import dev.primacy.api.v1.AgentServiceGrpc;
 import dev.primacy.api.v1.CertificateStatus;
 import dev.primacy.api.v1.HandOverRequest;
@@ -19,6 +20,7 @@ import dev.primacy.core.order.Order;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.FailureText;
 import dev.primacy.wire.OrderMapper;
+import dev.primacy.wire.ReportEncoder;
 import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
@@ -65,7 +67,7 @@ public final class ManagerLink implements AutoCloseable {
 
   // Guarded by this.
   private @Nullable Stream stream;
-  private @Nullable AgentMessage latest;
+  private @Nullable AgentReport latest;
   private boolean closed;
   // The last warning that was logged; empty if the link works.
   private String lastWarning = "";
@@ -134,7 +136,7 @@ public final class ManagerLink implements AutoCloseable {
   /**
    * Sends a report. If the manager cannot take it now, it is kept until a newer one replaces it.
    */
-  public synchronized void sendReport(AgentMessage report) {
+  public synchronized void sendReport(AgentReport report) {
     latest = report;
     if (stream != null) {
       stream.unsent = true;
@@ -275,6 +277,7 @@ public final class ManagerLink implements AutoCloseable {
   }
 
   private final class Stream implements ClientResponseObserver<AgentMessage, ManagerMessage> {
+    private final ReportEncoder reports = new ReportEncoder();
     private @Nullable ClientCallStreamObserver<AgentMessage> requests;
     private boolean unsent = true;
     private boolean helloSent;
@@ -299,7 +302,7 @@ public final class ManagerLink implements AutoCloseable {
       }
       if (latest != null && unsent) {
         unsent = false;
-        requests.onNext(latest);
+        requests.onNext(reports.encode(latest));
       }
     }
 

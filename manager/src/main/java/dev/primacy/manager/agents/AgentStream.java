@@ -15,7 +15,7 @@ import dev.primacy.metrics.ManagerMetric;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateRole;
-import dev.primacy.wire.ReportMapper;
+import dev.primacy.wire.ReportDecoder;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
@@ -47,6 +47,7 @@ final class AgentStream implements StreamObserver<AgentMessage> {
   // When the agent's reports were last confirmed. Only the stream's own thread uses this.
   private long answeredAt = System.nanoTime() - ANSWER_NANOS;
   private boolean answeredAsFollower;
+  private final ReportDecoder reports = new ReportDecoder();
   private long received;
   private long reportedAt;
   private volatile String address = "";
@@ -117,7 +118,7 @@ final class AgentStream implements StreamObserver<AgentMessage> {
         address = hello.getSettings().getAddress();
         streams.onHello(this, hello).ifPresent(named -> key = named);
       }
-      case REPORT -> onReport(message.getReport());
+      case REPORT, UPDATE -> reports.decode(message).ifPresent(this::onReport);
       case ANSWERED -> onProbeAnswer(message.getAnswered());
       case INSPECTED -> onActivityAnswer(message.getInspected());
       case RECORD -> onRecordReceived(message.getRecord());
@@ -129,19 +130,15 @@ final class AgentStream implements StreamObserver<AgentMessage> {
     }
   }
 
-  private void onReport(dev.primacy.api.v1.AgentReport message) {
+  private void onReport(AgentReport report) {
     AgentStreams.Key from = key;
-    if (from == null || !message.getNode().equals(from.node().name())) {
-      return;
-    }
-    Optional<AgentReport> report = ReportMapper.read(message);
-    if (report.isPresent()) {
-      enrolled = report.get().memory().enrolled();
+    if (from != null && report.node().equals(from.node())) {
+      enrolled = report.memory().enrolled();
       measureInterval();
-      acknowledgeSoonIfNewOrder(report.get());
-      latest = report;
-      streams.onReport(this, from, report.get(), message.getDetails());
-      acknowledgeReport(from, report.get());
+      acknowledgeSoonIfNewOrder(report);
+      latest = Optional.of(report);
+      streams.onReport(this, from, report, reports.details());
+      acknowledgeReport(from, report);
     }
   }
 

@@ -96,7 +96,8 @@ final class TrialFetch {
   Archiver addTo(Archiver figures) {
     return fetched
         .map(last -> Duration.ofNanos(System.nanoTime() - last.atNanos()).toMillis())
-        .map(ago -> figures.toBuilder().setFetchedMillisAgo(ago).build())
+        // In whole seconds. Otherwise the details would change, and be sent, with every report.
+        .map(ago -> figures.toBuilder().setFetchedMillisAgo(ago - ago % 1000).build())
         .orElse(figures);
   }
 

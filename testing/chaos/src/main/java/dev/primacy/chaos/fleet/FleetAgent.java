@@ -1,11 +1,12 @@
 package dev.primacy.chaos.fleet;
 
+import dev.primacy.api.v1.ActivityFound;
 import dev.primacy.api.v1.AgentMessage;
 import dev.primacy.api.v1.Hello;
 import dev.primacy.api.v1.ManagerMessage;
 import dev.primacy.api.v1.PeerProbed;
 import dev.primacy.api.v1.ProbePeer;
-import dev.primacy.api.v1.ServerDetails;
+import dev.primacy.api.v1.ServerActivity;
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
@@ -23,7 +24,6 @@ import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.postgres.SimulatedServer;
 import dev.primacy.wire.ApiEnums;
 import dev.primacy.wire.OrderMapper;
-import dev.primacy.wire.ReportMapper;
 import dev.primacy.wire.ValueMapper;
 import io.grpc.ChannelCredentials;
 import java.io.IOException;
@@ -127,6 +127,14 @@ final class FleetAgent {
         take(new AgentEvent.OrderReceived(OrderMapper.read(message.getOrder()).orElseThrow()));
       } else if (message.hasHeard()) {
         take(new AgentEvent.ManagerHeard());
+      } else if (message.hasInspect()) {
+        send(
+            AgentMessage.newBuilder()
+                .setInspected(
+                    ActivityFound.newBuilder()
+                        .setQuestion(message.getInspect().getQuestion())
+                        .setFound(ServerActivity.getDefaultInstance()))
+                .build());
       } else if (message.hasAsk()) {
         probe(message.getAsk());
         take(new AgentEvent.ServerChanged());
@@ -201,10 +209,8 @@ final class FleetAgent {
 
   private void publish(AgentReport report) {
     epoch = report.promisedEpoch().number();
-    send(
-        AgentMessage.newBuilder()
-            .setReport(ReportMapper.write(report, ServerDetails.getDefaultInstance()))
-            .build());
+    var message = FleetReports.write(report);
+    links.forEach(link -> link.sendReport(message));
   }
 
   private void send(AgentMessage message) {

@@ -1,10 +1,12 @@
 package dev.primacy.chaos.fleet;
 
 import dev.primacy.api.v1.AgentMessage;
+import dev.primacy.api.v1.AgentReport;
 import dev.primacy.api.v1.AgentServiceGrpc;
 import dev.primacy.api.v1.Hello;
 import dev.primacy.api.v1.ManagerMessage;
 import dev.primacy.core.id.Address;
+import dev.primacy.wire.ReportEncoder;
 import io.grpc.Attributes;
 import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
@@ -32,6 +34,7 @@ final class FleetLink implements StreamObserver<ManagerMessage> {
   private final Hello hello;
   private final Consumer<ManagerMessage> received;
   private @Nullable ClientCallStreamObserver<AgentMessage> stream;
+  private ReportEncoder reports = new ReportEncoder();
 
   /**
    * @param received runs on the fleet's thread
@@ -65,9 +68,16 @@ final class FleetLink implements StreamObserver<ManagerMessage> {
 
   void dial() {
     channel.resetConnectBackoff();
+    reports = new ReportEncoder();
     stream =
         (ClientCallStreamObserver<AgentMessage>) AgentServiceGrpc.newStub(channel).connect(this);
     stream.onNext(AgentMessage.newBuilder().setHello(hello).build());
+  }
+
+  void sendReport(AgentReport report) {
+    if (stream != null && stream.isReady()) {
+      stream.onNext(reports.encode(report));
+    }
   }
 
   void send(AgentMessage message) {

@@ -1,0 +1,58 @@
+package dev.primacy.wire;
+
+import dev.primacy.api.v1.AgentMessage;
+import dev.primacy.api.v1.ReportUpdate;
+import dev.primacy.api.v1.ServerDetails;
+import dev.primacy.core.node.AgentReport;
+import java.util.Optional;
+
+/**
+ * Restores the reports of one stream from the messages of a {@link ReportEncoder}. Not thread-safe.
+ */
+public final class ReportDecoder {
+  private dev.primacy.api.v1.AgentReport lastWhole =
+      dev.primacy.api.v1.AgentReport.getDefaultInstance();
+  private Optional<AgentReport> last = Optional.empty();
+  private ServerDetails details = ServerDetails.getDefaultInstance();
+
+  /** Takes a report or an update. Returns empty if it has a value that this build does not know. */
+  public Optional<AgentReport> decode(AgentMessage message) {
+    if (message.hasReport()) {
+      lastWhole = message.getReport();
+      details = lastWhole.getDetails();
+      last = ReportMapper.read(lastWhole);
+    } else {
+      ReportUpdate update = message.getUpdate();
+      updateDetails(update);
+      last = last.isPresent() ? ReportMapper.readUpdate(last.get(), update) : readAgain(update);
+    }
+    return last;
+  }
+
+  /** Returns the details of the last report. */
+  public ServerDetails details() {
+    return details;
+  }
+
+  private void updateDetails(ReportUpdate update) {
+    if (update.hasDetails()) {
+      details = update.getDetails();
+    }
+    if (!details.getStandbyLagsMap().equals(update.getStandbyLagsMap())) {
+      details =
+          details.toBuilder()
+              .clearStandbyLags()
+              .putAllStandbyLags(update.getStandbyLagsMap())
+              .build();
+    }
+  }
+
+  /** The update may replace the value that made the last report unreadable. */
+  private Optional<AgentReport> readAgain(ReportUpdate update) {
+    return ReportMapper.read(
+        lastWhole.toBuilder()
+            .setFacts(lastWhole.getFacts().toBuilder().setServer(update.getServer()))
+            .setAskedNanos(update.getAskedNanos())
+            .build());
+  }
+}
