@@ -139,10 +139,14 @@ public final class ProgramRunner {
   }
 
   public static Ended run(List<String> command, String input, Deadline deadline) {
-    ProgramRunner program = new ProgramRunner(command).inRootDirectory();
-    program.input = input;
+    return new ProgramRunner(command).runWithInput(input, deadline);
+  }
+
+  /** Like {@link #run(List, String, Deadline)}, for a runner with further options. */
+  public Ended runWithInput(String text, Deadline deadline) {
+    input = text;
     try {
-      return program.run(deadline);
+      return inRootDirectory().run(deadline);
     } catch (IOException e) {
       return Ended.unfinished(FailureText.describe(e));
     }

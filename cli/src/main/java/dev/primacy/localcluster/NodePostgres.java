@@ -1,4 +1,7 @@
 package dev.primacy.localcluster;
+import dev.primacy.os.Deadline;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
@@ -143,12 +146,17 @@ public final class NodePostgres {
 
   /** Executes one statement. It is passed on standard input, because all users see arguments. */
   public String executeSql(String statement) {
-    ProgramRunner.Ended ended = ProgramRunner.run(buildPsqlCommand(), statement + ";\n", STATEMENT);
+    // The result of a run keeps only the end of a long output.
+    Queue<String> rows = new ConcurrentLinkedQueue<>();
+    ProgramRunner.Ended ended =
+        new ProgramRunner(buildPsqlCommand())
+            .onLine(rows::add)
+            .runWithInput(statement + ";\n", Deadline.after(STATEMENT));
     if (!ended.succeeded()) {
       throw new CommandFailure(
           Exit.FAILED, "%s refused a statement: %s".formatted(node.id(), ended.lastLine()));
     }
-    return ended.output().strip();
+    return String.join("\n", rows).strip();
   }
 
   /** Starts psql on the node's host. It reads statements and returns all output and errors. */
