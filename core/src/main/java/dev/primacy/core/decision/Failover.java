@@ -431,8 +431,8 @@ public final class Failover {
   private static boolean canStillBePromoted(
       ObservedServer.Standby standby, PrimaryEpoch primaryEpoch) {
     boolean belowChoice = !standby.lineage().holds(standby.end(), primaryEpoch.start());
-    boolean numberIsTaken = !standby.end().timeline().isBelow(primaryEpoch.timeline());
+    boolean wasPromoted = primaryEpoch.start().timeline().isBelow(standby.end().timeline());
     return primaryEpoch.origin() == PrimaryEpoch.Origin.PROMOTED
-        && !(standby.settled() && (belowChoice || numberIsTaken));
+        && !(standby.settled() && (belowChoice || wasPromoted));
   }
 }

@@ -167,9 +167,9 @@ final class PrimarySteps {
     if (!standby.settled()) {
       return new Rest(Why.REPLAYING);
     }
-    // The node was already promoted in this epoch, but its agent has lost the memory of it. No
-    // timeline number may be used twice (I15).
-    if (!standby.end().timeline().isBelow(goal.timeline())) {
+    // The node was promoted since the choice: by hand, or by an agent that has lost the memory of
+    // it. No timeline number may be used twice (I15), or begin elsewhere than logged (I18).
+    if (goal.from().timeline().isBelow(standby.end().timeline())) {
       return new Rest(Why.PROMOTION_FAILED);
     }
     // Completeness was proven for the position in CHOOSE. Data that were restored or damaged since

@@ -192,6 +192,10 @@ final class FailoverTest {
             chosen().sees("b", aStandby().at("2*:110").lineage("1:100 2*").build()),
             failed),
         arguments(
+            "promoted by hand to a lower number: its WAL is not what was chosen",
+            chosenAgain().sees("c", aStandby().at("2*:110").lineage("1:100 2*").build()),
+            "begin 4: c PROMOTION_FAILED"),
+        arguments(
             "an epoch does not depend on the timeline numbers that were taken",
             chosen().sees("b", aPrimary().at("6:110").lineage("1:100 6").marker(2).build()),
             "begin 3: b PROMOTION_FAILED"),

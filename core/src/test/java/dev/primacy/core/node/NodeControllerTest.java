@@ -242,6 +242,15 @@ final class NodeControllerTest {
         .isEqualTo("stops it");
   }
 
+  /** Its history file would differ from the one that a later primary archives for this number. */
+  @Test
+  void refusesAStandbyThatWasPromotedByHandAfterTheChoice() {
+    LocalFacts facts = facts(aStandby().at("2*:120").lineage("1:100 2*").build()).build();
+    SteppedAgent agent =
+        agent(remembering(lead(PrimaryEpoch.Origin.PROMOTED, 3))).orderedAgain(facts);
+    assertThat(agent.step(facts)).isEqualTo("rests: PROMOTION_FAILED");
+  }
+
   @Test
   void aPromotionThatWasTriedInAnOlderEpochMayBeTriedInThisOne() {
     SteppedAgent agent =
