@@ -1,13 +1,11 @@
 package dev.primacy.localcluster;
-import dev.primacy.os.Deadline;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
+import dev.primacy.os.Deadline;
 import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -18,6 +16,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.Stream;
 
 /** Direct access to a node's PostgreSQL server, without its agent. */

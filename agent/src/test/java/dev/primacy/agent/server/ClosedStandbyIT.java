@@ -22,11 +22,13 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests a standby that PostgreSQL keeps closed, after a restart or because of a lock. */
 @ExtendWith(OrdinaryUser.class)
+@Tag("nightly")
 class ClosedStandbyIT {
 
   private static final String MANY_SAVEPOINTS =

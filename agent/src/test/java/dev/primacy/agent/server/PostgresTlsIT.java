@@ -46,6 +46,7 @@ import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.awaitility.core.ThrowingRunnable;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -101,6 +102,7 @@ class PostgresTlsIT {
   }
 
   @Test
+  @Tag("nightly")
   void streamCloneAndRewindRefuseAWrongCertificateButNotAnExpiredOne() throws Exception {
     try (DivergedServers parted = new DivergedServers()) {
       TestCa ca = TestCa.create(parted.cluster.root().resolve("ca"));
@@ -205,6 +207,7 @@ class PostgresTlsIT {
   }
 
   @Test
+  @Tag("nightly")
   void parametersCannotChooseACertificateThatStandbysRefuse() throws Exception {
     try (TestCluster cluster = new TestCluster()) {
       TestCa ca = TestCa.create(cluster.root().resolve("ca"));

@@ -133,7 +133,21 @@ class AnsibleIT extends OnFreshHosts {
 
   @Test
   @Order(4)
-  void upgradesWithoutStoppingWrites() throws IOException, InterruptedException, SQLException {
+  void upgradesOneHostWithoutStoppingWrites()
+      throws IOException, InterruptedException, SQLException {
+    upgradeUnderWrites(" --limit pg3");
+  }
+
+  @Test
+  @Order(5)
+  @Tag("nightly")
+  void upgradesAllHostsWithoutStoppingWrites()
+      throws IOException, InterruptedException, SQLException {
+    upgradeUnderWrites("");
+  }
+
+  private static void upgradeUnderWrites(String options)
+      throws IOException, InterruptedException, SQLException {
     String primary = awaitSteady();
     var byVirtualIp =
         new ConnectionString(List.of(new Address(VIRTUAL_IP, 5432)), "app", "shop", readPassword());
@@ -142,7 +156,7 @@ class AnsibleIT extends OnFreshHosts {
       String adapter = "ssh pg3 systemctl show --property MainPID primacy-pooler@haproxy";
       String oldAdapter = shell(adapter);
       changePackage();
-      System.out.println(shell(readGuide(UPGRADE)));
+      System.out.println(shell(readGuide(UPGRADE) + options));
       assertThat(shell(adapter)).as("an upgrade restarts the adapters").isNotEqualTo(oldAdapter);
       String _ = shell("primacy check --poolers 3");
       assertThat(postmaster(primary)).as("an upgrade restarts no PostgreSQL").isEqualTo(postmaster);
@@ -153,7 +167,7 @@ class AnsibleIT extends OnFreshHosts {
   }
 
   @Test
-  @Order(5)
+  @Order(6)
   void failsOverAndRemovesAHost() throws IOException, InterruptedException, SQLException {
     String primary = awaitSteady();
     try (ChaosWriter writer = startWriter(onAllNodes("shop", readPassword()))) {
@@ -177,7 +191,7 @@ class AnsibleIT extends OnFreshHosts {
   }
 
   @Test
-  @Order(6)
+  @Order(7)
   @Tag("nightly")
   void refusesAHostWithItsOwnRepository() throws IOException, InterruptedException {
     String _ = shell("ssh pg3 mount -t tmpfs tmpfs " + DebianHosts.SHARED);
@@ -187,7 +201,8 @@ class AnsibleIT extends OnFreshHosts {
   }
 
   @Test
-  @Order(7)
+  @Order(8)
+  @Tag("nightly")
   void addsAHost() throws IOException, InterruptedException, SQLException {
     try (ChaosWriter writer = startWriter(onAllNodes("shop", readPassword()))) {
       // The same run also has to renew a certificate of pg1, to change a setting of pg2 and one of
@@ -218,7 +233,7 @@ class AnsibleIT extends OnFreshHosts {
   }
 
   @Test
-  @Order(8)
+  @Order(9)
   @Tag("nightly")
   void aSecondRunChangesNothing() throws IOException, InterruptedException {
     // One host with each kind of pooler.

@@ -19,10 +19,12 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The life of one cluster that was set up by hand: observed, adopted, failed over and released. */
+@Tag("nightly")
 class AdoptionIT {
   @RegisterExtension static final RealCluster CLUSTER = RealCluster.withoutServers(3);
 

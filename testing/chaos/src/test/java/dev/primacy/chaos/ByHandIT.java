@@ -43,6 +43,7 @@ class ByHandIT {
   }
 
   @Test
+  @Tag("nightly")
   void aStandbyThatWasPromotedByHandNeverPassesForTheNextPrimary() {
     NodeId primary = cluster.findPrimary();
     NodePostgres promoted = cluster.server(CLUSTER.testbed().standby(_ -> true));
@@ -71,6 +72,7 @@ class ByHandIT {
 
   /** The agent ends, instead of taking its server for a failed one. */
   @Test
+  @Tag("nightly")
   void anAgentThatCanOpenNoFilesCausesNoFailover() throws Exception {
     NodeId primary = cluster.findPrimary();
     ProcessHandle agent = cluster.agent(primary).orElseThrow();

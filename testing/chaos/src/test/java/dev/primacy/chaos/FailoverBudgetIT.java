@@ -8,10 +8,12 @@ import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.core.id.NodeId;
 import java.sql.SQLException;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Whatever crashes the primary again and again takes one standby's place, and no more. */
+@Tag("nightly")
 class FailoverBudgetIT {
 
   @RegisterExtension static final RealCluster CLUSTER = RealCluster.withMaxFailovers(3, 1);

@@ -103,6 +103,7 @@ class FailoverIT {
   }
 
   @Test
+  @Tag("nightly")
   void aHostOfWhichOnlyTheKernelIsLeftIsReplaced() throws InterruptedException {
     NodeId old = cluster.findPrimary();
     cluster.killHost(old);
@@ -158,6 +159,7 @@ class FailoverIT {
   }
 
   @Test
+  @Tag("nightly")
   void clientsThatTakeEveryConnectionAreNoReasonForAFailover() throws SQLException {
     NodeId primary = cluster.findPrimary();
     long epoch = CLUSTER.epoch();
@@ -193,6 +195,7 @@ class FailoverIT {
   }
 
   @Test
+  @Tag("nightly")
   void aSecondCrashDuringTheRecoveryFromTheFirstLosesNothing() throws InterruptedException {
     NodeId first = cluster.findPrimary();
     long epoch = CLUSTER.epoch();

@@ -48,6 +48,7 @@ class FirewallIT {
 
   /** The firewall shuts the port after the checks, so the node does become primary at first. */
   @Test
+  @Tag("nightly")
   void aNewPrimaryThatNoStandbyReachesIsReplaced() throws SQLException {
     NodeId next = CLUSTER.testbed().standby(_ -> true);
     long epoch = CLUSTER.epoch();

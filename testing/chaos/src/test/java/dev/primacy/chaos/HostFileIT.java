@@ -68,6 +68,7 @@ class HostFileIT {
 
   @Test
   @Order(2)
+  @Tag("nightly")
   void theNodesCheckAChangeAndARollingRestartLowersAndRaisesLimits() {
     NodeId primary = cluster.findPrimary();
     Run refused =

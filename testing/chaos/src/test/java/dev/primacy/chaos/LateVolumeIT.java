@@ -38,6 +38,7 @@ class LateVolumeIT {
   }
 
   @Test
+  @Tag("nightly")
   void afterAPowerCutOfAllHostsEveryNodeRemembersItsData() throws IOException {
     List<PlannedNode> nodes = cluster.plan().nodes();
     List<ManagerId> managers =

@@ -95,6 +95,7 @@ class LogsIT {
   }
 
   @Test
+  @Tag("nightly")
   void aLostManagerIsOneWarningAndOneLineAtItsReturn() throws IOException {
     cluster.awaitManagers(RealCluster.RECOVERY_TIMEOUT);
     PlannedManager lost = cluster.plan().managers().getFirst();

@@ -60,6 +60,7 @@ class LostPrimaryIT {
   }
 
   @Test
+  @Tag("nightly")
   void frozenItAcknowledgesNothingWhenItThaws() {
     assertThatNothingIsAcknowledgedAfterTheChoice(
         Verdict.VERDICT_FROZEN, old -> CLUSTER.testbed().freeze(old));
@@ -130,6 +131,7 @@ class LostPrimaryIT {
 
   /** A standby that stood still reads only now what the primary sent before it was lost. */
   @Test
+  @Tag("nightly")
   void whatAStandbyReadsTooLateDoesNotShowThatThePrimaryRuns() {
     ClusterUnderTest testbed = CLUSTER.testbed();
     NodeId old = CLUSTER.primary();

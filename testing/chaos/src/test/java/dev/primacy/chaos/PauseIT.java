@@ -48,6 +48,7 @@ class PauseIT {
   }
 
   @Test
+  @Tag("nightly")
   void aPrimaryThatIsRestartedByHandStaysPrimary() {
     long epoch = CLUSTER.epoch();
     run(0, "pause", "--reason", "new disks");
@@ -136,6 +137,7 @@ class PauseIT {
   }
 
   @Test
+  @Tag("nightly")
   void oneOfTwoPrimariesMustBeGivenUp() {
     run(0, "pause");
     pgCtl(standby, "promote");
@@ -169,6 +171,7 @@ class PauseIT {
   }
 
   @Test
+  @Tag("nightly")
   void anOperatorReplacesAPrimaryWhoseHostIsLostDuringAPause() {
     run(0, "pause");
     pgCtl(primary, "stop");

@@ -127,6 +127,7 @@ class PgBouncerIT {
   }
 
   @Test
+  @Tag("nightly")
   void aLongTransactionCancelsTheSwitchoverButASessionIsAnnouncedAndCut() throws SQLException {
     try (Connection slow = connect("shop");
         Connection session = connect("sessions")) {
@@ -221,6 +222,7 @@ class PgBouncerIT {
   }
 
   @Test
+  @Tag("nightly")
   void noClientStaysPausedIfTheAdapterAndAllManagersEnd() throws SQLException {
     try (Connection slow = connect("shop")) {
       execute(slow, "begin");

@@ -39,6 +39,7 @@ class PolicyChangeIT {
 
   /** The delay is far above the stall, so that a busy machine cannot make up the difference. */
   @Test
+  @Tag("nightly")
   void aStalledHostWithTheLeaderKeepsItsPrimaryAndACrashWaitsForNothing() {
     Duration delay = Duration.ofSeconds(30);
     set("failover.delay=%ds".formatted(delay.toSeconds()));

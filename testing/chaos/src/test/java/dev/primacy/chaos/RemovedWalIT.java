@@ -20,6 +20,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Standbys that were away for so long that the primary no longer has the WAL that they need. */
 @Tag(RealCluster.SHARING)
+@Tag("nightly")
 class RemovedWalIT {
 
   // More than a primary usually keeps, in files of 16 MB.

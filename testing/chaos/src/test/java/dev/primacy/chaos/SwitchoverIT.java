@@ -76,6 +76,7 @@ class SwitchoverIT {
   }
 
   @Test
+  @Tag("nightly")
   void aTargetThatDiesBeforeTheStopCostsNothing() {
     long epoch = CLUSTER.epoch();
     Run run;
@@ -93,6 +94,7 @@ class SwitchoverIT {
   }
 
   @Test
+  @Tag("nightly")
   void aFrozenSessionOnlyDelaysTheSwitchoverAndIsNamed() throws SQLException {
     Run run;
     try (FrozenSession _ = new FrozenSession(writer)) {

@@ -90,6 +90,7 @@ class BacklogKeeperIT {
   }
 
   @Test
+  @Tag("nightly")
   void aRestoreHasEveryRowAfterAllHostsWereReplacedWhileTheArchiveWasDown() throws Exception {
     canAsk = true;
     TestServer a = first();
@@ -128,6 +129,7 @@ class BacklogKeeperIT {
   }
 
   @Test
+  @Tag("nightly")
   void filesFromTheLastSecondOfTheOldPrimaryAreComparedWithTheArchive() throws Exception {
     canAsk = true;
     TestServer a = first();
@@ -249,6 +251,7 @@ class BacklogKeeperIT {
   }
 
   @Test
+  @Tag("nightly")
   void aHoleIsFilledFromAnotherNodeOrReportedUntilTheNextBackup() throws Exception {
     canAsk = true;
     TestServer a = first();

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -84,6 +85,7 @@ class ShutdownSupervisorIT {
   }
 
   @Test
+  @Tag("nightly")
   void aSessionThatIgnoresAStopByHandIsEndedWithTheServer() throws Exception {
     Path begun = cluster.root().resolve("begun");
     var _ =
@@ -103,6 +105,7 @@ class ShutdownSupervisorIT {
   }
 
   @Test
+  @Tag("nightly")
   void aStopThatMakesProgressIsNotCutShort() throws Exception {
     // The first file alone takes longer than ShutdownLimits.FOR_SERVER.
     archiveFiveFiles("if mkdir ../slow; then for i in $(seq 12); do sleep 1; done; fi");
