@@ -117,66 +117,6 @@
               <!-- These tests mostly wait for PostgreSQL, and most other modules wait for them. -->
               <forkCount>2</forkCount>
             </configuration>
-            <executions>
-              <execution>
-                <id>default</id>
-                <configuration>
-                  <excludes>
-                    <exclude>**/FailoverSlotIT.java</exclude>
-                    <exclude>**/*$*</exclude>
-                  </excludes>
-                </configuration>
-              </execution>
-              <execution>
-                <id>contract tests on the newest PostgreSQL</id>
-                <goals>
-                  <goal>integration-test</goal>
-                  <goal>verify</goal>
-                </goals>
-                <configuration>
-                  <forkCount>3</forkCount>
-                  <includes>
-                    <include>**/logical/*IT.java</include>
-                    <include>**/PostgresContractIT.java</include>
-                    <include>**/SlotKeeperIT.java</include>
-                  </includes>
-                  <environmentVariables>
-                    <PRIMACY_POSTGRES_BIN>/opt/newest-postgresql/bin</PRIMACY_POSTGRES_BIN>
-                  </environmentVariables>
-                  <summaryFile>${project.build.directory}/failsafe-reports/newest-postgresql.xml</summaryFile>
-                  <reportNameSuffix>newest-postgresql</reportNameSuffix>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <profile>
-      <id>nightly</id>
-      <build>
-        <plugins>
-          <plugin>
-            <artifactId>maven-failsafe-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>contract tests on the newest PostgreSQL</id>
-                <configuration>
-                  <includes combine.children="append">
-                    <include>**/BackupVerifierIT.java</include>
-                    <include>**/TimelineWatchIT.java</include>
-                    <include>**/ArchiverWatchIT.java</include>
-                    <include>**/WholeRecordsIT.java</include>
-                    <include>**/ArchiveReplayIT.java</include>
-                    <include>**/MountPointsIT.java</include>
-                    <include>**/release/*IT.java</include>
-                    <include>**/BacklogKeeperIT.java</include>
-                    <include>**/PostgresTlsIT.java</include>
-                    <include>**/*ContractIT.java</include>
-                  </includes>
-                </configuration>
-              </execution>
-            </executions>
           </plugin>
         </plugins>
       </build>

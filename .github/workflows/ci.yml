@@ -16,6 +16,12 @@ concurrency:
 
 jobs:
   full:
+    name: full${{ matrix.postgresql && format(' on PostgreSQL {0}', matrix.postgresql) }}
+    strategy:
+      fail-fast: false
+      matrix:
+        # The empty value stands for Debian's own version, which is 15.
+        postgresql: ${{ fromJSON(github.event_name == 'schedule' && '["", "16", "17", "18"]' || '[""]') }}
     runs-on: ubuntu-24.04
     timeout-minutes: ${{ github.event_name == 'schedule' && 150 || 60 }}
     steps:
@@ -23,7 +29,7 @@ jobs:
         with:
           persist-credentials: false
 
-      # Debian 12 has no package of a JDK 25, nor of micromamba, which installs PostgreSQL 18.
+      # Debian 12 has no package of a JDK 25, nor of micromamba, which installs the newer versions of PostgreSQL.
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
@@ -42,13 +48,13 @@ jobs:
             --volume "$JAVA_HOME:/usr/lib/jvm/temurin-25:ro" \
             --volume "$RUNNER_TEMP/bin/micromamba:/usr/local/bin/micromamba:ro" \
             --volume "$PWD:/src" --workdir /src --env LANG=C.UTF-8 \
-            debian:12 .ci/run ${{ github.event_name == 'schedule' && '-Pnightly' || '' }}
+            debian:12 .ci/run -Dpostgresql=${{ matrix.postgresql }} ${{ github.event_name == 'schedule' && '-Pnightly' || '' }}
 
       - name: Keep the test reports
         if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: test-reports
+          name: test-reports${{ matrix.postgresql }}
           path: |
             */target/*-reports/
             testing/*/target/*-reports/

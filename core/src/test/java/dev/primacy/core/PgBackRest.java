@@ -10,8 +10,8 @@ import java.util.List;
 
 /**
  * A real pgBackRest repository that all servers of a test share. If the test runs as root,
- * pgBackRest runs as {@code postgres}, like the servers. Debian's pgBackRest does not know
- * PostgreSQL 18, and a test that uses it must not have the tag "basic".
+ * pgBackRest runs as {@code postgres}, like the servers. A test that uses it takes its servers from
+ * {@link TestPostgres#forDebianTools}, and must not have the tag "basic".
  */
 public final class PgBackRest {
   private static final boolean IS_ROOT = "root".equals(System.getProperty("user.name"));

@@ -7,8 +7,9 @@ import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.HashMap;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
+import java.util.Map;
 
 /** A data directory that is made once for all tests of a JVM, because a copy is much cheaper. */
 final class DataTemplate {
@@ -18,24 +19,27 @@ final class DataTemplate {
   }
 
   private final Recipe recipe;
-  private @Nullable Path data;
+  private final Map<Path, Path> dataByBinDir = new HashMap<>();
 
   DataTemplate(Recipe recipe) {
     this.recipe = recipe;
   }
 
   synchronized void copyTo(TestServer server) throws IOException {
+    Path binDir = server.config.binDir();
+    Path data = dataByBinDir.get(binDir);
     if (data == null) {
-      data = make();
+      data = make(binDir);
+      dataByBinDir.put(binDir, data);
     }
     List<String> copy = List.of("cp", "-a", data.toString(), server.config.dataDir().toString());
     assertThat(ProgramRunner.run(copy, "", TestServer.PATIENCE).failure()).isEmpty();
   }
 
-  private Path make() throws IOException {
+  private Path make(Path binDir) throws IOException {
     Path root = TestCluster.createDirectory();
     Runtime.getRuntime().addShutdownHook(new Thread(() -> delete(root)));
-    TestServer server = new TestServer(root, "template", false);
+    TestServer server = new TestServer(binDir, root, "template", false);
     try {
       recipe.make(server);
     } catch (SQLException e) {

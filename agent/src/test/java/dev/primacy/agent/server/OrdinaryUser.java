@@ -3,6 +3,7 @@ package dev.primacy.agent.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.primacy.core.TestPostgres;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.process.Libc;
 import java.io.File;
@@ -108,6 +109,7 @@ public final class OrdinaryUser implements BeforeAllCallback, InvocationIntercep
         "--enable-native-access=ALL-UNNAMED",
         "--sun-misc-unsafe-memory-access=allow",
         "-Xmx256m",
+        "-D%s=%s".formatted(TestPostgres.OPTION, System.getProperty(TestPostgres.OPTION, "")),
         "-XX:+UseSerialGC",
         "-XX:TieredStopAtLevel=1",
         "-cp",

@@ -2,6 +2,7 @@ package dev.primacy.agent.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.TestPostgres;
 import dev.primacy.postgres.config.ParameterCheck;
 import dev.primacy.postgres.config.ParameterCheck.Refusal;
 import java.io.IOException;
@@ -21,21 +22,21 @@ class ParameterCheckIT {
             "max_connections", "0",
             "shared_buffers", "4GB",
             "pg_stat_statements.max", "1000");
-    assertThat(ParameterCheck.findRefusals(TestServer.programs(), parameters))
+    assertThat(ParameterCheck.findRefusals(TestPostgres.selected(), parameters))
         .extracting(Refusal::parameter)
         .containsExactlyInAnyOrder("wrok_mem", "work_mem", "log_statement", "max_connections");
   }
 
   @Test
   void keepsReasonAndHint() throws IOException {
-    assertThat(ParameterCheck.findRefusals(TestServer.programs(), Map.of("work_mem", "64Mb")))
+    assertThat(ParameterCheck.findRefusals(TestPostgres.selected(), Map.of("work_mem", "64Mb")))
         .singleElement()
         .satisfies(refusal -> {
           assertThat(refusal.reason())
               .isEqualTo("invalid value for parameter \"work_mem\": \"64Mb\"");
           assertThat(refusal.hint()).contains("\"MB\"");
         });
-    assertThat(ParameterCheck.findRefusals(TestServer.programs(), Map.of("wrok_mem", "1")))
+    assertThat(ParameterCheck.findRefusals(TestPostgres.selected(), Map.of("wrok_mem", "1")))
         .containsExactly(
             new Refusal(
                 "wrok_mem",

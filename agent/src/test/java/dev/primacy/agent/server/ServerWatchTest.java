@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.api.v1.Disk;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.ServerFinding;
+import dev.primacy.core.TestPostgres;
 import dev.primacy.core.given.FactsBuilder;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
@@ -39,7 +40,7 @@ final class ServerWatchTest {
 
   @BeforeEach
   void createWatch(@TempDir Path root) throws IOException {
-    config = TestServer.config(root, "a", false);
+    config = TestServer.config(TestPostgres.selected(), root, "a", false);
     watch = new ServerWatch(config, "orders");
   }
 

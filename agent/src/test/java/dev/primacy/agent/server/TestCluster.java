@@ -1,5 +1,6 @@
 package dev.primacy.agent.server;
 
+import dev.primacy.core.TestPostgres;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.node.LocalEffect.Attach;
 import dev.primacy.core.node.LocalEffect.CreateDatabaseCluster;
@@ -32,6 +33,7 @@ public final class TestCluster implements AutoCloseable {
   private static final long TEMPLATE_TOKEN = 1;
   private static final Duration PATIENCE = Duration.ofSeconds(20);
 
+  private final Path binDir;
   private final Path root;
   private final List<TestServer> servers = new ArrayList<>();
   private long numbers = 10;
@@ -41,16 +43,22 @@ public final class TestCluster implements AutoCloseable {
    * system.
    */
   public TestCluster() throws IOException {
-    this(createDirectory());
+    this(TestPostgres.selected());
   }
 
-  private TestCluster(Path root) {
+  /** The same, with the programs of another version than the selected one. */
+  public TestCluster(Path binDir) throws IOException {
+    this(binDir, createDirectory());
+  }
+
+  private TestCluster(Path binDir, Path root) {
+    this.binDir = binDir;
     this.root = root;
   }
 
   /** Creates the cluster on disk, so that measurements include the real time of a sync. */
   static TestCluster onDisk() throws IOException {
-    return new TestCluster(Files.createTempDirectory("primacy"));
+    return new TestCluster(TestPostgres.selected(), Files.createTempDirectory("primacy"));
   }
 
   /** Makes a complete first primary, stopped cleanly, that never had a durability rule loaded. */
@@ -81,7 +89,7 @@ public final class TestCluster implements AutoCloseable {
    * @param apart whether its configuration is outside the data directory, as on Debian
    */
   public TestServer server(String name, boolean apart) throws IOException {
-    TestServer server = new TestServer(root, name, apart);
+    TestServer server = new TestServer(binDir, root, name, apart);
     servers.add(server);
     return server;
   }

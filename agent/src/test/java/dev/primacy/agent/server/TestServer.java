@@ -7,6 +7,7 @@ import dev.primacy.core.PgBackRest;
 import dev.primacy.core.PlainServer;
 import dev.primacy.core.SharedMemoryFiles;
 import dev.primacy.core.TestPorts;
+import dev.primacy.core.TestPostgres;
 import dev.primacy.core.cluster.ClusterConfiguration;
 import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.id.Address;
@@ -46,21 +47,26 @@ public final class TestServer implements AutoCloseable {
   private final SharedMemoryFiles sharedMemory = new SharedMemoryFiles();
 
   TestServer(Path root, String name, boolean apart) throws IOException {
+    this(TestPostgres.selected(), root, name, apart);
+  }
+
+  TestServer(Path binDir, Path root, String name, boolean apart) throws IOException {
     this.node = new NodeId(name);
-    this.config = config(root, name, apart);
+    this.config = config(binDir, root, name, apart);
     this.local = new LocalPostgres(config, ends::incrementAndGet, true, _ -> {});
     local.setOwnNode(node);
     manage();
   }
 
-  static LocalServerSettings config(Path root, String name, boolean apart) throws IOException {
+  static LocalServerSettings config(Path binDir, Path root, String name, boolean apart)
+      throws IOException {
     Path files = root.resolve(name).resolve(apart ? "etc" : "data");
     if (apart) {
       Files.createDirectories(files);
     }
     Path sockets = Files.createDirectories(root.resolve("s"));
     return new LocalServerSettings(
-        programs(),
+        binDir,
         root.resolve(name).resolve("data"),
         Optional.empty(),
         files.resolve("postgresql.conf"),
@@ -79,21 +85,6 @@ public final class TestServer implements AutoCloseable {
                 "app", password(root, "app"), "login", Optional.of("app"))),
         ClusterConfiguration.DEFAULT,
         LocalServerSettings.Times.DEFAULT);
-  }
-
-  /** Returns the newest PostgreSQL installation, or the one in {@code PRIMACY_POSTGRES_BIN}. */
-  static Path programs() throws IOException {
-    String named = System.getenv("PRIMACY_POSTGRES_BIN");
-    if (named != null) {
-      return Path.of(named);
-    }
-    try (var versions = Files.list(Path.of("/usr/lib/postgresql"))) {
-      return versions
-          .map(v -> v.resolve("bin"))
-          .filter(bin -> Files.exists(bin.resolve("initdb")))
-          .max(Path::compareTo)
-          .orElseThrow(() -> new IOException("no PostgreSQL is installed"));
-    }
   }
 
   private static Path password(Path root, String name) throws IOException {

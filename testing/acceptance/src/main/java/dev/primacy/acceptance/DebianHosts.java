@@ -37,6 +37,12 @@ final class DebianHosts implements AutoCloseable {
   /** If this directory exists, the hosts see it too. */
   static final Path NEWEST_POSTGRESQL = Path.of("/opt/newest-postgresql");
 
+  /** The version of {@code -Dpostgresql=17}, or else the newest. The hosts see it too. */
+  static final Path SELECTED_POSTGRESQL =
+      System.getProperty("postgresql", "").isEmpty()
+          ? NEWEST_POSTGRESQL
+          : Path.of("/opt/postgresql-" + System.getProperty("postgresql"));
+
   /** A directory that all hosts share, like a network file system. */
   static final String SHARED = "/srv/backups";
 
@@ -186,7 +192,9 @@ final class DebianHosts implements AutoCloseable {
               .withBinds(
                   Stream.concat(
                           Stream.of(VOLUME + ":" + SHARED),
-                          Stream.of(Path.of("/sys/fs/cgroup"), NEWEST_POSTGRESQL)
+                          Stream.of(
+                                  Path.of("/sys/fs/cgroup"), NEWEST_POSTGRESQL, SELECTED_POSTGRESQL)
+                              .distinct()
                               .filter(Files::exists)
                               .map(path -> path + ":" + path + ":ro"))
                       .map(Bind::parse)

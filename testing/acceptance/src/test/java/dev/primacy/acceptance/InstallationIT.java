@@ -37,20 +37,16 @@ class InstallationIT extends OnFreshHosts {
         shell(
             "ssh pg1 'mv /etc/environment . && echo PRIMACY_JAVA_OPTS=-XX:CompileThresholdScaling=1 >/etc/environment'");
     System.out.println(
-        shell(withNewestPostgresql(String.join("", blocks.subList(1, blocks.size())))));
+        shell(withSelectedPostgresql(String.join("", blocks.subList(1, blocks.size())))));
     String _ = shell("ssh pg1 'mv environment /etc && pgrep -f AOTCache=.*[a]gent'");
   }
 
   /** {@link AnsibleIT} uses Debian's PostgreSQL, because Debian's pgBackRest knows no newer one. */
-  private static String withNewestPostgresql(String commands) {
+  private static String withSelectedPostgresql(String commands) {
     String debians = "bin_dir: /usr/lib/postgresql/15";
     assertThat(commands).contains(debians);
-    if (Files.notExists(DebianHosts.NEWEST_POSTGRESQL)) {
-      System.out.println(
-          DebianHosts.NEWEST_POSTGRESQL + " is missing, so this test uses PostgreSQL 15");
-      return commands;
-    }
-    return commands.replace(debians, "bin_dir: " + DebianHosts.NEWEST_POSTGRESQL);
+    assertThat(DebianHosts.SELECTED_POSTGRESQL).as("installed by .ci/run").isDirectory();
+    return commands.replace(debians, "bin_dir: " + DebianHosts.SELECTED_POSTGRESQL);
   }
 
   @Test

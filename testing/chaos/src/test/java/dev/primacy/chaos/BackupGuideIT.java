@@ -3,6 +3,7 @@ package dev.primacy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.Verification;
+import dev.primacy.core.TestPostgres;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.ProgramRunner;
@@ -27,7 +28,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 class BackupGuideIT {
 
-  @RegisterExtension static final RealCluster CLUSTER = RealCluster.of(2);
+  @RegisterExtension
+  static final RealCluster CLUSTER = RealCluster.of(2).using(TestPostgres.forDebianTools());
 
   private final ChaosCluster cluster = CLUSTER.cluster();
   private final Path root = cluster.plan().directory();

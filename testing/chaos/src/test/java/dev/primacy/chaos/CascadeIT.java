@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.v1.NodeStatus;
+import dev.primacy.core.TestPostgres;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.FrozenProcesses;
 import dev.primacy.postgres.process.Libc;
@@ -19,7 +20,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** The life of a cascade that was made by hand: n1 is primary, n2 follows it, and n3 follows n2. */
 class CascadeIT {
   @RegisterExtension
-  static final RealCluster CLUSTER = RealCluster.withoutServersOnNewestPostgres(3);
+  static final RealCluster CLUSTER =
+      RealCluster.withoutServers(3).using(TestPostgres.withFailoverSlots());
 
   private static final NodeId N1 = new NodeId("n1");
   private static final NodeId N2 = new NodeId("n2");

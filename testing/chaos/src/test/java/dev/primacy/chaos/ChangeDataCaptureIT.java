@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.v1.Phase;
 import dev.primacy.core.PlainServer;
+import dev.primacy.core.TestPostgres;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.NodePostgres;
 import dev.primacy.operatorclient.ConnectionString;
@@ -22,7 +23,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 class ChangeDataCaptureIT {
 
-  @RegisterExtension static final RealCluster CLUSTER = RealCluster.onNewestPostgres(3);
+  @RegisterExtension
+  static final RealCluster CLUSTER = RealCluster.of(3).using(TestPostgres.withFailoverSlots());
 
   private static final String IDS = "select id from acknowledged_writes order by 1";
   private static final String READY =

@@ -10,7 +10,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The short form of {@code primacy-bench failover}, with real Patroni and etcd. */
+/**
+ * The short form of {@code primacy-bench failover}, with real Patroni and etcd. It always runs on
+ * Debian's PostgreSQL, for which Debian's Patroni was made.
+ */
 @Tag("nightly")
 class FailoverBenchIT {
 

@@ -3,6 +3,7 @@ package dev.primacy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.primacy.core.TestPostgres;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -59,7 +60,16 @@ class PlaygroundIT {
     Map<String, String> cached =
         Map.of("PRIMACY_CACHE", "", "PRIMACY_JAVA_OPTS", "-Xlog:gc:file=" + collections + "/%p");
     try (Run.Started playground =
-        Run.start(home, cached, "playground", "--nodes", "1", "--keep", "--dir", home + "/pg")) {
+        Run.start(
+            home,
+            cached,
+            "playground",
+            "--nodes",
+            "1",
+            "--keep",
+            "--bin-dir=" + TestPostgres.selected(),
+            "--dir",
+            home + "/pg")) {
       await()
           .atMost(READY)
           .until(() -> playground.said().stream().anyMatch(line -> line.startsWith("ready")));

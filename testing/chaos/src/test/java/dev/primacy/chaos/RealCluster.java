@@ -6,6 +6,7 @@ import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.FencingEvidenceKind;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.core.SharedMemoryFiles;
+import dev.primacy.core.TestPostgres;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.LocalClusterLayout;
@@ -87,7 +88,7 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
   private final SharedMemoryFiles sharedMemory = new SharedMemoryFiles();
   private int failures;
   private boolean startsNodes = true;
-  private Optional<Path> programs = PostgresPrograms.find();
+  private Optional<Path> programs = TestPostgres.findSelected().or(PostgresPrograms::find);
 
   private RealCluster(int nodes, boolean async, boolean onNetworks, StorageSetup storageSetup) {
     this(nodes, async, onNetworks, LocalClusterLayout.Spec.ANY_NUMBER, false, storageSetup);
@@ -124,11 +125,10 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
         nodes, false, false, LocalClusterLayout.Spec.ANY_NUMBER, true, StorageSetup.NONE);
   }
 
-  /** All on loopback, with the PostgreSQL that {@code .ci/run} installs beside Debian's. */
-  static RealCluster onNewestPostgres(int nodes) {
-    RealCluster cluster = of(nodes);
-    cluster.programs = Optional.of(Path.of("/opt/newest-postgresql/bin"));
-    return cluster;
+  /** Takes other programs from {@link TestPostgres} than those of the selected version. */
+  RealCluster using(Path binDir) {
+    programs = Optional.of(binDir);
+    return this;
   }
 
   /**
@@ -136,12 +136,6 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
    */
   static RealCluster withoutServers(int nodes) {
     RealCluster cluster = of(nodes);
-    cluster.startsNodes = false;
-    return cluster;
-  }
-
-  static RealCluster withoutServersOnNewestPostgres(int nodes) {
-    RealCluster cluster = onNewestPostgres(nodes);
     cluster.startsNodes = false;
     return cluster;
   }

@@ -4,21 +4,28 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.agent.server.TestCluster;
 import dev.primacy.agent.server.TestServer;
+import dev.primacy.core.TestPostgres;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.postgres.process.Libc;
+import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests logical failover slots. Maven runs it only on the newest PostgreSQL. */
+/** Tests logical failover slots. */
 class FailoverSlotIT extends LogicalServers {
 
   private static final String LIST = "show synchronized_standby_slots";
   private static final String WORKER =
       "from pg_stat_activity where backend_type = 'slotsync worker'";
+
+  @Override
+  Path binDir() {
+    return TestPostgres.withFailoverSlots();
+  }
 
   @BeforeEach
   void makeSlot() throws SQLException {

@@ -4,12 +4,14 @@ import dev.primacy.agent.replication.slots.SlotNames;
 import dev.primacy.agent.server.OrdinaryUser;
 import dev.primacy.agent.server.TestCluster;
 import dev.primacy.agent.server.TestServer;
+import dev.primacy.core.TestPostgres;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,9 +31,13 @@ abstract class LogicalServers {
   TestCluster cluster;
   TestServer a;
 
+  Path binDir() {
+    return TestPostgres.selected();
+  }
+
   @BeforeEach
   void begin() throws Exception {
-    cluster = new TestCluster();
+    cluster = new TestCluster(binDir());
     a = cluster.primary("a");
     a.parameter("wal_level", "logical");
     Files.delete(a.config.dataDir().resolve("standby.signal"));

@@ -7,6 +7,7 @@ import dev.primacy.agent.server.OrdinaryUser;
 import dev.primacy.agent.server.TestCluster;
 import dev.primacy.agent.server.TestServer;
 import dev.primacy.api.v1.ServerFindingKind;
+import dev.primacy.core.TestPostgres;
 import dev.primacy.core.cluster.BackupSettings;
 import dev.primacy.core.cluster.CloneSettings;
 import dev.primacy.core.cluster.ClusterConfiguration;
@@ -43,9 +44,13 @@ abstract class ArchivingFixture {
   String restoreCommand;
   Duration patience = TestServer.PATIENCE;
 
+  Path binDir() {
+    return TestPostgres.selected();
+  }
+
   @BeforeEach
   void begin() throws Exception {
-    cluster = new TestCluster();
+    cluster = new TestCluster(binDir());
     archive = Files.createDirectory(cluster.root().resolve("archive"));
     restoreCommand = "cp " + archive + "/%f \"%p\"";
     a = cluster.primary("a");
