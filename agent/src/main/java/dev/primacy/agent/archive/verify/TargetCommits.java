@@ -64,12 +64,13 @@ final class TargetCommits {
     }
   }
 
-  private static Commit commit(Statement primary) throws SQLException {
+  static Commit commit(Statement primary) throws SQLException {
     String name = "primacy-verify-" + UUID.randomUUID();
     String transaction = queryString(primary, "select pg_current_xact_id()");
+    // For the very end of a file, PostgreSQL 17 and later would name the next one.
     String file =
         queryString(
-            primary, "select pg_walfile_name(pg_create_restore_point('%s'))".formatted(name));
+            primary, "select pg_walfile_name(pg_create_restore_point('%s') - 1)".formatted(name));
     primary.execute("select pg_switch_wal()");
     return new Commit(Long.parseLong(transaction), name, file);
   }
