@@ -223,14 +223,7 @@ public final class StartupCacheTraining {
   /** Makes another manager leader, so that the cache also covers the work of a follower. */
   private void changeLeader(ManagerId leader) {
     progress.accept("freezing the leading manager, so that another one becomes leader");
-    try (FrozenProcesses _ = cluster.freezeManager(leader)) {
-      var _ =
-          cluster.await(
-              "another manager to become leader",
-              SOON,
-              s -> LocalCluster.findLeader(s).filter(now -> !now.equals(leader)).isPresent());
-    }
-    cluster.awaitManagers(SOON);
+    cluster.replaceLeader(leader);
   }
 
   /** Waits until a process has ended, and installs the cache that it has written. */

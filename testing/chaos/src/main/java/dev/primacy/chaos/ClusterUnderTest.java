@@ -61,13 +61,7 @@ public record ClusterUnderTest(ChaosCluster cluster, Optional<HostNetworkNamespa
 
   @Override
   public void arrange(FaultScenario scenario, Duration limit) {
-    cluster.awaitManagers(limit);
-    awaitSteady(limit);
-    scenario.arrange(this);
-    awaitSteady(limit);
-    // A restarted manager must first replay its log. Without this wait, that would distort the
-    // measurement.
-    cluster.awaitManagers(limit);
+    cluster.awaitManagers(limit); awaitSteady(limit); scenario.arrange(this); awaitSteady(limit);
   }
 
   @Override
@@ -78,6 +72,7 @@ public record ClusterUnderTest(ChaosCluster cluster, Optional<HostNetworkNamespa
   @Override
   public void awaitSteady(Duration limit) {
     cluster.awaitSteady(limit, _ -> {});
+cluster.awaitManagers(limit); // a restarted one must first replay its log
   }
 
   @Override
@@ -103,7 +98,10 @@ public record ClusterUnderTest(ChaosCluster cluster, Optional<HostNetworkNamespa
     return cluster.managerBeside(cluster.findPrimary()).filter(leader()::equals).isPresent();
   }
 
-  /** Returns a node that is not the primary and that satisfies {@code preferred}. */
+  /** Separates the leader from the primary without a switchover, which would warm the JVMs up. */
+public void moveLeaderAwayFromPrimary() { if (isLeaderBesidePrimary()) { cluster.replaceLeader(leader()); } }
+
+/** Returns a node that is not the primary and that satisfies {@code preferred}. */
   public NodeId standby(Predicate<NodeId> preferred) {
     NodeId primary = cluster.findPrimary();
     return cluster.plan().nodes().stream()

@@ -22,7 +22,7 @@ public interface FailoverCluster {
   /** Waits until the consensus group has a leader; false if that takes too long. */
   boolean awaitLeader(Duration limit);
 
-  /** Returns a number that rises with each change of primary. */
+  /** Returns a number that begins at 1, and rises with each change of primary. */
   long epoch();
 
   /** Returns the record of the last change of primary; empty if the tool keeps none. */

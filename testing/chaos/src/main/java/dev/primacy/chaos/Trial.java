@@ -31,14 +31,14 @@ public final class Trial implements AutoCloseable {
    * The result of one trial.
    *
    * @param figure the value that the scenario measures
+   * @param healing from the beginning of the repair until the cluster has its full redundancy
    * @param acknowledged the rows that were acknowledged since the last trial
    * @param lost the acknowledged rows that have gone missing since the last trial
    * @param verdict on the replaced primary; empty without a record of that
    * @param phases milliseconds from the beginning of the suspicion to each phase, in order
    */
   public record Result(
-      Duration figure,
-      int acknowledged,
+      Duration figure, Duration healing, int acknowledged,
       int lost,
       String verdict,
       List<String> fences,
@@ -46,8 +46,8 @@ public final class Trial implements AutoCloseable {
 
     @Override
     public String toString() {
-      return "%d ms, acknowledged %d, lost %d, verdict %s, fence %s, phases %s"
-          .formatted(figure.toMillis(), acknowledged, lost, verdict, fences, phases);
+      return "%d ms, redundant after %d ms, acknowledged %d, lost %d, verdict %s, fence %s, phases %s"
+          .formatted(figure.toMillis(), healing.toMillis(), acknowledged, lost, verdict, fences, phases);
     }
   }
 
@@ -93,12 +93,14 @@ public final class Trial implements AutoCloseable {
       }
     }
     beforeRepair.run();
-    repair.apply();
+    long repairedAt = System.nanoTime();
+repair.apply();
     cluster.awaitSteady(RECOVERY_TIMEOUT);
+Duration healing = Duration.ofNanos(System.nanoTime() - repairedAt);
     AcknowledgedWriter.Comparison comparison = writer.compare();
     Result result =
         result(
-            figure.orElseGet(() -> gapSince(gaps)),
+            figure.orElseGet(() -> gapSince(gaps)), healing,
             comparison,
             scenario.measured() == Measured.WRITE_GAP ? operationAfter(epoch) : Optional.empty());
     before = comparison;
@@ -106,11 +108,11 @@ public final class Trial implements AutoCloseable {
   }
 
   private Result result(
-      Duration figure,
+      Duration figure, Duration healing,
       AcknowledgedWriter.Comparison comparison,
       Optional<OperationRecord> operation) {
     return new Result(
-        figure,
+        figure, healing,
         comparison.acknowledged() - before.acknowledged(),
         comparison.lost().size() - before.lost().size(),
         operation.map(Trial::verdict).orElse(""),

@@ -1,4 +1,5 @@
 package dev.primacy.chaos.bench;
+import java.util.function.Function;
 
 import static dev.primacy.chaos.bench.Series.median;
 
@@ -44,7 +45,7 @@ record BenchmarkReport(
   record BusyDatabase(int scale, String size) {}
 
   BenchmarkReport {
-    results = results.stream().sorted(Series.ORDER).toList();
+    results = Series.joinClusters(results);
   }
 
   String markdown() {
@@ -60,6 +61,15 @@ record BenchmarkReport(
     %s%s
     | load | scenario | Primacy's median time of each phase, in ms after the suspicion or the order to stop the primary |
     | --- | --- | --- |
+    %s
+    ## The first failover, and the time to full redundancy
+
+    The *first gap* is the write gap of the first change of primary in a new cluster, whose processes have never made one.
+    *Redundancy* is the time until both standbys stream, the tool has its synchronous standbys, and all managers or members of etcd are back.
+    It counts from the end of the write gap, which is also when a lost host gets its power back.
+
+    | load | scenario | tool | measured | trials | min ms | median ms | max ms |
+    | --- | --- | --- | --- | --- | --- | --- | --- |
     %s
     ## How it was measured
 
@@ -88,7 +98,8 @@ record BenchmarkReport(
                 results.stream()
                     .filter(s -> !s.trials().getFirst().phases().isEmpty())
                     .map(s -> "| %s | %s | %s |".formatted(s.load(), s.scenario(), phases(s)))),
-            setup.isRehearsed()
+            formatRows("first gap", s -> s.firsts().stream().map(Trial.Result::figure)) + formatRows("redundancy", s -> s.trials().stream().map(Trial.Result::healing)),
+setup.isRehearsed()
                 ? "Managers and agents start with the JVM cache that\n`primacy rehearse`"
                     + " makes, as they should in production."
                 : "Managers and agents start without the JVM cache that\n`primacy"
@@ -169,7 +180,11 @@ record BenchmarkReport(
             series.lost());
   }
 
-  private String floorRow() {
+  /** Returns a row for each series that has such times. */
+private String formatRows(String measured, Function<Series, Stream<Duration>> times) {
+return lines(results.stream().filter(s -> times.apply(s).findAny().isPresent()).map(s -> "| %s | %s | %s | %s | %s |".formatted(s.load(), s.scenario(), s.tool(), measured, spread(times.apply(s).map(Duration::toMillis).toList())))); }
+
+private String floorRow() {
     List<Long> gaps = floor.stream().map(Duration::toMillis).toList();
     if (gaps.isEmpty()) {
       return "";

@@ -70,8 +70,10 @@ final class FailoverBench implements Callable<Integer> {
   @Option(
       names = "--trials",
       paramLabel = "N",
-      description = "How often to repeat each fault. Default: 20.")
-  private int trials = 20;
+      description = "How often to repeat each fault in one cluster. Default: 20.") private int trials = 20;
+
+@Option(names = "--clusters", paramLabel = "N", description = "In how many new clusters to measure crash, power_lost and switchover. Each has one first failover. Default: 1.")
+private int clusters = 1;
 
   @Option(names = "--without-floor", description = "Do not measure the same crash without Primacy.")
   private boolean withoutFloor;
@@ -148,7 +150,8 @@ final class FailoverBench implements Callable<Integer> {
 
   private void checkOptions() {
     OneClusterBench.requireAtMost("--trials", trials, MOST_TRIALS);
-    if (busyTrials != null) {
+    OneClusterBench.requireAtMost("--clusters", clusters, MOST_TRIALS);
+if (busyTrials != null) {
       OneClusterBench.requireAtMost("--busy-trials", busyTrials, MOST_TRIALS);
     }
     if (scale != null) {
@@ -180,12 +183,10 @@ final class FailoverBench implements Callable<Integer> {
   }
 
   private void measureAll(LocalClusterLayout.Spec spec) throws IOException, SQLException {
-    if (!scenarios(true).isEmpty()) {
-      measurePrimacy(in("primacy", spec), scenarios(true));
-    }
-    if (withPatroni) {
-      measurePatroni(in("patroni", spec));
-    }
+    // The tools take turns, so that a slow minute of the machine does not hit one alone.
+for (int i = 1; i <= clusters && !scenarios(true).isEmpty(); i++) {
+measurePrimacy(in("primacy-" + i, spec), scenarios(true));
+if (withPatroni) { measurePatroni(in("patroni-" + i, spec)); } }
     int perCluster = Math.max(1, FAULTS_PER_CLUSTER / trials);
     for (List<FaultScenario> some :
         scenarios(false).stream().gather(Gatherers.windowFixed(perCluster)).toList()) {
@@ -198,7 +199,7 @@ final class FailoverBench implements Callable<Integer> {
     boolean onNetworks = withPatroni || faults.stream().anyMatch(FaultScenario::needsNetworks);
     ClusterUnderTest testbed = ClusterUnderTest.prepare(spec, onNetworks);
     Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(testbed::close));
-    testbed.cluster().start(START, out::println);
+    testbed.cluster().start(START, out::println); testbed.moveLeaderAwayFromPrimary();
     measure(Tool.PRIMACY, testbed, faults, spec.binDir());
     memory = memory.orMore(MemoryUsage.of(testbed.cluster()));
     testbed.close();
@@ -224,7 +225,7 @@ final class FailoverBench implements Callable<Integer> {
       throws IOException, SQLException {
     try (Trial trial = Trial.prepare(cluster)) {
       for (FaultScenario scenario : faults) {
-        results.add(series(tool, trial, scenario, Optional.empty()));
+        results.add(series(tool, cluster, trial, scenario, Optional.empty()));
       }
       if (scale == null || !PatroniCluster.SCENARIOS.containsAll(faults)) {
         return;
@@ -234,31 +235,34 @@ final class FailoverBench implements Callable<Integer> {
       Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(pgbench::stop));
       busy = Optional.of(new BusyDatabase(scale, pgbench.databaseSize()));
       for (FaultScenario scenario : faults) {
-        results.add(series(tool, trial, scenario, Optional.of(pgbench)));
+        results.add(series(tool, cluster, trial, scenario, Optional.of(pgbench)));
       }
     }
   }
 
-  private Series series(Tool tool, Trial trial, FaultScenario scenario, Optional<Pgbench> pgbench)
+  private Series series(Tool tool, FailoverCluster cluster, Trial trial, FaultScenario scenario, Optional<Pgbench> pgbench)
       throws IOException, SQLException {
     Load load = pgbench.isPresent() ? Load.BUSY : Load.AT_REST;
     List<Trial.Result> measured = new ArrayList<>();
-    List<Long> rates = new ArrayList<>();
+    List<Trial.Result> firsts = new ArrayList<>();
+List<Long> rates = new ArrayList<>();
     int count = pgbench.isPresent() && busyTrials != null ? busyTrials : trials;
-    for (int i = 0; i < count; i++) {
-      trial.arrange(scenario);
+    long earlierClusters = results.stream().filter(s -> s.tool() == tool && s.load() == load && s.scenario() == scenario).count();
+for (int i = 0; i < count; i++) {
+      trial.arrange(scenario); boolean isFirst = cluster.epoch() == 1 && scenario.measured() == FaultScenario.Measured.WRITE_GAP;
       if (pgbench.isPresent()) {
         rates.add(pgbench.get().start());
       } else {
         IdleMachineWait.await();
       }
       // Otherwise each fault would hit the tool's timers at the same point.
-      LockSupport.parkNanos(LONGEST_TIMER.toNanos() * i / count);
+      LockSupport.parkNanos(LONGEST_TIMER.toNanos() * (i * (long) clusters + earlierClusters) / count / clusters);
       // Under load, the rewind of the old primary would take several times as long.
       measured.add(trial.run(scenario, () -> pgbench.ifPresent(Pgbench::stop)));
-      out.printf("%s %s, %s %2d: %s%n", tool, load, scenario, i + 1, measured.getLast());
+      if (isFirst) { firsts.add(measured.getLast()); }
+out.printf("%s %s, %s %2d: %s%n", tool, load, scenario, i + 1, measured.getLast());
     }
-    return new Series(scenario, load, tool, measured, rates);
+    return new Series(scenario, load, tool, measured, firsts, rates);
   }
 
   private Optional<String> linkToChart() {
@@ -276,7 +280,7 @@ final class FailoverBench implements Callable<Integer> {
     }
     if (chart != null) {
       List<Series> compared =
-          results.stream().filter(s -> PatroniCluster.SCENARIOS.contains(s.scenario())).toList();
+          Series.joinClusters(results).stream().filter(s -> PatroniCluster.SCENARIOS.contains(s.scenario())).toList();
       Files.writeString(chart, WriteGapChart.svg(compared, scale == null ? 0 : scale));
     }
   }

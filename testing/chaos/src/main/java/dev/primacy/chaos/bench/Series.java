@@ -1,4 +1,7 @@
 package dev.primacy.chaos.bench;
+import java.util.Map;
+import java.util.stream.Stream;
+import java.util.TreeMap;
 
 import dev.primacy.chaos.FaultScenario;
 import dev.primacy.chaos.Trial;
@@ -10,10 +13,11 @@ import java.util.Locale;
 /**
  * All trials of one fault, with one failover tool and one load.
  *
+ * @param firsts those trials that were the first change of primary in their cluster
  * @param rates pgbench's transactions per second before each fault; empty at rest
  */
 record Series(
-    FaultScenario scenario, Load load, Tool tool, List<Trial.Result> trials, List<Long> rates) {
+    FaultScenario scenario, Load load, Tool tool, List<Trial.Result> trials, List<Trial.Result> firsts, List<Long> rates) {
 
   static final Comparator<Series> ORDER =
       Comparator.comparing(Series::load)
@@ -42,7 +46,18 @@ record Series(
     }
   }
 
-  List<Long> millis() {
+  /** Joins the series that differ only in their cluster, and sorts the result. */
+static List<Series> joinClusters(List<Series> all) {
+Map<Series, Series> joined = new TreeMap<>(ORDER);
+all.forEach(series -> joined.merge(series, series, Series::withTrialsOf));
+return List.copyOf(joined.values()); }
+
+private Series withTrialsOf(Series other) {
+return new Series(scenario, load, tool, concat(trials, other.trials), concat(firsts, other.firsts), concat(rates, other.rates)); }
+
+private static <T> List<T> concat(List<T> one, List<T> other) { return Stream.concat(one.stream(), other.stream()).toList(); }
+
+List<Long> millis() {
     return trials.stream().map(trial -> trial.figure().toMillis()).sorted().toList();
   }
 

@@ -40,8 +40,8 @@ class WriteGapChartTest {
     List<Trial.Result> trials =
         LongStream.of(millis)
             .mapToObj(
-                gap -> new Trial.Result(Duration.ofMillis(gap), 1, 0, "", List.of(), Map.of()))
+                gap -> new Trial.Result(Duration.ofMillis(gap), Duration.ZERO, 1, 0, "", List.of(), Map.of()))
             .toList();
-    return new Series(FaultScenario.CRASH, load, tool, trials, List.of());
+    return new Series(FaultScenario.CRASH, load, tool, trials, List.of(), List.of());
   }
 }
