@@ -32,6 +32,8 @@ public record AutoConf(List<String> lines) {
   /** Returns the effective value of a setting: its last assignment. */
   public Optional<String> getValue(String name) {
     return lines.reversed().stream()
+        // The pattern is slow, and a failover asks for each of its settings.
+        .filter(line -> line.stripLeading().regionMatches(true, 0, name, 0, name.length()))
         .map(ASSIGNMENT::matcher)
         .filter(m -> m.matches() && isNamed(m, name))
         .map(m -> unquote(m.group(2)))

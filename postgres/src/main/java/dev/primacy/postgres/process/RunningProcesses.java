@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** Reads the running processes from {@code /proc}. */
@@ -69,8 +70,26 @@ public final class RunningProcesses {
     return readProcFile(pid, "stat").map(ProcessInfo::parse);
   }
 
+  /** Lists the children of a process that has one thread. A failover waits for this. */
   static List<ProcessInfo> listChildrenOf(int parent) throws IOException {
-    return listAll().stream().filter(p -> p.parent() == parent).toList();
+    String file = "task/" + parent + "/children";
+    Optional<List<Integer>> pids = readCompletePids(() -> readProcFile(parent, file));
+    Stream<ProcessInfo> candidates =
+        pids.isPresent()
+            ? pids.get().stream().flatMap(pid -> find(pid).stream())
+            : listAll().stream();
+    return candidates.filter(p -> p.parent() == parent).toList();
+  }
+
+  /**
+   * Reads the kernel's list of children; empty if there is none, or if it may be incomplete. The
+   * kernel can skip a living child when one that it has listed ends. Only a second reading shows
+   * that.
+   */
+  static Optional<List<Integer>> readCompletePids(Supplier<Optional<String>> list) {
+    return list.get()
+        .filter(first -> list.get().filter(second -> second.startsWith(first)).isPresent())
+        .map(text -> Stream.of(text.strip().split(" ", -1)).map(Integer::valueOf).toList());
   }
 
   public static List<ProcessInfo> listAll() throws IOException {
