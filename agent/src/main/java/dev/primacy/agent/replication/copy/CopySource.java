@@ -37,6 +37,7 @@ import java.util.OptionalInt;
 import java.util.Properties;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 
 /**
  * Another node, from which this one reads data, WAL or slots. Primacy connects to it with the
@@ -124,8 +125,9 @@ public final class CopySource {
       }
       Statement statement = connection.createStatement(); // ends with the connection
       try (ResultSet row =
-          statement.executeQuery("select timeline_id from pg_control_checkpoint()")) {
-        if (row.next() && row.getInt(1) == WalFileNames.parseTimeline(readCurrentSegmentName())) {
+          statement.executeQuery(
+              "select timeline_id, pg_walfile_name(pg_current_wal_flush_lsn()) from pg_control_checkpoint()")) {
+        if (row.next() && row.getInt(1) == WalFileNames.parseTimeline(row.getString(2))) {
           return EffectOutcome.DONE; // another one would only remove WAL
         }
       }
@@ -273,7 +275,7 @@ public final class CopySource {
 
   /** Fetches the missing history files up to that of the timeline {@code own}. */
   public void fetchHistory(HistoryFiles copy, int own) throws SQLException, IOException {
-    if (own == 1) {
+    if (IntStream.rangeClosed(2, own).allMatch(copy::exists)) {
       return;
     }
     try (Connection connection = connectForReplication();
