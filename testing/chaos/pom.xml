@@ -83,8 +83,7 @@
           <environmentVariables>
             <!-- Managers and agents use start-up caches, as in production. -->
             <PRIMACY_CACHE>on</PRIMACY_CACHE>
-            <!-- They live for a minute only. Compiling code before it is needed would take a quarter of their CPU time. -->
-            <PRIMACY_JAVA_OPTS>${huge.pages} -XX:CompileThresholdScaling=1 -XX:+UnlockDiagnosticVMOptions -XX:-AOTReplayTraining</PRIMACY_JAVA_OPTS>
+            <PRIMACY_JAVA_OPTS>${huge.pages}</PRIMACY_JAVA_OPTS>
           </environmentVariables>
         </configuration>
       </plugin>

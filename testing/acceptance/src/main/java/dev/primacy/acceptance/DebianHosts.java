@@ -166,14 +166,13 @@ final class DebianHosts implements AutoCloseable {
         .withCopyToContainer(Transferable.of(key, OWNER_ONLY), "/root/.ssh/authorized_keys")
         // Otherwise each installation of the package takes a minute for its start-up caches.
         .withCopyToContainer(Transferable.of("PRIMACY_CACHE=off\n"), "/etc/environment")
-        // The daemons live for a minute only, too short for early compilation to pay. Huge pages
-        // save CPU time in a virtual machine. Without start-up caches, so does not verifying
-        // classes.
+        // Huge pages save CPU time in a virtual machine. Without start-up caches, so does not
+        // verifying classes.
         .withCopyToContainer(
             Transferable.of(
                 """
                 [Manager]
-                DefaultEnvironment="_JAVA_OPTIONS=-XX:CompileThresholdScaling=1 -XX:+UseTransparentHugePages -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote"
+                DefaultEnvironment="_JAVA_OPTIONS=-XX:+UseTransparentHugePages -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote"
                 """),
             "/etc/systemd/system.conf")
         // A container that is killed loses nothing that it has written.

@@ -33,9 +33,7 @@ class InstallationIT extends OnFreshHosts {
     // one.
     usePackage(Path.of(System.getProperty("previous.package", PACKAGE.toString())));
     // One host makes its start-up caches, as all hosts of an operator do.
-    String _ =
-        shell(
-            "ssh pg1 'mv /etc/environment . && echo PRIMACY_JAVA_OPTS=-XX:CompileThresholdScaling=1 >/etc/environment'");
+    String _ = shell("ssh pg1 'mv /etc/environment . && touch /etc/environment'");
     System.out.println(
         shell(withSelectedPostgresql(String.join("", blocks.subList(1, blocks.size())))));
     String _ = shell("ssh pg1 'mv environment /etc && pgrep -f AOTCache=.*[a]gent'");
