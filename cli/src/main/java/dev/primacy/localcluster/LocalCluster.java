@@ -243,12 +243,18 @@ public class LocalCluster implements AutoCloseable {
   }
 
   /** Freezes the leader until another manager leads, and waits until all have caught up. */
-public void replaceLeader(ManagerId leader) {
-try (FrozenProcesses _ = freezeManager(leader)) {
-var _ = await("another manager to become leader", LEADER_AGREED, s -> findLeader(s).filter(now -> !now.equals(leader)).isPresent()); }
-awaitManagers(MANAGERS_UP); }
+  public void replaceLeader(ManagerId leader) {
+    try (FrozenProcesses _ = freezeManager(leader)) {
+      var _ =
+          await(
+              "another manager to become leader",
+              LEADER_AGREED,
+              s -> findLeader(s).filter(now -> !now.equals(leader)).isPresent());
+    }
+    awaitManagers(MANAGERS_UP);
+  }
 
-public FrozenProcesses freezeManager(ManagerId id) {
+  public FrozenProcesses freezeManager(ManagerId id) {
     return FrozenProcesses.of(processes.manager(id).findProcess().stream().toList());
   }
 

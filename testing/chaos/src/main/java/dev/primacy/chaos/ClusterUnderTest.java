@@ -61,7 +61,10 @@ public record ClusterUnderTest(ChaosCluster cluster, Optional<HostNetworkNamespa
 
   @Override
   public void arrange(FaultScenario scenario, Duration limit) {
-    cluster.awaitManagers(limit); awaitSteady(limit); scenario.arrange(this); awaitSteady(limit);
+    cluster.awaitManagers(limit);
+    awaitSteady(limit);
+    scenario.arrange(this);
+    awaitSteady(limit);
   }
 
   @Override
@@ -72,7 +75,7 @@ public record ClusterUnderTest(ChaosCluster cluster, Optional<HostNetworkNamespa
   @Override
   public void awaitSteady(Duration limit) {
     cluster.awaitSteady(limit, _ -> {});
-cluster.awaitManagers(limit); // a restarted one must first replay its log
+    cluster.awaitManagers(limit); // a restarted one must first replay its log
   }
 
   @Override
@@ -99,9 +102,13 @@ cluster.awaitManagers(limit); // a restarted one must first replay its log
   }
 
   /** Separates the leader from the primary without a switchover, which would warm the JVMs up. */
-public void moveLeaderAwayFromPrimary() { if (isLeaderBesidePrimary()) { cluster.replaceLeader(leader()); } }
+  public void moveLeaderAwayFromPrimary() {
+    if (isLeaderBesidePrimary()) {
+      cluster.replaceLeader(leader());
+    }
+  }
 
-/** Returns a node that is not the primary and that satisfies {@code preferred}. */
+  /** Returns a node that is not the primary and that satisfies {@code preferred}. */
   public NodeId standby(Predicate<NodeId> preferred) {
     NodeId primary = cluster.findPrimary();
     return cluster.plan().nodes().stream()

@@ -38,7 +38,9 @@ public final class Trial implements AutoCloseable {
    * @param phases milliseconds from the beginning of the suspicion to each phase, in order
    */
   public record Result(
-      Duration figure, Duration healing, int acknowledged,
+      Duration figure,
+      Duration healing,
+      int acknowledged,
       int lost,
       String verdict,
       List<String> fences,
@@ -47,7 +49,8 @@ public final class Trial implements AutoCloseable {
     @Override
     public String toString() {
       return "%d ms, redundant after %d ms, acknowledged %d, lost %d, verdict %s, fence %s, phases %s"
-          .formatted(figure.toMillis(), healing.toMillis(), acknowledged, lost, verdict, fences, phases);
+          .formatted(
+              figure.toMillis(), healing.toMillis(), acknowledged, lost, verdict, fences, phases);
     }
   }
 
@@ -94,13 +97,14 @@ public final class Trial implements AutoCloseable {
     }
     beforeRepair.run();
     long repairedAt = System.nanoTime();
-repair.apply();
+    repair.apply();
     cluster.awaitSteady(RECOVERY_TIMEOUT);
-Duration healing = Duration.ofNanos(System.nanoTime() - repairedAt);
+    Duration healing = Duration.ofNanos(System.nanoTime() - repairedAt);
     AcknowledgedWriter.Comparison comparison = writer.compare();
     Result result =
         result(
-            figure.orElseGet(() -> gapSince(gaps)), healing,
+            figure.orElseGet(() -> gapSince(gaps)),
+            healing,
             comparison,
             scenario.measured() == Measured.WRITE_GAP ? operationAfter(epoch) : Optional.empty());
     before = comparison;
@@ -108,11 +112,13 @@ Duration healing = Duration.ofNanos(System.nanoTime() - repairedAt);
   }
 
   private Result result(
-      Duration figure, Duration healing,
+      Duration figure,
+      Duration healing,
       AcknowledgedWriter.Comparison comparison,
       Optional<OperationRecord> operation) {
     return new Result(
-        figure, healing,
+        figure,
+        healing,
         comparison.acknowledged() - before.acknowledged(),
         comparison.lost().size() - before.lost().size(),
         operation.map(Trial::verdict).orElse(""),

@@ -1,5 +1,4 @@
 package dev.primacy.chaos.bench;
-import java.util.function.Function;
 
 import static dev.primacy.chaos.bench.Series.median;
 
@@ -13,6 +12,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -98,8 +98,9 @@ record BenchmarkReport(
                 results.stream()
                     .filter(s -> !s.trials().getFirst().phases().isEmpty())
                     .map(s -> "| %s | %s | %s |".formatted(s.load(), s.scenario(), phases(s)))),
-            formatRows("first gap", s -> s.firsts().stream().map(Trial.Result::figure)) + formatRows("redundancy", s -> s.trials().stream().map(Trial.Result::healing)),
-setup.isRehearsed()
+            formatRows("first gap", s -> s.firsts().stream().map(Trial.Result::figure))
+                + formatRows("redundancy", s -> s.trials().stream().map(Trial.Result::healing)),
+            setup.isRehearsed()
                 ? "Managers and agents start with the JVM cache that\n`primacy rehearse`"
                     + " makes, as they should in production."
                 : "Managers and agents start without the JVM cache that\n`primacy"
@@ -181,10 +182,21 @@ setup.isRehearsed()
   }
 
   /** Returns a row for each series that has such times. */
-private String formatRows(String measured, Function<Series, Stream<Duration>> times) {
-return lines(results.stream().filter(s -> times.apply(s).findAny().isPresent()).map(s -> "| %s | %s | %s | %s | %s |".formatted(s.load(), s.scenario(), s.tool(), measured, spread(times.apply(s).map(Duration::toMillis).toList())))); }
+  private String formatRows(String measured, Function<Series, Stream<Duration>> times) {
+    return lines(
+        results.stream()
+            .filter(s -> times.apply(s).findAny().isPresent())
+            .map(s ->
+                "| %s | %s | %s | %s | %s |"
+                    .formatted(
+                        s.load(),
+                        s.scenario(),
+                        s.tool(),
+                        measured,
+                        spread(times.apply(s).map(Duration::toMillis).toList()))));
+  }
 
-private String floorRow() {
+  private String floorRow() {
     List<Long> gaps = floor.stream().map(Duration::toMillis).toList();
     if (gaps.isEmpty()) {
       return "";

@@ -70,10 +70,15 @@ final class FailoverBench implements Callable<Integer> {
   @Option(
       names = "--trials",
       paramLabel = "N",
-      description = "How often to repeat each fault in one cluster. Default: 20.") private int trials = 20;
+      description = "How often to repeat each fault in one cluster. Default: 20.")
+  private int trials = 20;
 
-@Option(names = "--clusters", paramLabel = "N", description = "In how many new clusters to measure crash, power_lost and switchover. Each has one first failover. Default: 1.")
-private int clusters = 1;
+  @Option(
+      names = "--clusters",
+      paramLabel = "N",
+      description =
+          "In how many new clusters to measure crash, power_lost and switchover. Each has one first failover. Default: 1.")
+  private int clusters = 1;
 
   @Option(names = "--without-floor", description = "Do not measure the same crash without Primacy.")
   private boolean withoutFloor;
@@ -151,7 +156,7 @@ private int clusters = 1;
   private void checkOptions() {
     OneClusterBench.requireAtMost("--trials", trials, MOST_TRIALS);
     OneClusterBench.requireAtMost("--clusters", clusters, MOST_TRIALS);
-if (busyTrials != null) {
+    if (busyTrials != null) {
       OneClusterBench.requireAtMost("--busy-trials", busyTrials, MOST_TRIALS);
     }
     if (scale != null) {
@@ -184,9 +189,12 @@ if (busyTrials != null) {
 
   private void measureAll(LocalClusterLayout.Spec spec) throws IOException, SQLException {
     // The tools take turns, so that a slow minute of the machine does not hit one alone.
-for (int i = 1; i <= clusters && !scenarios(true).isEmpty(); i++) {
-measurePrimacy(in("primacy-" + i, spec), scenarios(true));
-if (withPatroni) { measurePatroni(in("patroni-" + i, spec)); } }
+    for (int i = 1; i <= clusters && !scenarios(true).isEmpty(); i++) {
+      measurePrimacy(in("primacy-" + i, spec), scenarios(true));
+      if (withPatroni) {
+        measurePatroni(in("patroni-" + i, spec));
+      }
+    }
     int perCluster = Math.max(1, FAULTS_PER_CLUSTER / trials);
     for (List<FaultScenario> some :
         scenarios(false).stream().gather(Gatherers.windowFixed(perCluster)).toList()) {
@@ -199,7 +207,8 @@ if (withPatroni) { measurePatroni(in("patroni-" + i, spec)); } }
     boolean onNetworks = withPatroni || faults.stream().anyMatch(FaultScenario::needsNetworks);
     ClusterUnderTest testbed = ClusterUnderTest.prepare(spec, onNetworks);
     Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(testbed::close));
-    testbed.cluster().start(START, out::println); testbed.moveLeaderAwayFromPrimary();
+    testbed.cluster().start(START, out::println);
+    testbed.moveLeaderAwayFromPrimary();
     measure(Tool.PRIMACY, testbed, faults, spec.binDir());
     memory = memory.orMore(MemoryUsage.of(testbed.cluster()));
     testbed.close();
@@ -240,27 +249,40 @@ if (withPatroni) { measurePatroni(in("patroni-" + i, spec)); } }
     }
   }
 
-  private Series series(Tool tool, FailoverCluster cluster, Trial trial, FaultScenario scenario, Optional<Pgbench> pgbench)
+  private Series series(
+      Tool tool,
+      FailoverCluster cluster,
+      Trial trial,
+      FaultScenario scenario,
+      Optional<Pgbench> pgbench)
       throws IOException, SQLException {
     Load load = pgbench.isPresent() ? Load.BUSY : Load.AT_REST;
     List<Trial.Result> measured = new ArrayList<>();
     List<Trial.Result> firsts = new ArrayList<>();
-List<Long> rates = new ArrayList<>();
+    List<Long> rates = new ArrayList<>();
     int count = pgbench.isPresent() && busyTrials != null ? busyTrials : trials;
-    long earlierClusters = results.stream().filter(s -> s.tool() == tool && s.load() == load && s.scenario() == scenario).count();
-for (int i = 0; i < count; i++) {
-      trial.arrange(scenario); boolean isFirst = cluster.epoch() == 1 && scenario.measured() == FaultScenario.Measured.WRITE_GAP;
+    long earlierClusters =
+        results.stream()
+            .filter(s -> s.tool() == tool && s.load() == load && s.scenario() == scenario)
+            .count();
+    for (int i = 0; i < count; i++) {
+      trial.arrange(scenario);
+      boolean isFirst =
+          cluster.epoch() == 1 && scenario.measured() == FaultScenario.Measured.WRITE_GAP;
       if (pgbench.isPresent()) {
         rates.add(pgbench.get().start());
       } else {
         IdleMachineWait.await();
       }
       // Otherwise each fault would hit the tool's timers at the same point.
-      LockSupport.parkNanos(LONGEST_TIMER.toNanos() * (i * (long) clusters + earlierClusters) / count / clusters);
+      LockSupport.parkNanos(
+          LONGEST_TIMER.toNanos() * (i * (long) clusters + earlierClusters) / count / clusters);
       // Under load, the rewind of the old primary would take several times as long.
       measured.add(trial.run(scenario, () -> pgbench.ifPresent(Pgbench::stop)));
-      if (isFirst) { firsts.add(measured.getLast()); }
-out.printf("%s %s, %s %2d: %s%n", tool, load, scenario, i + 1, measured.getLast());
+      if (isFirst) {
+        firsts.add(measured.getLast());
+      }
+      out.printf("%s %s, %s %2d: %s%n", tool, load, scenario, i + 1, measured.getLast());
     }
     return new Series(scenario, load, tool, measured, firsts, rates);
   }
@@ -280,7 +302,9 @@ out.printf("%s %s, %s %2d: %s%n", tool, load, scenario, i + 1, measured.getLast(
     }
     if (chart != null) {
       List<Series> compared =
-          Series.joinClusters(results).stream().filter(s -> PatroniCluster.SCENARIOS.contains(s.scenario())).toList();
+          Series.joinClusters(results).stream()
+              .filter(s -> PatroniCluster.SCENARIOS.contains(s.scenario()))
+              .toList();
       Files.writeString(chart, WriteGapChart.svg(compared, scale == null ? 0 : scale));
     }
   }

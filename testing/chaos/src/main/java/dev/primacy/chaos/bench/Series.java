@@ -1,7 +1,4 @@
 package dev.primacy.chaos.bench;
-import java.util.Map;
-import java.util.stream.Stream;
-import java.util.TreeMap;
 
 import dev.primacy.chaos.FaultScenario;
 import dev.primacy.chaos.Trial;
@@ -9,6 +6,9 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * All trials of one fault, with one failover tool and one load.
@@ -17,7 +17,12 @@ import java.util.Locale;
  * @param rates pgbench's transactions per second before each fault; empty at rest
  */
 record Series(
-    FaultScenario scenario, Load load, Tool tool, List<Trial.Result> trials, List<Trial.Result> firsts, List<Long> rates) {
+    FaultScenario scenario,
+    Load load,
+    Tool tool,
+    List<Trial.Result> trials,
+    List<Trial.Result> firsts,
+    List<Long> rates) {
 
   static final Comparator<Series> ORDER =
       Comparator.comparing(Series::load)
@@ -47,17 +52,27 @@ record Series(
   }
 
   /** Joins the series that differ only in their cluster, and sorts the result. */
-static List<Series> joinClusters(List<Series> all) {
-Map<Series, Series> joined = new TreeMap<>(ORDER);
-all.forEach(series -> joined.merge(series, series, Series::withTrialsOf));
-return List.copyOf(joined.values()); }
+  static List<Series> joinClusters(List<Series> all) {
+    Map<Series, Series> joined = new TreeMap<>(ORDER);
+    all.forEach(series -> joined.merge(series, series, Series::withTrialsOf));
+    return List.copyOf(joined.values());
+  }
 
-private Series withTrialsOf(Series other) {
-return new Series(scenario, load, tool, concat(trials, other.trials), concat(firsts, other.firsts), concat(rates, other.rates)); }
+  private Series withTrialsOf(Series other) {
+    return new Series(
+        scenario,
+        load,
+        tool,
+        concat(trials, other.trials),
+        concat(firsts, other.firsts),
+        concat(rates, other.rates));
+  }
 
-private static <T> List<T> concat(List<T> one, List<T> other) { return Stream.concat(one.stream(), other.stream()).toList(); }
+  private static <T> List<T> concat(List<T> one, List<T> other) {
+    return Stream.concat(one.stream(), other.stream()).toList();
+  }
 
-List<Long> millis() {
+  List<Long> millis() {
     return trials.stream().map(trial -> trial.figure().toMillis()).sorted().toList();
   }
 

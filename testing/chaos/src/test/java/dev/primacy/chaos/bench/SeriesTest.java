@@ -2,7 +2,12 @@ package dev.primacy.chaos.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.chaos.FaultScenario;
+import dev.primacy.chaos.Trial;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -13,5 +18,34 @@ class SeriesTest {
   void takesTheMiddleForTheMedian(String why, String figures, long median) {
     List<Long> values = List.of(figures.split(" ")).stream().map(Long::valueOf).toList();
     assertThat(Series.median(values)).as(why).isEqualTo(median);
+  }
+
+  @Test
+  void joinsTheClustersOfEachToolAndKeepsTheirFirstFailovers() {
+    List<Series> joined =
+        Series.joinClusters(
+            List.of(
+                crashes(Series.Tool.PRIMACY, 900, 400),
+                crashes(Series.Tool.PATRONI, 600, 700),
+                crashes(Series.Tool.PRIMACY, 800, 500)));
+
+    assertThat(joined)
+        .map(Series::millis)
+        .containsExactly(List.of(400L, 500L, 800L, 900L), List.of(600L, 700L));
+    assertThat(joined.getFirst().firsts()).containsExactly(trial(900), trial(800));
+  }
+
+  private static Series crashes(Series.Tool tool, long first, long second) {
+    return new Series(
+        FaultScenario.CRASH,
+        Series.Load.AT_REST,
+        tool,
+        List.of(trial(first), trial(second)),
+        List.of(trial(first)),
+        List.of());
+  }
+
+  private static Trial.Result trial(long gap) {
+    return new Trial.Result(Duration.ofMillis(gap), Duration.ZERO, 1, 0, "", List.of(), Map.of());
   }
 }

@@ -39,8 +39,9 @@ class WriteGapChartTest {
   private static Series crash(Load load, Tool tool, long... millis) {
     List<Trial.Result> trials =
         LongStream.of(millis)
-            .mapToObj(
-                gap -> new Trial.Result(Duration.ofMillis(gap), Duration.ZERO, 1, 0, "", List.of(), Map.of()))
+            .mapToObj(gap ->
+                new Trial.Result(
+                    Duration.ofMillis(gap), Duration.ZERO, 1, 0, "", List.of(), Map.of()))
             .toList();
     return new Series(FaultScenario.CRASH, load, tool, trials, List.of(), List.of());
   }
