@@ -82,10 +82,17 @@ final class LocalSocket extends Socket {
       @Override
       public void write(byte[] bytes, int offset, int length) throws IOException {
         ByteBuffer buffer = ByteBuffer.wrap(bytes, offset, length);
-        while (buffer.hasRemaining()) {
-          if (channel.write(buffer) == 0) {
-            await(SelectionKey.OP_WRITE);
+        try {
+          while (buffer.hasRemaining()) {
+            if (channel.write(buffer) == 0) {
+              await(SelectionKey.OP_WRITE);
+            }
           }
+        } catch (IOException e) {
+          // The driver does not close a socket on which its goodbye fails, as after each stop of
+          // the server.
+          LocalSocket.this.close();
+          throw e;
         }
       }
     };
