@@ -17,7 +17,7 @@ enum Check {
   EQUAL_TABLES("All nodes have equal tables"),
   HEALS("The cluster becomes whole if the interrupted command is repeated"),
   NO_CLONE("No intact node is cloned"),
-  CHECK_IS_RIGHT("primacy check was right before each fault"),
+  CHECK_IS_RIGHT("primacy check was right before each round"),
   NO_GROWTH("Memory, threads, descriptors, slots and files do not grow");
 
   static final Duration PATIENCE = Duration.ofMinutes(2);

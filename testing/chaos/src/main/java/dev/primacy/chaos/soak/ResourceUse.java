@@ -73,11 +73,14 @@ final class ResourceUse {
         .add(all.stream().mapToLong(figure).max().orElse(0));
   }
 
-  /** Leaves out PostgreSQL's numbered files: tables, WAL, and a history file for each timeline. */
+  /**
+   * Leaves out numbered files: tables, WAL, a history file for each timeline, and a Raft segment
+   * for each term.
+   */
   private static long countFiles(File file) {
     return file.isDirectory()
         ? list(file).stream().mapToLong(ResourceUse::countFiles).sum()
-        : Character.isDigit(file.getName().charAt(0)) ? 0 : 1;
+        : file.getName().matches("(log_)?\\d.*") ? 0 : 1;
   }
 
   private static List<File> list(File directory) {
