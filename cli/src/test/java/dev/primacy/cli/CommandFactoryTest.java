@@ -96,7 +96,7 @@ final class CommandFactoryTest {
 
   @Test
   void checkGivesScriptsTheCodesAndTheSameExitCode() {
-    assertThat(run("check", "--quiet", "--output", "json")).isOne();
+    assertThat(run("check", "--quiet", "--wait", "0", "--output", "json")).isOne();
     assertThat(out())
         .contains("\"passed\": false", "\"code\": \"node_error\"", "\"nodes\": [\"n3\"]")
         .doesNotContain("SEVERITY_OK");

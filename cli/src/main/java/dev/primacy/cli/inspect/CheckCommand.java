@@ -1,5 +1,7 @@
 package dev.primacy.cli.inspect;
 
+import static dev.primacy.manager.diagnostics.DiagnosticCode.MANAGER_UNREACHABLE;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.NO_LEADER;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLER_MISSING;
 
 import dev.primacy.api.v1.CheckResult;
@@ -47,6 +49,7 @@ import picocli.CommandLine.Parameters;
 public final class CheckCommand implements Callable<Integer> {
 
   private static final Duration INTERVAL = Duration.ofSeconds(1);
+  private static final Duration STALL = Duration.ofSeconds(5);
 
   @Mixin private RemoteOptions remote;
 
@@ -84,7 +87,7 @@ public final class CheckCommand implements Callable<Integer> {
       converter = Seconds.class,
       description =
           "Check again each second until there is no problem, for at most so long. Print only the last result.")
-  private int waitSeconds;
+  private @Nullable Integer waitSeconds;
 
   private final CommandContext context;
   private boolean hasSaidWhy;
@@ -98,11 +101,7 @@ public final class CheckCommand implements Callable<Integer> {
   public Integer call() {
 
     CheckResult result =
-        waitSeconds == 0
-            ? check()
-            : new Poller(Duration.ofSeconds(waitSeconds), INTERVAL)
-                .pollUntil(this::tryCheck)
-                .orElseGet(this::check);
+        waitSeconds == null ? checkBeyondStall() : checkFor(Duration.ofSeconds(waitSeconds));
     String text =
         format.render(
             result,
@@ -117,6 +116,24 @@ public final class CheckCommand implements Callable<Integer> {
       context.printMessage("problems were found; for the state of each node: primacy status");
     }
     return result.getPassed() ? Exit.DONE.code() : Exit.FAILED.code();
+  }
+
+  private CheckResult checkFor(Duration time) {
+    return time.isZero()
+        ? check()
+        : new Poller(time, INTERVAL).pollUntil(this::tryCheck).orElseGet(this::check);
+  }
+
+  /** One late answer of a manager must not page anybody, and neither must an election. */
+  private CheckResult checkBeyondStall() {
+    CheckResult first = check();
+    List<Diagnostic> found = first.getDiagnosticsList();
+    if (!MANAGER_UNREACHABLE.isIn(found) && !NO_LEADER.isIn(found)) {
+      return first;
+    }
+    return new Poller(STALL, INTERVAL)
+        .pollUntil(() -> Optional.of(check()).filter(CheckResult::getPassed))
+        .orElseGet(this::check);
   }
 
   /** Returns nothing while there is a problem, or while no manager answers. */

@@ -11,27 +11,29 @@ import dev.primacy.cli.command.CommandFixture;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class CheckCommandTest extends CommandFixture {
 
   @Test
   void failsIfThereIsAProblem() {
-    assertThat(run("check")).isEqualTo(1);
+    assertThat(run("check", "--wait", "0")).isEqualTo(1);
     assertThat(out()).contains("problem  ").contains("ok       ");
     assertThat(err()).contains("for the state of each node: primacy status");
   }
 
   @Test
   void printsOnlyProblemsForCron() {
-    assertThat(run("check", "--quiet")).isEqualTo(1);
+    assertThat(run("check", "--quiet", "--wait", "0")).isEqualTo(1);
     assertThat(out()).contains("problem  ").doesNotContain("ok       ");
     assertThat(err()).isEmpty();
   }
 
-  @Test
-  void waitsUntilTheProblemHasGone() {
-    CompletableFuture<Integer> exit =
-        CompletableFuture.supplyAsync(() -> run("check", "orders", "--wait", "60"));
+  @ParameterizedTest
+  @CsvSource({"check orders --wait 60", "check orders"})
+  void waitsUntilASilentManagerIsNoProblemAnyMore(String command) {
+    CompletableFuture<Integer> exit = CompletableFuture.supplyAsync(() -> run(command.split(" ")));
     // The first request of each check looks for the leader, and names no cluster.
     await().until(() -> manager.lastRequest().contains("orders"));
     manager.reportStatus(

@@ -45,6 +45,7 @@ public final class ClusterEvents {
   private MonoTime lastViewAt;
   private MonoTime nextViewDue;
   private MonoTime hadPrimaryAt;
+  private Optional<MonoTime> stallEndedAt = Optional.empty();
   private boolean commitsWait;
 
   /**
@@ -77,7 +78,7 @@ public final class ClusterEvents {
                       "the last confirmed primary is %s (epoch %s)"
                           .formatted(p.primary(), p.epoch()))));
     } else if (told.get().revision() != state.revision()) {
-      new StateChanges(told.get(), state, log).logAll(gap);
+      new StateChanges(told.get(), state, line -> log.accept(markIfLate(line, view))).logAll(gap);
     }
     Optional<PrimaryEpoch> primary =
         state
@@ -87,7 +88,9 @@ public final class ClusterEvents {
       toldVerdicts.clear();
     }
     told = Optional.of(state);
-    primary.ifPresent(p -> logPrimaryVerdict(p.primary(), view));
+    primary
+        .filter(_ -> !hasMissedAnEpoch(view))
+        .ifPresent(p -> logPrimaryVerdict(p.primary(), view));
     for (NodeId node : state.nodes().ids()) {
       logNodeChanges(node, primary.filter(p -> p.primary().equals(node)).isPresent(), view);
     }
@@ -116,6 +119,7 @@ public final class ClusterEvents {
           warning(
               "this manager did not run for %s, probably because its host has stalled"
                   .formatted(Amounts.formatMillis(view.now().millisSince(nextViewDue)))));
+      stallEndedAt = Optional.of(view.now());
       hadPrimaryAt = view.now();
     }
     // A stall may be too short for that warning, or lie in the time in which no view was due.
@@ -125,6 +129,20 @@ public final class ClusterEvents {
     lastViewAt = view.now();
     nextViewDue =
         view.computeIdleDeadline().isBefore(view.now()) ? view.now() : view.computeIdleDeadline();
+  }
+
+  /** After a stall, a manager first applies what the others have decided meanwhile. */
+  private LogLine markIfLate(LogLine line, ClusterView view) {
+    return stallEndedAt.filter(end -> !hasLasted(end, LASTING, view)).isPresent()
+        ? new LogLine(line.isWarning(), "during or just after the stall: " + line.text())
+        : line;
+  }
+
+  /** An agent may then have stopped the old primary on an order, which looks like a crash. */
+  private static boolean hasMissedAnEpoch(ClusterView view) {
+    return view.state().nodes().ids().stream()
+        .flatMap(node -> view.findFreshReport(node).stream())
+        .anyMatch(report -> report.memory().accepted().epoch().compareTo(view.state().epoch()) > 0);
   }
 
   private void logPrimaryVerdict(NodeId node, ClusterView view) {

@@ -109,6 +109,15 @@ final class LogTranscriptTest {
   }
 
   @Test
+  void whatAManagerLearnsRightAfterAStallMayBeOld() {
+    cluster.stall(Duration.ofSeconds(20));
+    cluster.node("pg1").crash();
+    cluster.run(10_000);
+    assertThat(warnings())
+        .anyMatch(line -> line.matches("during or just after the stall: .* is now primary.*"));
+  }
+
+  @Test
   void aShortStallBlamesNoAgentEither() {
     cluster.stall(Duration.ofSeconds(5));
     cluster.run(10_000);
