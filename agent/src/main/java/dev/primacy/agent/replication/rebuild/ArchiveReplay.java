@@ -30,8 +30,8 @@ import java.util.stream.Stream;
 
 /**
  * Brings stopped data up to the primary's WAL end: those of a standby that is far behind, a
- * restored backup, or rewound data. What the primary has removed comes from the archive, one
- * segment at a time. Success proves that the data are consistent, and can follow the primary.
+ * restored backup, or rewound data. What the primary has removed comes from the archive. Success
+ * proves that the data are consistent, and can follow the primary.
  *
  * <p>This is part of a rebuild, so the node has no grant. The agent promises no new epoch before it
  * has ended, and its server with it. So no archived WAL reaches a node that counts as detached.
@@ -44,6 +44,7 @@ final class ArchiveReplay {
   // A start opens the segment of its checkpoint up to three times. A server that asks more often
   // has found the end of the valid WAL.
   private static final int REQUESTS_WHEN_STUCK = 5;
+  private static final int SEGMENTS_AHEAD = 8;
 
   private final LocalInstance instance;
   private final CloneSlots slots;
@@ -126,11 +127,13 @@ final class ArchiveReplay {
 
   private EffectOutcome replay() throws IOException, SQLException {
     int timeline = goal.timeline();
-    try (ReplayServer server = new ReplayServer(instance.config(), data, timeline)) {
+    try (ReplayServer server = new ReplayServer(instance.config(), data, timeline);
+        SegmentPrefetcher prefetcher = archive.prefetcher()) {
       while (true) {
         String name = server.awaitSegmentRequest(deadline);
         if (name.equals(archive.computeFileName(archive.computeStartPosition(name), timeline))
             && !supplySegmentIfNeeded(name)) {
+          prefetcher.cancelAll(); // the stop deletes its directory
           return EffectOutcome.doneIf(
                   reserved && furthest + segmentBytes > goal.end().value(),
                   "replay does not get past "
@@ -216,10 +219,30 @@ final class ArchiveReplay {
     if (lacksSpace()) {
       return EffectOutcome.failed("the disk is nearly full");
     }
-    return fetchFromPrimary(name)
-        ? EffectOutcome.DONE
-        : archive.fetch(
+    if (fetchFromPrimary(name)) {
+      return EffectOutcome.DONE;
+    }
+    EffectOutcome fetched =
+        archive.fetch(
             name, ReplayServer.inboxDirectory(data).resolve(name), deadline.limitTo(patience));
+    if (fetched instanceof EffectOutcome.Done
+        && !CopySpace.lacksSpace(data.walDirectory(), 2 * SEGMENTS_AHEAD * segmentBytes)) {
+      prefetchAfter(archive.computeStartPosition(name));
+    }
+    return fetched;
+  }
+
+  /** Leaves out the segment that the primary still writes, because no archive has it. */
+  private void prefetchAfter(long start) throws IOException {
+    long last = Math.min(start + SEGMENTS_AHEAD * segmentBytes, goal.end().value() - segmentBytes);
+    for (long next = start + segmentBytes; next <= last; next += segmentBytes) {
+      archive
+          .prefetcher()
+          .begin(
+              archive.computeFileName(next, goal.timeline()),
+              ReplayServer.inboxDirectory(data),
+              deadline.limitTo(patience));
+    }
   }
 
   /**

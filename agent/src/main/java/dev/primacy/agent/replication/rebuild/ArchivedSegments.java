@@ -37,6 +37,7 @@ final class ArchivedSegments {
 
   private final LocalInstance instance;
   private final WalArchive archive;
+  private final SegmentPrefetcher prefetcher;
   private final DataDirectory data;
   private final long segmentBytes;
   private final Set<Integer> checkedTimelines = new HashSet<>(Set.of(1));
@@ -45,8 +46,13 @@ final class ArchivedSegments {
   ArchivedSegments(LocalInstance instance, DataDirectory data, long segmentBytes) {
     this.instance = instance;
     this.archive = WalArchive.of(instance, data.path());
+    this.prefetcher = new SegmentPrefetcher(archive);
     this.data = data;
     this.segmentBytes = segmentBytes;
+  }
+
+  SegmentPrefetcher prefetcher() {
+    return prefetcher;
   }
 
   /** Returns how long to wait for a segment: about a tenth of the time that a clone would take. */
@@ -79,7 +85,7 @@ final class ArchivedSegments {
   /** Fails if another attempt may succeed, and throws if the archive has foreign WAL. */
   EffectOutcome fetch(String name, Path target, Deadline deadline) throws IOException {
     int timeline = WalFileNames.parseTimeline(name);
-    WalArchive.Answer answer = archive.fetch(name, target, deadline);
+    WalArchive.Answer answer = prefetcher.fetch(name, target, deadline);
     if (answer instanceof WalArchive.Answer.Found
         && !checkedTimelines.contains(timeline)
         && compareHistory(

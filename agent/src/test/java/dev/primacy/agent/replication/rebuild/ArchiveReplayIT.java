@@ -89,6 +89,24 @@ class ArchiveReplayIT extends ArchivingFixture {
     follows(b, a, "1 2 3");
   }
 
+  @Test
+  void fetchesSeveralSegmentsAtOnce() throws Exception {
+    TestServer b = stopped("b");
+    writeAndRemove(a, 2);
+    String slow = writeAndRemove(a, 3);
+    String next = writeAndRemove(a, 4);
+    // The archive answers for one segment only after it was asked for the next.
+    restoreCommand =
+        "touch %1$s/%%f; until [ %%f != %2$s ] || [ -e %1$s/%3$s ]; do sleep 0.05; done; %4$s"
+            .formatted(cluster.root(), slow, next, restoreCommand);
+
+    b.does(order(b, a, CloneSettings.DEFAULT, LACKS_WAL));
+
+    assertThat(fallbacks(b)).isEmpty();
+    assertThat(ReplayServer.inboxDirectory(b.config.directory())).doesNotExist();
+    follows(b, a, "1 2 3 4");
+  }
+
   private CompletableFuture<Boolean> untilItWaits(TestServer server) {
     LocalEffect effect = order(server, a, CloneSettings.DEFAULT, LACKS_WAL);
     CompletableFuture<Boolean> done =
