@@ -117,6 +117,9 @@ final class ServerUpkeep {
         goal.suspendsApplyDelay()
             || (goal instanceof Goal.Rebuild && replayUnblocker.acknowledges());
     parts.cloneSlots.releaseIfDue(standby.end().lsn(), gate);
+    if (goal instanceof Goal.BeStandby && standby.receiving()) {
+      parts.rebuilder.deleteRemainsIfDue();
+    }
     gate.run(SETTINGS, () -> settings.revertChanges(standby));
     gate.run(SETTINGS, () -> new ApplyDelay(instance).setSuspended(standby.delayed() && catchesUp));
     gate.run(REPLICATION, () -> replayUnblocker.unblockIfNeeded(standby));

@@ -150,7 +150,7 @@ final class DataDirectoryCloner {
                 : EffectOutcome.DONE)
         .then(() -> {
           if (!delta || !directory.isReusable(tablespaces)) {
-            deleteRemains();
+            new CloneRemains(instance).delete();
           }
           DurableFiles.delete(tablespaceNote);
           directory.prepare();
@@ -194,7 +194,7 @@ final class DataDirectoryCloner {
   /** Moves the present data away before there is a copy, after saving WAL that only they have. */
   private EffectOutcome moveOldDataAway(Path to, DataMover.Purpose purpose, Deadline deadline)
       throws SQLException, IOException {
-    deleteRemains();
+    new CloneRemains(instance).delete();
     ReplacementPaths paths = instance.replacementPaths();
     DataDirectory draft = new DataDirectory(paths.cloneDirectory());
     DurableFiles.createPrivateDirectories(draft.walDirectory());
@@ -263,7 +263,7 @@ final class DataDirectoryCloner {
       throws SQLException, IOException {
     LocalServerSettings config = instance.config();
     Path draft = instance.replacementPaths().cloneDirectory();
-    deleteRemains();
+    new CloneRemains(instance).delete();
     Collection<Path> tablespaces = new CopySource(config, from).readTablespaces().values();
     SortedSet<Path> disks = new TreeSet<>(List.of(config.dataDir()));
     for (Path tablespace : tablespaces) {
@@ -339,18 +339,6 @@ final class DataDirectoryCloner {
         }
       }
     }
-  }
-
-  /** Deletes what earlier clones left behind, so that it does not take the space for this one. */
-  private void deleteRemains() throws IOException {
-    if (instance.directory().inspectContents() instanceof DataDirectory.Contents.Data) {
-      EffectOutcome _ = deleteReplacedData();
-    }
-    createMover().delete(instance.replacementPaths().cloneDirectory());
-    for (String left : DurableFiles.read(tablespaceNote).orElse("").lines().toList()) {
-      DurableFiles.deleteTree(Path.of(left));
-    }
-    DurableFiles.delete(tablespaceNote);
   }
 
   private List<String> buildBaseBackupCommand(

@@ -15,12 +15,14 @@ import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.monitor.IncarnationObservations;
+import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.StandbyNote;
 import dev.primacy.postgres.disk.DataMover;
 import dev.primacy.postgres.disk.DiskSpace;
+import dev.primacy.postgres.gate.ChangeKind;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.session.ReplayBlockReason;
 import dev.primacy.postgres.session.ServerState;
@@ -32,12 +34,16 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Replaces this node's data by a rewind or a clone from another node. This may take hours. The
  * steps that do not touch the present data let observations run meanwhile.
  */
 public final class StandbyRebuilder {
+  private static final Logger LOGGER = LoggerFactory.getLogger(StandbyRebuilder.class);
+  private static final Duration CLEANUP_INTERVAL = Duration.ofMinutes(1);
 
   private static final Duration INTERVAL = Duration.ofMillis(20);
   private static final Duration STALL = Duration.ofSeconds(10);
@@ -49,6 +55,7 @@ public final class StandbyRebuilder {
   private final Consumer<Copying> progress;
   private final CloneMethods methods;
   private final RewindAttempts attempts = new RewindAttempts();
+  private final BackgroundTask cleanup = BackgroundTask.create("clone-remains");
 
   public StandbyRebuilder(
       LocalInstance instance,
@@ -72,6 +79,7 @@ public final class StandbyRebuilder {
     if (source.isEmpty()) {
       return failForInvalidAddress(effect.source());
     }
+    awaitCleanup(deadline);
     if (isDone(effect.token())) {
       return EffectOutcome.DONE;
     }
@@ -82,6 +90,27 @@ public final class StandbyRebuilder {
             instance.lock().runWithoutLock(() -> methods.catchUpFromArchive(cloner, deadline))
                 ? EffectOutcome.DONE
                 : replaceData(cloner, deadline));
+  }
+
+  /**
+   * Frees the space of abandoned copies. Call it only while the node streams and no effect runs.
+   */
+  public void deleteRemainsIfDue() {
+    CloneRemains remains = new CloneRemains(instance);
+    cleanup.start(
+        CLEANUP_INTERVAL,
+        () -> {
+          if (remains.exist() && instance.gate().run(ChangeKind.ROLE, remains::delete)) {
+            LOGGER.info("the files that an unfinished clone or rewind had left were deleted");
+          }
+        });
+  }
+
+  /** The cleanup would delete the new copy too. */
+  private void awaitCleanup(Deadline deadline) throws IOException, SQLException {
+    if (!instance.lock().await(deadline, INTERVAL, () -> cleanup.awaitIdle(Duration.ZERO))) {
+      throw new IOException("the files of an earlier copy are still being deleted");
+    }
   }
 
   private EffectOutcome replaceData(DataDirectoryCloner cloner, Deadline deadline)
@@ -123,6 +152,7 @@ public final class StandbyRebuilder {
     if (source.isEmpty()) {
       return failForInvalidAddress(effect.source());
     }
+    awaitCleanup(deadline);
     if (isDone(effect.token())) {
       return EffectOutcome.DONE;
     }

@@ -9,7 +9,11 @@ import dev.primacy.core.cluster.CloneSettings;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalEffect.Stop;
 import dev.primacy.core.order.CloneOptions;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.MaxWalEndToFollow;
+import dev.primacy.postgres.datadir.ReplacementPaths;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -80,5 +84,25 @@ class CloneMethodsIT extends ArchivingFixture {
     Files.createDirectories(tablespace.resolve("PG_15_1"));
     assertThat(left.checkTablespaces(List.of(tablespace), true).toString())
         .contains("another server's tablespace");
+  }
+
+  @Test
+  void anAbandonedCopyIsDeletedWhenTheNodeStreams() throws Exception {
+    TestServer b = stopped("b");
+    Path copy = ReplacementPaths.of(b.config).cloneDirectory();
+    var effect = order(b, a, by("touch \"%d/half\"; sleep 600"), CloneOptions.NONE);
+    var done = CompletableFuture.supplyAsync(() -> b.local.perform(effect));
+    TestCluster.await().until(() -> Files.exists(copy.resolve("half")));
+    b.local.cancelEffect();
+    assertThat(done.join()).isFalse();
+    follows(b, a, "1");
+    assertThat(copy).exists();
+
+    b.local.setGoal(
+        new Goal.BeStandby(
+            a.address(), b.admission(2), new MaxWalEndToFollow(Lineage.FIRST, Optional.empty())));
+
+    TestCluster.await().until(() -> b.standby().receiving() && Files.notExists(copy));
+    assertThat(mark(b)).exists();
   }
 }
