@@ -49,7 +49,8 @@ public final class PauseCommand extends FormattedCommand {
   @Option(
       names = "--for",
       paramLabel = "TIME",
-      description = "Resume after this time, such as 2h, if that is safe then. Default: never.")
+      description =
+          "Resume after this time, such as 2h, if that is safe and PostgreSQL runs. Default: never.")
   private @Nullable String length;
 
   @Option(names = "--reason", paramLabel = "TEXT", description = "Why, for status and history.")

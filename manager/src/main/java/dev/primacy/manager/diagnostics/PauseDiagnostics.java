@@ -50,7 +50,7 @@ public final class PauseDiagnostics {
       if (pause.hasUntilMillis() && pause.getUntilMillis() < nowMillis) {
         found.add(
             PAUSE_OVERDUE.create(
-                "the pause has run out, but goes on until its end is safe",
+                "the pause has run out, but goes on until its end is safe and its servers run",
                 "to see why: " + command + " --dry-run"));
       }
       for (String node : listUnconfirmedNodes(cluster, pause)) {

@@ -6,6 +6,8 @@ import dev.primacy.api.v1.ResumeFinding;
 import dev.primacy.api.v1.ResumeRequest;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.preflight.ResumePreflight;
+import dev.primacy.core.view.ClusterView;
 import dev.primacy.manager.control.ReplicatedClusters;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.WallClock;
@@ -69,16 +71,13 @@ public final class PauseExpiry implements AutoCloseable {
         ResumeRequest.newBuilder().setCluster(state.id().name()).setNode(pause.getNode()).build();
     String subject = state.id() + (pause.getNode().isEmpty() ? "" : "/" + pause.getNode());
     // Checked first, because each request writes to the Raft log.
-    Optional<ResumeFinding> obstacle =
-        ResumeText.describeNodes(handler.runPreflight(request)).stream()
-            .filter(f -> !f.getPassed())
-            .findFirst();
+    Optional<String> obstacle = findObstacle(handler.runPreflight(request));
     if (obstacle.isPresent()) {
       if (!pause.equals(warned.put(subject, pause))) {
         LOGGER.warn(
             "the pause of {} has run out, but it is not safe to resume yet: {}",
             subject,
-            obstacle.get().getFound());
+            obstacle.get());
       }
     } else if (handler.handle(request, state).getResumed()) {
       LOGGER.info("{} is resumed, because the time of its pause has run out", subject);
@@ -91,6 +90,27 @@ public final class PauseExpiry implements AutoCloseable {
               .setAnswer("the pause had run out")
               .build());
     }
+  }
+
+  /**
+   * Only an operator may have a stopped server started or cloned. A program such as {@code
+   * pg_checksums} or {@code rsync} may still work on its files.
+   */
+  static Optional<String> findObstacle(ResumePreflight preflight) {
+    return ResumeText.describeNodes(preflight).stream()
+        .filter(f -> !f.getPassed())
+        .map(ResumeFinding::getFound)
+        .findFirst()
+        .or(() ->
+            preflight.listAffectedNodes().stream()
+                .filter(node ->
+                    preflight
+                        .view()
+                        .findFreshReport(node)
+                        .filter(r -> !ClusterView.isRunning(r.server()))
+                        .isPresent())
+                .map(node -> node + " is stopped, and somebody may still work on its files")
+                .findFirst());
   }
 
   @Override

@@ -67,6 +67,7 @@ class PauseIT {
     pgCtl(primary, "start");
     awaitWrites();
 
+    pgCtl(standby, "start");
     run(0, "pause", "--for", "3s");
     await()
         .atMost(RealCluster.SOON)
