@@ -68,6 +68,11 @@ public record CatalogObjects(SuperuserSession session) {
           "grant execute on function pg_log_standby_snapshot() to "
               + SqlText.quoteIdentifier(copier.get()));
     }
+    // The slot sync worker logs in like an application, so a full primary would refuse it.
+    if (copier.isPresent() && exists("pg_roles where rolname", "pg_use_reserved_connections")) {
+      statements.add(
+          "grant pg_use_reserved_connections to " + SqlText.quoteIdentifier(copier.get()));
+    }
     session.execute("begin;" + String.join(";", statements) + ";commit");
   }
 

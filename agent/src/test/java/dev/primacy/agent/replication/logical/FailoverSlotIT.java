@@ -10,6 +10,7 @@ import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.postgres.process.Libc;
 import java.nio.file.Path;
+import dev.primacy.postgres.session.SuperuserSession;
 import java.sql.SQLException;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -116,6 +117,19 @@ class FailoverSlotIT extends LogicalServers {
     server.does(new LocalEffect.Detach());
     TestCluster.await().until(() -> server.standby().settled());
     server.does(new LocalEffect.Promote(new Timeline(2, 4711), cluster.number(), rule));
+  }
+
+  @Test
+  void aSlotIsCopiedWhileApplicationsCanGetNoConnection() throws Exception {
+    // With the three for superusers, this leaves one of the 40 connections.
+    a.parameter("reserved_connections", "36");
+    a.config.directory().removeStandbySignal();
+    a.restartByHand();
+    try (SuperuserSession _ = a.session()) {
+      TestServer b = standby("b");
+      var _ = consume(a);
+      until(() -> b.sql("select count(*) from pg_replication_slots where synced").equals("1"));
+    }
   }
 
   private static DurabilityRule rule(TestServer... standbys) {
