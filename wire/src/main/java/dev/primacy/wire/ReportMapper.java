@@ -135,7 +135,11 @@ public final class ReportMapper {
                 .setPlanned(s.planned())
                 .setHeldUpBy(s.heldUpBy())
                 .setCrashCause(s.crashCause()));
-    return builder.putAllLimits(facts.limits()).addAllFailoverSlots(facts.failoverSlots()).build();
+    return builder
+        .putAllLimits(facts.limits())
+        .addAllFailoverSlots(facts.failoverSlots())
+        .addAllRefusedServers(facts.refusedServers())
+        .build();
   }
 
   private static Optional<LocalFacts> readFacts(dev.primacy.api.v1.LocalFacts facts) {
@@ -158,6 +162,7 @@ public final class ReportMapper {
                     : Optional.empty(),
                 facts.getArchivedTimeline(),
                 facts.getFailoverSlotsList(),
+                facts.getRefusedServersList(),
                 facts.hasWatchdogMillis()
                     ? Optional.of(Duration.ofMillis(facts.getWatchdogMillis()))
                     : Optional.empty()));

@@ -253,6 +253,7 @@ class RoundTripTest {
             Optional.of(new Timeline(3, 77)),
             5,
             List.of("cdc"),
+            List.of("n2"),
             Optional.of(Duration.ofSeconds(6)));
     return new AgentReport(N1, settings, new Incarnation(1, 8), memory, facts, new MonoTime(-7));
   }

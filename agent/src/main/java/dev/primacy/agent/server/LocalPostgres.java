@@ -197,6 +197,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
             facts.server() instanceof ObservedServer.Standby
                 ? parts.slots.usableCopies()
                 : List.of())
+        .withRefusedServers(parts.tls.listRefusedServers())
         .withArchivedTimeline(parts.timelines.archivedTimeline());
   }
 
@@ -303,7 +304,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
 
   /** Whether this node could not verify that node's server. May be called from any thread. */
   public boolean refusesCertificateOf(String node) {
-    return parts.tls.refusesCertificateOf(node);
+    return parts.tls.listRefusedServers().contains(node);
   }
 
   void checkCertificatesSoon() {

@@ -94,6 +94,7 @@ class PostgresTlsIT {
       b.restartAgent(b.config.withTls(tls(b, ca, PostgresTls.Mode.AUTO)));
       awaitFinding(b, SERVER_FINDING_KIND_UNVERIFIED_SERVER, "it offers no TLS");
       assertThat(List.of("a", "b")).filteredOn(b.local::refusesCertificateOf).containsExactly("a");
+      assertThat(b.facts().refusedServers()).containsExactly("a");
       refusesToStream(b, a, "server does not support SSL");
 
       b.local.reconfigure(b.config.withTls(tls(b, ca, PostgresTls.Mode.OPTIONAL)));

@@ -110,6 +110,8 @@ public final class EnumText {
       case STANDING_BEHIND -> "holds less WAL";
       case STANDING_FEWER_SLOTS -> "holds as much WAL, but could serve fewer replication slots";
       case STANDING_MORE_TO_REPLAY -> "holds as much WAL, but has more of it left to replay";
+      case STANDING_CERTIFICATE_REFUSED ->
+          "holds as much WAL, but other nodes refuse its certificate";
       case STANDING_DELAYED -> "holds as much WAL, but has recovery_min_apply_delay";
       case STANDING_WAL_SOURCE ->
           "is less suitable, and sent the chosen node the WAL that it lacked";

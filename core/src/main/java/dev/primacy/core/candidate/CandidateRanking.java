@@ -24,6 +24,7 @@ import java.util.stream.Stream;
  * <ol>
  *   <li>is the preferred one, such as the target of a switchover;
  *   <li>holds all WAL, and more from a promotion by hand, which other nodes may have acknowledged;
+ *   <li>has a certificate that fewer other nodes refuse;
  *   <li>lacks at most 1 GB of WAL;
  *   <li>has neither an apply delay nor {@code fsync = off};
  *   <li>has enough other candidates to acknowledge its commits;
@@ -68,6 +69,7 @@ public final class CandidateRanking {
     return Comparator.comparing((FailoverCandidate c) -> !preferred.equals(Optional.of(c.node())))
         .thenComparing(
             c -> !highest.end().equals(highest.common()) && !c.end().equals(highest.end()))
+        .thenComparingLong(this::countRefusals)
         .thenComparing(c -> bytesToFetch(c) > LONGEST_FETCH_BYTES)
         .thenComparing(c -> view.isDelayed(c.node()) || view.lacksFsync(c.node()))
         .thenComparing(this::lacksStandbys)
@@ -100,7 +102,8 @@ public final class CandidateRanking {
   /** Returns the other candidates that hold the most WAL, and continue this one's history. */
   Stream<FailoverCandidate> findWalSourcesFor(FailoverCandidate candidate) {
     return sorted.stream()
-        .filter(c -> !c.equals(candidate) && holdsMostWal(c) && candidate.isPrefixOf(c));
+        .filter(c -> !c.equals(candidate) && holdsMostWal(c) && candidate.isPrefixOf(c))
+        .filter(source -> !refuses(candidate.node(), source));
   }
 
   /**
@@ -128,6 +131,9 @@ public final class CandidateRanking {
     }
     if (!mayBePromoted(other)) {
       return Standing.EXCLUDED;
+    }
+    if (countRefusals(other) > countRefusals(chosen)) {
+      return Standing.CERTIFICATE_REFUSED;
     }
     if (view.isDelayed(other.node()) && !view.isDelayed(chosen.node())) {
       return Standing.DELAYED;
@@ -162,6 +168,18 @@ public final class CandidateRanking {
         || (view.isDelayed(node)
             && view.runningStandby(node).filter(s -> s.isDetached()).isPresent()
             && !view.state().isOutOfService(node));
+  }
+
+  private long countRefusals(FailoverCandidate server) {
+    return view.state().nodes().ids().stream()
+        .filter(node -> !node.equals(server.node()) && refuses(node, server))
+        .count();
+  }
+
+  private boolean refuses(NodeId client, FailoverCandidate server) {
+    return view.findFreshReport(client)
+        .filter(r -> r.facts().refusedServers().contains(server.node().name()))
+        .isPresent();
   }
 
   private long bytesToFetch(FailoverCandidate candidate) {

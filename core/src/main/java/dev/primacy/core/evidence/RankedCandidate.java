@@ -22,6 +22,8 @@ public record RankedCandidate(NodeId node, Position position, Standing standing)
     MORE_TO_REPLAY,
     /** It holds as much WAL as the chosen node, but fewer usable replication slots. */
     FEWER_SLOTS,
+    /** Other nodes refuse its certificate. */
+    CERTIFICATE_REFUSED,
     /** It has {@code recovery_min_apply_delay}, and the chosen node has not. */
     DELAYED,
     /** It held more WAL, which the chosen node has fetched from it. */

@@ -31,6 +31,8 @@ import java.util.stream.Stream;
  *     WAL archive; 0 for none
  * @param failoverSlots the logical failover slots that are usable if this server is or becomes
  *     primary, and a standby's usable copies of other tools' physical slots
+ * @param refusedServers the nodes from which this one cannot stream, because it cannot verify their
+ *     certificates
  * @param watchdog the timeout of the host's watchdog, while it is armed and the agent means to keep
  *     it so
  */
@@ -47,6 +49,7 @@ public record LocalFacts(
     Optional<Timeline> storedTimeline,
     int archivedTimeline,
     List<String> failoverSlots,
+    List<String> refusedServers,
     Optional<Duration> watchdog) {
 
   /**
@@ -70,6 +73,7 @@ public record LocalFacts(
   public LocalFacts {
     limits = Collections.unmodifiableSortedMap(new TreeMap<>(limits));
     failoverSlots = List.copyOf(failoverSlots);
+    refusedServers = List.copyOf(refusedServers);
   }
 
   /** Facts without limits, a pending rewind or a shutdown. */
@@ -93,6 +97,7 @@ public record LocalFacts(
         Optional.empty(),
         0,
         List.of(),
+        List.of(),
         Optional.empty());
   }
 
@@ -114,6 +119,10 @@ public record LocalFacts(
 
   public LocalFacts withFailoverSlots(List<String> usable) {
     return copyWith(copy -> copy.failoverSlots = usable);
+  }
+
+  public LocalFacts withRefusedServers(List<String> nodes) {
+    return copyWith(copy -> copy.refusedServers = nodes);
   }
 
   public LocalFacts withArchivedTimeline(int number) {
@@ -152,6 +161,7 @@ public record LocalFacts(
         copy.storedTimeline,
         copy.archivedTimeline,
         copy.failoverSlots,
+        copy.refusedServers,
         copy.watchdog);
   }
 
@@ -165,6 +175,7 @@ public record LocalFacts(
     Optional<Timeline> storedTimeline = storedTimeline();
     int archivedTimeline = archivedTimeline();
     List<String> failoverSlots = failoverSlots();
+    List<String> refusedServers = refusedServers();
     Optional<Duration> watchdog = watchdog();
   }
 

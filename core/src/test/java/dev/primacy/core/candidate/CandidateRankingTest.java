@@ -36,6 +36,8 @@ final class CandidateRankingTest {
           unless fetching would take long            | b:2000 c:20:slot                 | b CHOSEN, c BEHIND
           writes count for more than slots           | b:90:slot c:90:no_ack            | c CHOSEN, b EQUAL
           a delayed standby is the last resort       | b:91:delayed:no_ack c:90         | c CHOSEN, b DELAYED
+          a refused certificate outweighs a slot     | b:90:slot c:90:refuses_b         | c CHOSEN, b CERTIFICATE_REFUSED
+          but no WAL can be fetched from that node   | b:91 c:90:refuses_b              | b CHOSEN, c BEHIND
           """)
   void ranksByHowWellANodeWouldServe(String why, String candidates, String expected) {
     ClusterBuilder cluster = aCluster().withPrimary("a");
@@ -68,6 +70,7 @@ final class CandidateRankingTest {
             server.replayed(end - (Long.parseLong(trait.replaceFirst(".*=", "")) << 20));
         case "delayed" -> server.delayed();
         case "slot" -> cluster.facts(name, f -> f.failoverSlots("changes"));
+        case "refuses_b" -> cluster.facts(name, f -> f.refusedServers("b"));
         case "no_ack" -> cluster.neverAcknowledges(name);
         default ->
             cluster.promotion(name, PromotionPriority.valueOf(trait.toUpperCase(Locale.ROOT)));

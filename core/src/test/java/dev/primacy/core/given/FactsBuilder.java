@@ -19,6 +19,7 @@ public final class FactsBuilder {
   private OptionalLong token = OptionalLong.of(0);
   private long incarnation = 1;
   private List<String> failoverSlots = List.of();
+  private List<String> refusedServers = List.of();
   private Optional<Duration> watchdog = Optional.empty();
   private boolean fsync = true;
   private ObservedServer server = StandbyBuilder.aStandby().build();
@@ -96,6 +97,11 @@ public final class FactsBuilder {
     return this;
   }
 
+  public FactsBuilder refusedServers(String... names) {
+    refusedServers = List.of(names);
+    return this;
+  }
+
   public FactsBuilder failoverSlots(String... names) {
     failoverSlots = List.of(names);
     return this;
@@ -112,6 +118,7 @@ public final class FactsBuilder {
         new LocalFacts(systemId, token, incarnation, fsync, server, trouble)
             .withWatchdog(watchdog)
             .withLimits(limits)
+            .withRefusedServers(refusedServers)
             .withFailoverSlots(failoverSlots);
     return shutdown.map(facts::withShutdown).orElse(facts);
   }

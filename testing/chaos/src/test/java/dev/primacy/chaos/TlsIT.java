@@ -126,7 +126,7 @@ class TlsIT {
 
   @Test
   @Tag("nightly")
-  void aNewPrimaryThatNoStandbyCanVerifyIsReplaced() throws Exception {
+  void aFailoverDoesNotEndOnANodeThatNoStandbyCanVerify() throws Exception {
     ChaosCluster cluster = CLUSTER.cluster();
     awaitVerifiedStreams();
     PlannedNode wrong = cluster.plan().node(CLUSTER.testbed().standby(_ -> true));
@@ -136,13 +136,9 @@ class TlsIT {
     setMode(wrong, "off");
     try {
       awaitOutput("check", "PostgreSQL on " + wrong.id() + " cannot be verified");
+      long epoch = CLUSTER.epoch();
       var _ = cluster.server(cluster.findPrimary()).kill();
-      await()
-          .atMost(RealCluster.RECOVERY_TIMEOUT)
-          .pollInterval(Duration.ofSeconds(1))
-          .untilAsserted(() ->
-              assertThat(Run.of(cluster, "history", "--output", "json").out())
-                  .anyMatch(line -> line.matches("(?i).*not.followed.*")));
+      await().atMost(RealCluster.RECOVERY_TIMEOUT).until(() -> CLUSTER.epoch() > epoch);
       var _ = CLUSTER.awaitSteady();
       assertThat(cluster.findPrimary()).isNotEqualTo(wrong.id());
     } finally {

@@ -71,10 +71,12 @@ public final class TlsWatch implements AutoCloseable {
     return findings;
   }
 
-  public boolean refusesCertificateOf(String node) {
+  /** Returns the nodes whose servers this one could not verify. */
+  public List<String> listRefusedServers() {
     return findings.stream()
-        .anyMatch(
-            f -> f.getKind() == SERVER_FINDING_KIND_UNVERIFIED_SERVER && f.getName().equals(node));
+        .filter(f -> f.getKind() == SERVER_FINDING_KIND_UNVERIFIED_SERVER)
+        .map(ServerFinding::getName)
+        .toList();
   }
 
   /** Updates the files now. Call it before the server is started or copied from another one. */
