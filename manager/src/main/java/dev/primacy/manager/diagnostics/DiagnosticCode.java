@@ -159,6 +159,8 @@ public enum DiagnosticCode {
   PREPARED_TRANSACTIONS(SEVERITY_WARNING),
   /** A switchover would abort a base backup. */
   BACKUP_RUNNING(SEVERITY_WARNING),
+  /** A switchover would promote a delayed standby. */
+  TARGET_DELAYED(SEVERITY_WARNING),
   /** A pooler cannot hide a switchover from all its clients. */
   POOLER_DROPS_CLIENTS(SEVERITY_WARNING),
   /** A pooler cannot hold its clients, which prevents a switchover. */

@@ -1,6 +1,7 @@
 package dev.primacy.manager.operator;
 
 import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLER_CANNOT_PAUSE;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.TARGET_DELAYED;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.WRITES_AT_RISK;
 
 import dev.primacy.api.Refusal;
@@ -105,6 +106,13 @@ final class SwitchoverHandler {
     if (request.getDryRun()) {
       SwitchoverResponse.Builder plan =
           buildResponse(from, to, findings, 0).addAllWarnings(collectWarnings(cluster, from, to));
+      if (view.isDelayed(to)) {
+        plan.addWarnings(
+            TARGET_DELAYED.createFor(
+                to.name(),
+                to + " is a delayed standby; as primary, it no longer keeps the data of the past",
+                "start another standby, and name it with --to"));
+      }
       if (clear) {
         clusters.check(state, command);
         new WriteGapEstimate(view, details.apply(cluster))

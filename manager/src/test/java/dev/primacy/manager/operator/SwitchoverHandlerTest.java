@@ -17,6 +17,7 @@ import dev.primacy.api.v1.SwitchoverRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.given.StandbyBuilder;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.observation.ProbeResult.Answer;
 import dev.primacy.core.operation.Switchover;
@@ -116,6 +117,22 @@ final class SwitchoverHandlerTest {
     assertThat(
             desk.handle(any.setDryRun(false).setTo("b").setLoseSlots(true).build()).getOperation())
         .isPositive();
+  }
+
+  @Test
+  void aDelayedStandbyIsChosenOnlyWithAWarning() {
+    cluster.sees("b", StandbyBuilder.aStandby().delayed().build()).silent("c", 60_000);
+
+    var plan =
+        desk.handle(
+            SwitchoverRequest.newBuilder()
+                .setCluster("orders")
+                .setRequestedBy("ada")
+                .setDryRun(true)
+                .build());
+
+    assertThat(plan.getTo()).isEqualTo("b");
+    assertThat(plan.getWarningsList()).anyMatch(DiagnosticCode.TARGET_DELAYED::matches);
   }
 
   @Test
