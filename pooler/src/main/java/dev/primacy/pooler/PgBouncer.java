@@ -5,6 +5,7 @@ import dev.primacy.api.v1.PoolerInstruction;
 import dev.primacy.api.v1.PoolerReport;
 import dev.primacy.api.v1.Topology;
 import dev.primacy.core.id.Address;
+import dev.primacy.os.Deadline;
 import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
 import java.nio.file.Path;
@@ -17,6 +18,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,6 +33,7 @@ public final class PgBouncer implements Pooler {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(PgBouncer.class);
   private static final Duration COMMANDS = Duration.ofSeconds(3);
+  private static final Duration LONGEST_LOGIN = Duration.ofSeconds(5);
 
   /**
    * The longest waits of clients.
@@ -71,6 +74,9 @@ public final class PgBouncer implements Pooler {
   // The path of pgbouncer.ini, as that console has shown it.
   private @Nullable String mainFile;
   private Optional<Address> logged = Optional.empty();
+  // For each database whose clients wait without any server connection, when that becomes a
+  // problem.
+  private final Map<String, Deadline> unconnected = new TreeMap<>();
 
   /**
    * @param databases the file with the databases of the cluster, which pgbouncer.ini includes
@@ -109,10 +115,46 @@ public final class PgBouncer implements Pooler {
     names = file.readDatabaseNames();
     checkInclude();
     return PoolerReport.newBuilder()
+        .setProblem(checkServerConnections(topology))
         .setPausedFor(isDrained ? switchover : 0)
         .setFailedFor(isDrained ? 0 : switchover)
         .addAllWarnings(listWarnings())
         .build();
+  }
+
+  /**
+   * Returns a problem if clients wait in vain, as they do when TLS fails; otherwise an empty text.
+   */
+  private String checkServerConnections(Topology topology) throws IOException {
+    List<String> waiting =
+        holds || !topology.getPrimary().getCertain() ? List.of() : listUnconnectedDatabases();
+    unconnected.keySet().retainAll(waiting);
+    waiting.forEach(name -> unconnected.putIfAbsent(name, Deadline.after(LONGEST_LOGIN)));
+    return unconnected.entrySet().stream()
+        .filter(each -> each.getValue().hasPassed())
+        .map(each ->
+            "clients of %s wait, because PgBouncer gets no connection to PostgreSQL; its own log says why"
+                .formatted(each.getKey()))
+        .findFirst()
+        .orElse("");
+  }
+
+  private List<String> listUnconnectedDatabases() throws IOException {
+    List<Map<String, String>> pools = run("SHOW POOLS");
+    return listDatabases().stream()
+        .filter(database -> !database.paused())
+        .map(Database::name)
+        .filter(name ->
+            hasAny(pools, name, "cl_waiting")
+                && !hasAny(pools, name, "sv_active", "sv_idle", "sv_used", "sv_tested"))
+        .toList();
+  }
+
+  private static boolean hasAny(
+      List<Map<String, String>> pools, String database, String... columns) {
+    return pools.stream()
+        .filter(pool -> database.equals(pool.get("database")))
+        .anyMatch(pool -> Stream.of(columns).anyMatch(c -> !pool.getOrDefault(c, "0").equals("0")));
   }
 
   private void checkInclude() throws IOException {

@@ -87,7 +87,7 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
       for (String text : adapter.report.getWarningsList()) {
         String message = adapter.report.getName() + ": " + text;
         warnings.add(
-            cannotPause
+            cannotPause && text.contains(adapter.report.getProblem())
                 ? POOLER_CANNOT_PAUSE.create(message, "repair the pooler, or stop its adapter")
                 : POOLER_DROPS_CLIENTS.create(message, ""));
       }

@@ -204,6 +204,27 @@ class PgBouncerIT {
     awaitGauge("primacy_poolers_in_trouble", 0);
   }
 
+  @Test
+  @Tag("nightly")
+  void aPgBouncerWhoseTlsFailsIsReported() throws IOException {
+    bouncer.close();
+    Files.writeString(
+        directory.resolve("pgbouncer.ini"),
+        "server_tls_sslmode = require\n",
+        StandardOpenOption.APPEND);
+    bouncer = startBouncer();
+    String psql = cluster.plan().binDir().resolve("psql").toString();
+    kept(OtherProgram.start(cluster, psql, "postgresql://app@127.0.0.1:" + port + "/shop"));
+
+    await()
+        .atMost(RealCluster.SOON)
+        .pollInterval(Duration.ofSeconds(1))
+        .untilAsserted(() ->
+            assertThat(Run.of(cluster, "check").out())
+                .anyMatch(
+                    said -> said.startsWith("problem") && said.contains("clients of shop wait")));
+  }
+
   private void awaitRefusal() {
     await()
         .atMost(RealCluster.SOON)
