@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
@@ -232,17 +231,15 @@ class BackupGuideIT {
   }
 
   private List<String> blocks(String guide, String language) throws IOException {
-    return Pattern.compile("(?s)```" + language + "\n(.*?)```")
-        .matcher(Files.readString(Path.of("../../docs/guides/" + guide + ".md")))
-        .results()
-        .map(block ->
-            block
-                .group(1)
-                .replace("pgbackrest ", root + "/pgbackrest ")
-                .replace("/mnt/backups", root + "/backups")
-                .replace("/var/lib/postgresql/restored", root + "/restored")
-                .replace("/usr/lib/postgresql/15/bin", cluster.plan().binDir().toString()))
-        .toList();
+    return new Guide(guide)
+        .readBlocks(language).stream()
+            .map(block ->
+                block
+                    .replace("pgbackrest ", root + "/pgbackrest ")
+                    .replace("/mnt/backups", root + "/backups")
+                    .replace("/var/lib/postgresql/restored", root + "/restored")
+                    .replace("/usr/lib/postgresql/15/bin", cluster.plan().binDir().toString()))
+            .toList();
   }
 
   /** A shell splits the words, and this JVM runs them, because starting another one takes time. */

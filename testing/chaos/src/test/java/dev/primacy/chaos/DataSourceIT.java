@@ -17,7 +17,6 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.FrozenProcesses;
 import dev.primacy.localcluster.NodePostgres;
 import java.io.IOException;
-import java.io.StringReader;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -186,8 +185,7 @@ class DataSourceIT {
 
   @Test
   void theDocumentedPoolPassesRefusalsOnAsTheyAre() throws IOException, SQLException {
-    Properties settings = new Properties();
-    settings.load(new StringReader(OtherProgram.documented("properties")));
+    Properties settings = new Guide("applications").readProperties("dataSourceClassName");
     settings.replace(
         "dataSource.managers", cluster.plan().managerAddresses().getFirst().toString());
     settings.replace("dataSource.cluster", "demo");

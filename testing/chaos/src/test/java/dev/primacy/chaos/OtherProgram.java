@@ -10,7 +10,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /** A program beside the cluster under test, such as PgBouncer. Its output goes to a file. */
 record OtherProgram(Process process, Path log) implements AutoCloseable {
@@ -36,12 +35,7 @@ record OtherProgram(Process process, Path log) implements AutoCloseable {
 
   /** Returns the first example in this language from docs/guides/applications.md. */
   static String documented(String language) throws IOException {
-    return Pattern.compile("(?s)```" + language + "\n(.*?)```")
-        .matcher(Files.readString(Path.of("../../docs/guides/applications.md")))
-        .results()
-        .findFirst()
-        .orElseThrow()
-        .group(1);
+    return new Guide("applications").readBlocks(language).getFirst();
   }
 
   String output() throws IOException {
