@@ -55,6 +55,10 @@
     <bouncycastle.version>1.87</bouncycastle.version>
     <picocli.version>4.7.7</picocli.version>
     <hikaricp.version>7.1.0</hikaricp.version>
+    <debezium.version>3.7.1.Final</debezium.version>
+    <!-- The versions that Debezium was built for. -->
+    <kafka.version>4.3.1</kafka.version>
+    <kafka.maven-artifact.version>3.9.15</kafka.maven-artifact.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>

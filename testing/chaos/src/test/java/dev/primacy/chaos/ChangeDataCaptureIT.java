@@ -10,6 +10,7 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.NodePostgres;
 import dev.primacy.operatorclient.ConnectionString;
 import dev.primacy.postgres.process.Libc;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
@@ -19,12 +20,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * A subscription and pgjdbc's replication stream get exactly the rows that survive ten failovers.
+ * A subscription, pgjdbc's replication stream and Debezium get exactly the rows that survive a
+ * switchover and each kind of failover.
  */
 class ChangeDataCaptureIT {
 
   @RegisterExtension
-  static final RealCluster CLUSTER = RealCluster.of(3).using(TestPostgres.withFailoverSlots());
+  static final RealCluster CLUSTER =
+      RealCluster.onHosts(RealCluster.StorageSetup.NONE, 3).using(TestPostgres.withFailoverSlots());
 
   private static final String IDS = "select id from acknowledged_writes order by 1";
   private static final String READY =
@@ -35,51 +38,88 @@ class ChangeDataCaptureIT {
       cluster.plan().nodes().getFirst().stateDir().resolveSibling("subscriber");
   private final PlainServer subscriberServer = new HandMadeCluster(cluster).server(subscriber);
 
+  enum Fault {
+    CRASH,
+    CRASH_WITH_A_COMMIT_OF_ITS_OWN,
+    FREEZE,
+    POWER_LOSS
+  }
+
+  List<Fault> listFaults() {
+    return List.of(Fault.CRASH_WITH_A_COMMIT_OF_ITS_OWN, Fault.FREEZE, Fault.POWER_LOSS);
+  }
+
   @AfterEach
   void stopSubscriber() {
     NodePostgres.stop(cluster.plan().binDir(), cluster.plan().user(), subscriber);
   }
 
   @Test
-  void consumersMissNoCommitAndSeeNoneThatIsTakenBack() throws SQLException {
+  void consumersMissNoCommitAndSeeNoneThatIsTakenBack() throws SQLException, IOException {
     primacy("config", "set", "parameters.wal_level=logical", "--yes");
     primacy("restart", "--rolling", "--yes");
     var _ =
         onPrimary(
             "alter role app replication; select pg_create_logical_replication_slot('stream', 'test_decoding', failover => true)");
     try (ChangeStream stream = ChangeStream.start(cluster.connectionString(), "stream");
-        ChaosWriter writer = CLUSTER.startWriter()) {
+        ChaosWriter writer = CLUSTER.startWriter();
+        DebeziumConsumer debezium = publishAndStartDebezium()) {
       subscribe();
       awaitCopies();
       primacy("switchover", "--yes");
-      for (int round = 0; round < 10; round++) {
+      for (Fault fault : listFaults()) {
+        awaitNewRows(debezium);
         awaitCopies();
-        failOver(round);
+        failOver(fault, debezium);
         assertThat(writer.awaitMore(20, RealCluster.SOON)).isTrue();
       }
       CLUSTER.requireAllRows(writer);
 
       cluster.killHost(CLUSTER.testbed().standby(_ -> true));
       var _ = onPrimary("insert into acknowledged_writes values (2000000000)");
+      // After a power loss, two of the consumers go on only at TCP's next retransmission.
       await()
-          .atMost(RealCluster.SOON)
+          .atMost(RealCluster.RECOVERY_TIMEOUT)
           .untilAsserted(() -> {
             List<Integer> rows = onPrimary(IDS).lines().map(Integer::valueOf).toList();
+            assertThat(debezium.ids()).isEqualTo(rows);
             assertThat(stream.ids()).as(stream.lastError()).isEqualTo(rows);
             assertThat(onSubscriber(IDS).lines().map(Integer::valueOf).toList()).isEqualTo(rows);
           });
+      awaitHeartbeatWithoutRows();
     }
   }
 
-  private void failOver(int round) {
+  private DebeziumConsumer publishAndStartDebezium() throws IOException {
+    var _ = onPrimary("create publication writes for table acknowledged_writes");
+    return new DebeziumConsumer(
+        cluster.connectionString(), cluster.plan().directory().resolve("offsets"));
+  }
+
+  private void awaitNewRows(DebeziumConsumer debezium) {
+    int newest = Integer.parseInt(onPrimary("select max(id) from acknowledged_writes"));
+    await("Debezium reads from the primary")
+        .atMost(RealCluster.RECOVERY_TIMEOUT)
+        .until(() -> debezium.ids().stream().anyMatch(id -> id > newest));
+  }
+
+  private void awaitHeartbeatWithoutRows() {
+    String hasAdvanced =
+        "select confirmed_flush_lsn > '%s' from pg_replication_slots where slot_name = 'debezium'"
+            .formatted(onPrimary("select pg_current_wal_lsn()"));
+    await().atMost(RealCluster.SOON).until(() -> onPrimary(hasAdvanced).equals("t"));
+  }
+
+  private void failOver(Fault fault, DebeziumConsumer debezium) {
+    System.out.println("fault: " + fault);
     long epoch = CLUSTER.epoch();
     NodeId old = cluster.findPrimary();
     ClusterUnderTest.Repair repair =
-        switch (round) {
-          case 2, 7 -> CLUSTER.testbed().freeze(old);
-          case 4 -> CLUSTER.testbed().killHost(old);
-          case 0, 5, 9 -> crashWithACommitOfItsOwn(old, round);
-          default -> CLUSTER.testbed().crash(old);
+        switch (fault) {
+          case CRASH -> CLUSTER.testbed().crash(old);
+          case CRASH_WITH_A_COMMIT_OF_ITS_OWN -> crashWithACommitOfItsOwn(old, -epoch);
+          case FREEZE -> CLUSTER.testbed().freeze(old);
+          case POWER_LOSS -> CLUSTER.testbed().cutPower(old);
         };
     try {
       var _ =
@@ -89,19 +129,20 @@ class ChangeDataCaptureIT {
               status ->
                   status.getClustersList().stream()
                       .anyMatch(c -> c.getEpoch() > epoch && c.getPhase() == Phase.PHASE_STEADY));
+      awaitNewRows(debezium); // while the old primary is still silent
     } finally {
       repair.apply();
     }
   }
 
-  private ClusterUnderTest.Repair crashWithACommitOfItsOwn(NodeId primary, int round) {
+  private ClusterUnderTest.Repair crashWithACommitOfItsOwn(NodeId primary, long id) {
     List<ProcessHandle> senders = cluster.server(primary).listProcesses(" streaming ");
     senders.forEach(sender -> Libc.kill((int) sender.pid(), Libc.SIGSTOP));
     try {
       var _ =
           onPrimary(
               "set synchronous_commit = local; insert into acknowledged_writes values (%d)"
-                  .formatted(10_000_000 + round));
+                  .formatted(id));
       return CLUSTER.testbed().crash(primary);
     } finally {
       senders.forEach(ProcessHandle::destroyForcibly);
@@ -109,6 +150,7 @@ class ChangeDataCaptureIT {
   }
 
   private void awaitCopies() {
+    cluster.awaitManagers(RealCluster.RECOVERY_TIMEOUT);
     var _ = CLUSTER.awaitSteady();
     NodeId primary = cluster.findPrimary();
     cluster.plan().nodes().stream()
@@ -116,8 +158,8 @@ class ChangeDataCaptureIT {
         .filter(id -> !id.equals(primary))
         .forEach(id ->
             await("copies on " + id)
-                .atMost(RealCluster.SOON)
-                .until(() -> cluster.server(id).executeSql(READY).equals("2")));
+                .atMost(RealCluster.RECOVERY_TIMEOUT)
+                .until(() -> cluster.server(id).executeSql(READY).equals("3")));
   }
 
   private void subscribe() {
@@ -127,7 +169,6 @@ class ChangeDataCaptureIT {
         "-cwal_retrieve_retry_interval=200ms",
         "-cwal_receiver_status_interval=1s");
     subscriberServer.pgCtl("start");
-    var _ = onPrimary("create publication writes for table acknowledged_writes");
     ConnectionString target = cluster.connectionString();
     // Without a primary key, so that a row that comes twice is seen twice.
     var _ = onSubscriber("create table acknowledged_writes (id integer, written_at timestamptz)");

@@ -144,7 +144,8 @@ final class LogicalSlotFindings {
             describeMissingCopy(
                 name,
                 "PostgreSQL makes one when the consumer has confirmed newer changes, so start the"
-                    + " consumer, and terminate long transactions on the primary"));
+                    + " consumer, and terminate long transactions on the primary;"
+                    + " if its tables are quiet, Debezium needs heartbeat.action.query"));
       }
     }
     return found;
