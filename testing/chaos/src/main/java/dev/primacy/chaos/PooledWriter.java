@@ -31,12 +31,20 @@ public final class PooledWriter implements AutoCloseable {
   private volatile Target target = new Target("", 0);
 
   public PooledWriter(DataSource source) {
+    this(buildSmallPool(source));
+  }
+
+  PooledWriter(HikariConfig config) {
+    pool = new HikariDataSource(config);
+    Thread.ofPlatform().name("pooled-writer").daemon().start(this::run);
+  }
+
+  private static HikariConfig buildSmallPool(DataSource source) {
     HikariConfig config = new HikariConfig();
     config.setDataSource(source);
     config.setMaximumPoolSize(2);
     config.setValidationTimeout(1000);
-    pool = new HikariDataSource(config);
-    Thread.ofPlatform().name("pooled-writer").daemon().start(this::run);
+    return config;
   }
 
   private void run() {

@@ -4,15 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
+import com.zaxxer.hikari.HikariConfig;
 import dev.primacy.chaos.ClusterUnderTest.Repair;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.operatorclient.ConnectionString;
+import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
-import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.List;
+import java.util.Properties;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -24,11 +28,12 @@ class SilentHostIT {
   @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED_HOSTS;
 
   @Test
-  void libpqLeavesAHostWithoutPowerAndFindsTheNextPrimary() throws IOException {
+  void libpqAndAPoolLeaveAHostWithoutPowerAndFollowThePrimary() throws IOException {
     String dsn = primaryFirst() + " options=-cdefault_transaction_read_only=on";
     String longQuery = "do $$ begin raise notice 'begun'; perform pg_sleep(600); end $$";
     NodeId old = CLUSTER.primary();
-    try (OtherProgram psql = OtherProgram.start(CLUSTER.cluster(), "psql", dsn, "-c", longQuery)) {
+    try (PooledWriter pool = startPool(readPoolSettings());
+        OtherProgram psql = OtherProgram.start(CLUSTER.cluster(), "psql", dsn, "-c", longQuery)) {
       psql.awaitOutput("begun");
       Repair repair = CLUSTER.testbed().cutPower(old);
       try {
@@ -39,6 +44,37 @@ class SilentHostIT {
                         CLUSTER.cluster(), "psql", dsn, "-c", "select inet_server_addr()")
                     .awaitSuccess())
             .contains(addressOfPrimary().host());
+        awaitWriteOnPrimary(pool);
+        startPool(readPoolSettings()).close();
+      } finally {
+        repair.apply();
+      }
+      CLUSTER.cluster().awaitManagers(RealCluster.RECOVERY_TIMEOUT);
+      var _ = CLUSTER.awaitSteady();
+      Run switchover = Run.of(CLUSTER.cluster(), "switchover", "--yes");
+      assertThat(switchover.exit()).as("%s", switchover).isZero();
+      awaitWriteOnPrimary(pool);
+    }
+    var _ = CLUSTER.awaitSteady();
+  }
+
+  @Test
+  @Tag("nightly")
+  void neitherJdbcNorTheWritersComparisonWaitsForAFrozenOldPrimary()
+      throws SQLException, IOException {
+    ConnectionString dsn = primaryFirst();
+    NodeId old = CLUSTER.primary();
+    try (PooledWriter pool = startPool(readPoolSettings());
+        ChaosWriter writer = ChaosWriter.start(dsn, Duration.ofMillis(20))) {
+      assertThat(writer.awaitMore(1, RealCluster.SOON)).isTrue();
+      Repair repair = CLUSTER.testbed().freeze(old);
+      try {
+        await().atMost(RealCluster.SOON).until(() -> !CLUSTER.primary().equals(old));
+        assertThat(writer.awaitMore(1, RealCluster.SOON)).isTrue();
+
+        assertThat(assertTimeoutPreemptively(Duration.ofSeconds(30), () -> writer.compare()).lost())
+            .isEmpty();
+        awaitWriteOnPrimary(pool);
       } finally {
         repair.apply();
       }
@@ -48,28 +84,56 @@ class SilentHostIT {
 
   @Test
   @Tag("nightly")
-  void neitherJdbcNorTheWritersComparisonWaitsForAFrozenOldPrimary() throws SQLException {
-    ConnectionString dsn = primaryFirst();
+  void theKernelsSettingsFreeAPoolWithoutASocketTimeout() throws IOException {
+    CLUSTER.cluster().awaitManagers(RealCluster.SOON);
+    var _ = CLUSTER.awaitSteady();
     NodeId old = CLUSTER.primary();
-    try (ChaosWriter writer = ChaosWriter.start(dsn, Duration.ofMillis(20))) {
-      assertThat(writer.awaitMore(1, RealCluster.SOON)).isTrue();
-      Repair repair = CLUSTER.testbed().freeze(old);
+    Properties settings = readPoolSettings();
+    settings.remove("dataSource.socketTimeout");
+    Repair kernel = setKernelParameters();
+    try (PooledWriter pool = startPool(settings)) {
+      Repair repair = CLUSTER.testbed().cutPower(old);
       try {
         await().atMost(RealCluster.SOON).until(() -> !CLUSTER.primary().equals(old));
-        assertThat(writer.awaitMore(1, RealCluster.SOON)).isTrue();
-
-        assertThat(assertTimeoutPreemptively(Duration.ofSeconds(30), () -> writer.compare()).lost())
-            .isEmpty();
-        // The hosts are tried in random order, so half of the attempts meet the frozen one first.
-        await()
-            .atMost(Duration.ofMinutes(2))
-            .ignoreExceptionsInstanceOf(SQLException.class)
-            .untilAsserted(() -> DriverManager.getConnection(dsn.toJdbcUrl()).close());
+        awaitWriteOnPrimary(pool);
       } finally {
         repair.apply();
       }
+    } finally {
+      kernel.apply();
     }
     var _ = CLUSTER.awaitSteady();
+  }
+
+  /** They hold only in this test's network namespace. */
+  private static Repair setKernelParameters() throws IOException {
+    String documented = OtherProgram.documented("sysctl");
+    List<String> read = new ArrayList<>(List.of("sysctl"));
+    documented.lines().forEach(line -> read.add(line.replaceFirst("=.*", "")));
+    String before = ProgramRunner.run(read, "", RealCluster.SOON).output();
+    List<String> load = List.of("sysctl", "--load=-");
+    SetupCommand.require(load, documented);
+    return () -> SetupCommand.require(load, before);
+  }
+
+  private static Properties readPoolSettings() throws IOException {
+    Properties settings = new Guide("applications").readProperties("jdbcUrl");
+    ConnectionString dsn = CLUSTER.cluster().connectionString();
+    String url = dsn.withLogin("", dsn.database(), "").toJdbcUrl();
+    assertThat(settings.getProperty("jdbcUrl")).endsWith(url.substring(url.indexOf('?')));
+    settings.replace("jdbcUrl", url);
+    settings.replace("password", dsn.password());
+    return settings;
+  }
+
+  private static PooledWriter startPool(Properties settings) {
+    PooledWriter pool = new PooledWriter(new HikariConfig(settings));
+    awaitWriteOnPrimary(pool);
+    return pool;
+  }
+
+  private static void awaitWriteOnPrimary(PooledWriter pool) {
+    long _ = pool.awaitWrite(addressOfPrimary().host()::equals, RealCluster.RECOVERY_TIMEOUT);
   }
 
   private static ConnectionString primaryFirst() {
