@@ -3,6 +3,7 @@ package dev.primacy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.chaos.bench.SoakBench;
+import dev.primacy.core.TestPostgres;
 import dev.primacy.localcluster.StartupCacheTraining;
 import dev.primacy.os.DurableFiles;
 import java.io.IOException;
@@ -31,6 +32,7 @@ class SoakIT {
     assertThat(
             soak(
                 0,
+                TestPostgres.selected(),
                 "--rounds=renew_certificates:partition:primary:50ms:1s,switchover:archive_down:primary:100ms:2s"))
         .contains("<svg", "beyond the policy<td>passed", "first backup holds every row<td>passed");
   }
@@ -40,7 +42,11 @@ class SoakIT {
   void theFirstBackupOfPgBackRestReachesEveryRowAlthoughAHostWasLostWhileTheArchiveWasDown()
       throws IOException {
     assertThat(
-            soak(0, "--tool=PGBACKREST", "--rounds=replace_primary:archive_down:primary:0ms:15s"))
+            soak(
+                0,
+                TestPostgres.forDebianTools(),
+                "--tool=PGBACKREST",
+                "--rounds=replace_primary:archive_down:primary:0ms:15s"))
         .contains("first backup holds every row<td>passed");
   }
 
@@ -50,22 +56,25 @@ class SoakIT {
     assertThat(
             soak(
                 1,
+                TestPostgres.selected(),
                 "--plant=LOCAL_COMMITS,ARCHIVE_HOLE,NEEDLESS_CLONE",
                 "--rounds=renew_certificates:partition:primary:0ms:20s"))
         .contains(
-            "beyond the policy<td>FAILED in round 1",
-            "primaries acknowledge<td>FAILED in round 1",
-            "is cloned<td>FAILED in round 1",
-            "first backup holds every row<td>FAILED at the end",
+            "beyond the policy<td class=failed>FAILED in round 1",
+            "primaries acknowledge<td class=failed>FAILED in round 1",
+            "is cloned<td class=failed>FAILED in round 1",
+            "first backup holds every row<td class=failed>FAILED at the end",
             "equal tables<td>passed");
   }
 
   /** Returns the page. The logs stay only after an unexpected result. */
-  private String soak(int expectedExit, String... options) throws IOException {
+  private String soak(int expectedExit, Path binDir, String... options) throws IOException {
     Path page = directory.resolve("soak.html");
     Path cluster = RealCluster.newDirectory();
     String[] arguments =
-        Stream.concat(Stream.of("--page=" + page, "--dir=" + cluster), Stream.of(options))
+        Stream.concat(
+                Stream.of("--page=" + page, "--dir=" + cluster, "--bin-dir=" + binDir),
+                Stream.of(options))
             .toArray(String[]::new);
     assertThat(new CommandLine(new SoakBench()).execute(arguments))
         .as("see %s", cluster)

@@ -200,6 +200,7 @@ public final class Soak {
   }
 
   private void awaitWhole() throws SQLException {
+    workload.awaitCommit(Check.HEALS, "writes have not resumed");
     site.awaitReplication();
     consumer.followPrimary(plan.isAsync());
     consumer.requireEqualRows();

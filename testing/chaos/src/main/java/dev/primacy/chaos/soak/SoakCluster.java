@@ -74,7 +74,10 @@ final class SoakCluster implements AutoCloseable {
     var _ = listClonedNodes();
   }
 
-  /** Waits until the managers say that all nodes stream, and that the policy is in force. */
+  /**
+   * Waits until the managers say that all nodes stream from their upstreams, and that the policy is
+   * in force.
+   */
   void awaitReplication() {
     var _ =
         cluster.await(
@@ -87,6 +90,8 @@ final class SoakCluster implements AutoCloseable {
     return status.getPhase() == Phase.PHASE_STEADY
         && status.getDurability().getPendingCount() == 0
         && status.getDurability().getRequired() == plan.countSyncStandbys()
+        && status.getDiagnosticsList().stream()
+            .noneMatch(each -> each.getCode().equals("upstream_not_used"))
         && status.getNodesList().stream()
                 .filter(node -> node.getState().equals("streaming"))
                 .count()

@@ -117,7 +117,9 @@ final class SoakReport {
 
   private static String formatRow(Object... cells) {
     return Stream.of(cells)
-        .map(cell -> "<td>" + escape(cell.toString()))
+        .map(cell ->
+            (cell.toString().startsWith("FAILED") ? "<td class=failed>" : "<td>")
+                + escape(cell.toString()))
         .collect(Collectors.joining("", "<tr>", "\n"));
   }
 
