@@ -22,9 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 
-/**
- * Runs rounds on one cluster, and checks it after each. It ends after the first round that fails.
- */
+/** Runs rounds on one cluster, and checks it after each. */
 public final class Soak {
   private interface Step {
     void run() throws IOException, SQLException, InterruptedException;
@@ -103,7 +101,7 @@ public final class Soak {
     Deadline end = Deadline.after(plan.length());
     Iterator<Round> rounds = plan.drawRounds().iterator();
     boolean isWhole = true;
-    while (report.hasPassed()
+    while (report.allowsMoreRounds()
         && rounds.hasNext()
         && (!end.hasPassed() || !plan.givenRounds().isEmpty())) {
       isWhole = runRound(rounds.next());
@@ -115,6 +113,7 @@ public final class Soak {
     number++;
     stage = "in round " + number;
     hit = "nothing";
+    boolean hadPassed = report.hasPassed();
     out.printf("round %d: %s%n", number, round);
     site.operator.log("round " + number + ": " + round);
     double began = chart.now();
@@ -124,7 +123,7 @@ public final class Soak {
       checkAfterRound();
     }
     report.addRound(number, round, hit, began);
-    if (!report.hasPassed()) {
+    if (hadPassed != report.hasPassed() || !report.allowsMoreRounds()) {
       report.addNote(
           "to repeat this round alone: "
               + plan.formatCommand(List.of(round), site.layout.binDir()));

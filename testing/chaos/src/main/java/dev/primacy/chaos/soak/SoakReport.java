@@ -54,7 +54,12 @@ final class SoakReport {
 
   void addFailure(Check check, String when, String reason) {
     out.printf("FAILED %s: %s: %s%n", when, check.promise, reason);
-    failed.putIfAbsent(check, "FAILED " + when + ": " + reason);
+    failed.merge(check, "FAILED " + when + ": " + reason, (earlier, next) -> earlier + "; " + next);
+  }
+
+  /** A clone fails the soak, but leaves a cluster on which further rounds still mean something. */
+  boolean allowsMoreRounds() {
+    return failed.keySet().stream().allMatch(Check.NO_CLONE::equals);
   }
 
   boolean hasPassed() {
