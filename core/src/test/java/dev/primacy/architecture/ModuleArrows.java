@@ -85,6 +85,7 @@ public final class ModuleArrows {
           module("simulation", "core"),
           module(
               "chaos",
+              "cli",
               "core",
               "api",
               "wire",
