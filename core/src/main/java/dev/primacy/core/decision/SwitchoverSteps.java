@@ -122,7 +122,10 @@ public final class SwitchoverSteps {
           ? new Commit(new ReplicatedCommand.BeginSwitchoverEpoch(to, Optional.empty()))
           : beginEpochPreferring(to, Kind.PRIMARY_STOPPED_SLOWLY, heldUpBy);
     }
-    return late || isGone(view, to)
+    // A target that has crashed may need minutes to start, and writes have stopped already.
+    boolean hasCrashed =
+        view.findFreshReport(to).filter(r -> !ClusterView.isRunning(r.server())).isPresent();
+    return late || hasCrashed || isGone(view, to)
         ? beginEpochPreferring(switchover.request().from(), Kind.TARGET_LACKS_WAL, heldUpBy)
         : new Hold(NoActionReason.WAITING_FOR_TARGET);
   }

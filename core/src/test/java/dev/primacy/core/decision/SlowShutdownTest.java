@@ -44,6 +44,19 @@ final class SlowShutdownTest {
   }
 
   @Test
+  void writesDoNotWaitForATargetThatHasCrashed() {
+    switchOver();
+    stopped();
+    cluster.sees("b", new ObservedServer.Down(false));
+    assertThat(decision())
+        .isEqualTo(
+            new Decision.Commit(
+                new ReplicatedCommand.BeginSwitchoverEpoch(
+                    Texts.node("a"),
+                    Optional.of(OperationProblem.ofStop(Kind.TARGET_LACKS_WAL, "archiver")))));
+  }
+
+  @Test
   void aLateAgentIsWaitedForButNotALostOne() {
     switchOver();
     cluster.silent("a", 3000);
