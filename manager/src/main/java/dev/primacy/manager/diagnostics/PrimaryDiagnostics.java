@@ -31,6 +31,12 @@ final class PrimaryDiagnostics {
             .orElse("if this lasts, see: primacy explain " + cluster.getName());
     if (!cluster.getFailoverBudget().getPrimaryUp()) {
       boolean isInDoubt = isInDoubt(cluster, hasLeader);
+      if (PauseDiagnostics.isPaused(cluster) && !isInDoubt) {
+        remedy =
+            (cluster.getPhase() == Phase.PHASE_STEADY ? "start it by hand, or " : "")
+                + "end the pause: primacy resume "
+                + cluster.getName();
+      }
       found.add(
           (isInDoubt ? PRIMARY_IN_DOUBT : NO_PRIMARY)
               .create(waiting.isEmpty() ? describeOutage(cluster, isInDoubt) : waiting, remedy));

@@ -100,6 +100,15 @@ final class DiagnosticsTest {
   }
 
   @Test
+  void doesNotAdviseWaitingForAPrimaryThatIsStoppedDuringAPause() {
+    cluster.setVerdict(Verdict.VERDICT_CRASHED).clearFailoverBudget().addPausesBuilder();
+    assertThat(diagnose())
+        .filteredOn(each -> each.getCode().equals("no_primary"))
+        .map(Diagnostic::getRemedy)
+        .containsExactly("start it by hand, or end the pause: primacy resume orders");
+  }
+
+  @Test
   void theSameTextForThreeNodesIsOneLineAndAnEmptyValueIsNamed() {
     for (NodeStatus.Builder node : cluster.getNodesBuilderList()) {
       node.getDetailsBuilder()
