@@ -138,6 +138,16 @@ class ClusterConfigurationIT {
     assertThat(problems.toString()).contains("max_wal_size", "install this locale");
   }
 
+  /** A new host, or one whose file loses that line, could not use the configuration. */
+  @Test
+  void aCheckRefusesABadValueThatTheHostOverrides() throws Exception {
+    TestServer server = cluster.primary("a");
+    assertThat(server.local.checkConfiguration(version(2, "shared_buffers=-3")).getProblemsList())
+        .singleElement()
+        .asString()
+        .contains("parameters.shared_buffers", "outside the valid range");
+  }
+
   @Test
   void aCheckKnowsWhatReplicationSlotsNeedAtTheNextStart() throws Exception {
     TestServer server = cluster.server("a");

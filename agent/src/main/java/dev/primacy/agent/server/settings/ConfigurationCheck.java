@@ -48,10 +48,27 @@ public record ConfigurationCheck(LocalInstance instance) {
   public ConfigurationChecked check(ClusterConfiguration proposed) {
     var answer = ConfigurationChecked.newBuilder().addAllProblems(findProblems(proposed));
     try {
+      answer.addAllProblems(checkOverriddenValues(proposed));
       return (answer.getProblemsCount() > 0 ? answer : addEffects(proposed, answer)).build();
     } catch (IOException e) {
       return answer.addProblems(describeFailure(e)).build();
     }
+  }
+
+  /**
+   * Checks the new values that the host's file hides from the trial start, because the next host
+   * would get them. A host may override a locale because it lacks it.
+   */
+  private List<String> checkOverriddenValues(ClusterConfiguration proposed) throws IOException {
+    LocalServerSettings host = instance.hostSettings();
+    Map<String, String> hidden = new TreeMap<>(resolveParameters(proposed));
+    resolveParameters(instance.config().cluster()).forEach(hidden::remove);
+    hidden
+        .keySet()
+        .removeIf(name -> !host.parameters().containsKey(name) || name.startsWith("lc_"));
+    return ParameterCheck.findRefusals(host.binDir(), hidden).stream()
+        .map(r -> "parameters.%s: %s; %s".formatted(r.parameter(), r.reason(), r.hint()))
+        .toList();
   }
 
   private ConfigurationChecked.Builder addEffects(
