@@ -15,6 +15,7 @@ import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.NoActionReason;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -27,9 +28,13 @@ import java.util.SequencedSet;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the controllers of all clusters in one thread. It takes inputs from a bounded queue, and
@@ -72,9 +77,6 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
   private sealed interface Event {
     record ToCluster(ClusterId cluster, ControllerInput input) implements Event {}
 
-    record RoutineReport(ClusterId cluster, ControllerInput input, MonoTime arrival)
-        implements Event {}
-
     record Applied(AllClusters states) implements Event {}
 
     record Leadership(OptionalLong term) implements Event {}
@@ -98,8 +100,7 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
   private final Consumer<String> fatal;
   private final Runnable onIteration;
 
-  private final BatchingQueue<Event> inbox =
-      new BatchingQueue<>(INBOX, Event.RoutineReport.class::isInstance);
+  private final BlockingQueue<Event> inbox = new ArrayBlockingQueue<>(INBOX);
   private final ConcurrentSkipListMap<ClusterId, Snapshot> snapshots =
       new ConcurrentSkipListMap<>();
   private final Map<ClusterId, SupervisedController> controllers = new LinkedHashMap<>();
@@ -108,7 +109,7 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
   // The clusters whose proposals found no room, oldest first.
   private final SequencedSet<ClusterId> waitingProposals = new LinkedHashSet<>();
   private int proposalsUnderWay;
-  // The time for the controllers. They decide by when the inputs of this iteration had all arrived.
+  // When the inputs of this iteration had all arrived.
   private MonoTime now = new MonoTime(System.nanoTime());
   private OptionalLong term = OptionalLong.empty();
   private int counted;
@@ -155,16 +156,7 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
    */
   public void post(ClusterId cluster, ControllerInput input) {
     if (!isRepeated(input) || inbox.size() < OBSERVATIONS) {
-      MonoTime arrival = new MonoTime(System.nanoTime());
-      Snapshot last = snapshots.get(cluster);
-      boolean isRoutine =
-          last != null
-              && input instanceof ControllerInput.Reported(var report)
-              && RoutineReports.isRoutine(report, last.view(), arrival);
-      mustPost(
-          isRoutine
-              ? new Event.RoutineReport(cluster, input, arrival)
-              : new Event.ToCluster(cluster, input));
+      mustPost(new Event.ToCluster(cluster, input));
     }
   }
 
@@ -206,7 +198,7 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
   public void run() {
     try {
       while (running) {
-        runIteration();
+        runIteration(inbox.poll(nextTick() - System.nanoTime(), TimeUnit.NANOSECONDS));
         onIteration.run();
       }
     } catch (InterruptedException e) {
@@ -226,33 +218,22 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
     }
   }
 
-  private void runIteration() throws InterruptedException {
+  private void runIteration(@Nullable Event first) {
     // Later inputs wait for the next iteration. Otherwise a steady flow would keep all results
     // unpublished.
-    long delay = RoutineReports.computeDelayNanos(controllers.size());
-    List<Event> events = inbox.takeAll(nextTick(), delay);
-    // Only now: a lease must be counted from after the arrival of its request.
-    MonoTime taken = new MonoTime(System.nanoTime());
-    // A report that had to wait counts from its arrival, or a silence after it would be noticed
-    // late.
-    // Any longer wait is this loop's backlog, and no silence.
-    advanceTo(new MonoTime(taken.nanos() - delay));
-    for (Event event : events) {
-      advanceTo(event instanceof Event.RoutineReport report ? report.arrival() : taken);
-      handle(event);
+    List<Event> events = new ArrayList<>();
+    if (first != null) {
+      events.add(first);
     }
-    advanceTo(taken);
+    inbox.drainTo(events);
+    // Only now: a lease must be counted from after the arrival of its request.
+    now = new MonoTime(System.nanoTime());
+    events.forEach(this::handle);
     tickIfDue();
     wakeWaitingProposers();
     touched.forEach(this::runController);
     touched.forEach(this::publish);
     touched.clear();
-  }
-
-  private void advanceTo(MonoTime time) {
-    if (now.isBefore(time)) {
-      now = time;
-    }
   }
 
   private void handle(Event event) {
@@ -263,7 +244,6 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
         }
         passToController(cluster, input);
       }
-      case Event.RoutineReport(var cluster, var input, _) -> passToController(cluster, input);
       case Event.Applied(var states) -> onApplied(states);
       case Event.Leadership(var newTerm) -> {
         term = newTerm;

@@ -12,7 +12,6 @@ import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.node.ObservedServer;
-import dev.primacy.core.view.ClusterView;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
 import java.time.Duration;
 import java.util.List;
@@ -109,33 +108,6 @@ final class ManyClustersTest {
   }
 
   @Test
-  void thePrimarysSilenceCountsFromTheArrivalOfAReportThatHasWaited() {
-    var primary = orders.observationsByNode().report("a");
-    AtomicBoolean isCountedFromArrival = new AtomicBoolean();
-    published =
-        snapshot -> {
-          ClusterView view = snapshot.view();
-          if (view.state().id().equals(ordersId)) {
-            // A tick would also make the report look older, but a healthy cluster gets none.
-            if (view.now().isBefore(view.computeIdleDeadline())
-                && view.observations(primary.node())
-                    .report()
-                    .orElseThrow()
-                    .at()
-                    .isBefore(view.now())) {
-              isCountedFromArrival.set(true);
-            }
-            loop.post(ordersId, new ControllerInput.Reported(primary));
-          }
-        };
-    var _ = leadWithNewClusters(50);
-    reportOrders();
-    thread.start();
-
-    await().atMost(LIMIT).untilTrue(isCountedFromArrival);
-  }
-
-  @Test
   void proposalsBeyondWhatTheLogTakesWaitTheirTurn() {
     List<ClusterId> clusters = leadWithNewClusters(ControlLoop.MAX_PROPOSALS + 2);
     clusters.forEach(this::reportNewcomer);
@@ -149,8 +121,8 @@ final class ManyClustersTest {
     await()
         .atMost(LIMIT)
         .until(() -> {
-          reportNewcomer(
-              clusters.get(ControlLoop.MAX_PROPOSALS)); // its first report may be too old by now
+          // Like an agent, it reports again. Its first report may be too old by now.
+          reportNewcomer(clusters.get(ControlLoop.MAX_PROPOSALS));
           return proposals.size() > ControlLoop.MAX_PROPOSALS;
         });
     assertThat(proposals).isEqualTo(clusters.subList(0, ControlLoop.MAX_PROPOSALS + 1));
