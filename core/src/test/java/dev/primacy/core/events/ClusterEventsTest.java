@@ -2,8 +2,8 @@ package dev.primacy.core.events;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.ClusterBuilder;
-import dev.primacy.core.node.ObservedServer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -18,7 +18,7 @@ final class ClusterEventsTest {
         new ClusterEvents(Object::toString, line -> lines.add(line.text()), cluster.view().now());
     events.logChanges(cluster.view(), Optional.empty());
 
-    cluster.sees("a", new ObservedServer.Down(false)).memory("a", m -> m.accepted(2, 1, 99));
+    cluster.given(v -> v.judged(Verdict.CRASHED)).memory("a", m -> m.accepted(2, 1, 99));
     events.logChanges(cluster.view(), Optional.empty());
 
     assertThat(lines).containsExactly("the last confirmed primary is a (epoch 1)");
