@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  * <ol>
  *   <li>is the preferred one, such as the target of a switchover;
  *   <li>holds all WAL, and more from a promotion by hand, which other nodes may have acknowledged;
- *   <li>has a certificate that fewer other nodes refuse;
+ *   <li>has a certificate that enough standbys accept;
  *   <li>lacks at most 1 GB of WAL;
  *   <li>has neither an apply delay nor {@code fsync = off};
  *   <li>has enough other candidates to acknowledge its commits;
@@ -69,7 +69,7 @@ public final class CandidateRanking {
     return Comparator.comparing((FailoverCandidate c) -> !preferred.equals(Optional.of(c.node())))
         .thenComparing(
             c -> !highest.end().equals(highest.common()) && !c.end().equals(highest.end()))
-        .thenComparingLong(this::countRefusals)
+        .thenComparing(this::isRefused)
         .thenComparing(c -> bytesToFetch(c) > LONGEST_FETCH_BYTES)
         .thenComparing(c -> view.isDelayed(c.node()) || view.lacksFsync(c.node()))
         .thenComparing(this::lacksStandbys)
@@ -103,7 +103,9 @@ public final class CandidateRanking {
   Stream<FailoverCandidate> findWalSourcesFor(FailoverCandidate candidate) {
     return sorted.stream()
         .filter(c -> !c.equals(candidate) && holdsMostWal(c) && candidate.isPrefixOf(c))
-        .filter(source -> !refuses(candidate.node(), source));
+
+        // If the source cannot be promoted instead, the attempt is better than giving up its WAL.
+        .filter(source -> !refuses(candidate.node(), source) || !mayBePromoted(source));
   }
 
   /**
@@ -132,7 +134,7 @@ public final class CandidateRanking {
     if (!mayBePromoted(other)) {
       return Standing.EXCLUDED;
     }
-    if (countRefusals(other) > countRefusals(chosen)) {
+    if (isRefused(other) && !isRefused(chosen)) {
       return Standing.CERTIFICATE_REFUSED;
     }
     if (view.isDelayed(other.node()) && !view.isDelayed(chosen.node())) {
@@ -170,10 +172,15 @@ public final class CandidateRanking {
             && !view.state().isOutOfService(node));
   }
 
-  private long countRefusals(FailoverCandidate server) {
-    return view.state().nodes().ids().stream()
-        .filter(node -> !node.equals(server.node()) && refuses(node, server))
-        .count();
+  /** Whether its certificate leaves this primary too few standbys, or none. */
+  private boolean isRefused(FailoverCandidate primary) {
+    List<NodeId> standbys =
+        candidates.stream()
+            .map(FailoverCandidate::node)
+            .filter(node -> view.canAcknowledgeFor(primary.node(), node))
+            .toList();
+    long accepting = standbys.stream().filter(node -> !refuses(node, primary)).count();
+    return accepting < standbys.size() && accepting < Math.max(1, view.state().policy().required());
   }
 
   private boolean refuses(NodeId client, FailoverCandidate server) {

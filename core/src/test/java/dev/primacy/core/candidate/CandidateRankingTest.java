@@ -38,6 +38,8 @@ final class CandidateRankingTest {
           a delayed standby is the last resort       | b:91:delayed:no_ack c:90         | c CHOSEN, b DELAYED
           a refused certificate outweighs a slot     | b:90:slot c:90:refuses_b         | c CHOSEN, b CERTIFICATE_REFUSED
           but no WAL can be fetched from that node   | b:91 c:90:refuses_b              | b CHOSEN, c BEHIND
+          it is tried if there is no other way       | b:91:must_not c:90:refuses_b     | c CHOSEN, b EXCLUDED
+          one standby that accepts it is enough      | b:90 c:90:refuses_b d:90         | b CHOSEN, c EQUAL, d EQUAL
           """)
   void ranksByHowWellANodeWouldServe(String why, String candidates, String expected) {
     ClusterBuilder cluster = aCluster().withPrimary("a");
