@@ -16,6 +16,7 @@ record CloneRemains(LocalInstance instance) {
     ReplacementPaths paths = instance.replacementPaths();
     return Files.exists(paths.cloneDirectory())
         || Files.exists(paths.oldDataDirectory())
+        || Files.exists(AgentFile.CLONE_TABLESPACES.pathIn(instance.config()))
         || !paths.listRewindDirectories().isEmpty();
   }
 
