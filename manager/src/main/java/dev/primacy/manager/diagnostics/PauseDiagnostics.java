@@ -51,7 +51,7 @@ public final class PauseDiagnostics {
         found.add(
             PAUSE_OVERDUE.create(
                 "the pause has run out, but goes on until its end is safe and its servers run",
-                "to see why: " + command + " --dry-run"));
+                "if the work is done: " + command));
       }
       for (String node : listUnconfirmedNodes(cluster, pause)) {
         found.add(
