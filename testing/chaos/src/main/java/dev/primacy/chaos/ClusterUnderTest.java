@@ -94,7 +94,12 @@ public record ClusterUnderTest(ChaosCluster cluster, Optional<HostNetworkNamespa
   }
 
   public ManagerId leader() {
-    return LocalCluster.findLeader(cluster.fetchStatus().orElseThrow()).orElseThrow();
+    return LocalCluster.findLeader(
+            cluster.await(
+                "a leader",
+                Duration.ofMinutes(1),
+                status -> LocalCluster.findLeader(status).isPresent()))
+        .orElseThrow();
   }
 
   public boolean isLeaderBesidePrimary() {

@@ -302,6 +302,9 @@ public final class Soak {
       report.addFailure(e.check, stage, String.valueOf(e.getMessage()));
     } catch (IOException | SQLException | CommandFailure e) {
       report.addFailure(check, stage, String.valueOf(e.getMessage()));
+    } catch (RuntimeException bug) {
+      bug.printStackTrace(out);
+      report.addFailure(check, stage, "the soak itself has failed: " + bug);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       report.addFailure(check, stage, "the soak was interrupted");

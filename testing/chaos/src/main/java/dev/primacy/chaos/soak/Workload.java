@@ -84,8 +84,7 @@ final class Workload implements AutoCloseable {
         statement.executeQuery(
             "insert into acknowledged_writes values (%d) returning left(pg_walfile_name(pg_current_wal_lsn()), 8), pg_current_wal_lsn() - '0/0'"
                 .formatted(attempt.id()))) {
-      // With a warning, the wait for the standbys was cancelled.
-      if (!row.next() || statement.getWarnings() != null) {
+      if (!row.next()) {
         return false;
       }
       ledger.acknowledge(attempt, Long.parseLong(row.getString(1), 16), row.getLong(2));
