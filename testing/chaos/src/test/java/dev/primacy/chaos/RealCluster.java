@@ -13,6 +13,7 @@ import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.OsUser;
 import dev.primacy.localcluster.PostgresPrograms;
 import dev.primacy.localcluster.StartupCacheTraining;
+import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -273,7 +274,11 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
       sharedMemory.remove();
       storageSetup.remove();
       if (failures == 0) {
-        running.cluster().removeFiles(); // otherwise the logs are wanted
+        // Otherwise the logs are wanted. The playground's own cleaner would spare a test's files.
+        String directory = running.cluster().plan().directory().toString();
+        ProgramRunner.run(List.of("rm", "-rf", "--one-file-system", directory), "", SOON)
+            .failure()
+            .ifPresent(System.out::println);
       }
     });
     testbed = Optional.empty();
