@@ -98,8 +98,9 @@ enum Chore {
   }
 
   private static void requireNoPromise(Operator operator) {
+    String verdict = operator.fetchVerdict();
     Check.CHECK_IS_RIGHT.require(
-        !operator.run("check --output json").output().contains("failover_ready"),
+        !verdict.contains("failover_ready"),
         "it promised a failover for a paused or released cluster");
   }
 }

@@ -15,6 +15,7 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -57,12 +58,23 @@ final class Operator {
 
   /** Runs a command until it succeeds. */
   void repeat(String command, Runnable beforeRepetition) {
+    var _ = repeatUntil(Answer::succeeded, command, beforeRepetition);
+  }
+
+  /** Returns the JSON of a check that the managers have answered, whether it has passed or not. */
+  String fetchVerdict() {
+    return repeatUntil(
+            answer -> answer.output().contains("\"diagnostics\""), "check --output json", () -> {})
+        .output();
+  }
+
+  private Answer repeatUntil(Predicate<Answer> isFinal, String command, Runnable beforeRepetition) {
     Answer answer = run(command);
-    if (!answer.succeeded()) {
+    if (!isFinal.test(answer)) {
       repair.join();
     }
     Deadline deadline = Deadline.after(Check.PATIENCE);
-    while (!answer.succeeded()) {
+    while (!isFinal.test(answer)) {
       Check.HEALS.require(
           !deadline.hasPassed() && !Thread.currentThread().isInterrupted(),
           "'primacy %s' keeps failing: %s".formatted(command, answer.output()));
@@ -70,6 +82,7 @@ final class Operator {
       beforeRepetition.run();
       answer = run(command);
     }
+    return answer;
   }
 
   void awaitPassedCheck() {
