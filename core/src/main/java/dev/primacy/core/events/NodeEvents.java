@@ -71,9 +71,11 @@ public final class NodeEvents {
     switch (step) {
       case NodeControllerResult.Remember _ -> {}
       case NodeControllerResult.Do(LocalEffect effect) -> {
+        // A standby may be stopped before it cascades, to drop its copies of logical slots.
         if (effect instanceof LocalEffect.Stop
             || effect instanceof LocalEffect.StopCleanly
-            || effect instanceof LocalEffect.Rewind) {
+            || effect instanceof LocalEffect.Rewind
+            || (effect instanceof LocalEffect.Attach attach && attach.upstream().isStandby())) {
           isExpectedToRun = false;
         }
         describeEffect(effect, report).ifPresent(this::logOnce);
