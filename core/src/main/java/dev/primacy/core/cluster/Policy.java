@@ -131,6 +131,11 @@ public record Policy(
       return stuck.plus(stuck).plus(stuck); // multipliedBy() is slow
     }
 
+    /** How long a lost host is waited for if writes would otherwise wait for a clone. */
+    public Duration rebootTimeout() {
+      return patience().multipliedBy(10);
+    }
+
     /** How long a failover waits for WAL that the limit on the lag allows it to lose. */
     public Duration knownWalTimeout() {
       return max(silent, min(stuck, DEFAULT.stuck));

@@ -141,12 +141,16 @@ public final class Failover {
     if ((alone && isWorthWaiting(view, begun, choice)) || awaitsKnownWal(view, begun, choice)) {
       return new Hold(NoActionReason.WAITING_FOR_OLD_PRIMARY);
     }
+
     if (isPreferredExpected(view, begun, choice) || isPreferredReconnecting(view, begun, choice)) {
       return new Hold(NoActionReason.WAITING_FOR_TARGET);
     }
     if (isBetterChoiceExpected(view, begun, candidates, choice)
         || isWritableChoiceReconnecting(view, begun, choice)) {
       return new Hold(NoActionReason.WAITING_FOR_CANDIDATES);
+    }
+    if (alone && isOldPrimaryIndispensable(view, begun, choice)) {
+      return new Hold(NoActionReason.OLD_PRIMARY_NEEDED_AS_STANDBY);
     }
     return new Commit(new Choose(view.state().epoch(), choice));
   }
@@ -184,6 +188,47 @@ public final class Failover {
             .flatMap(n -> view.findFreshReport(n).stream())
             .anyMatch(r -> mayBecomeCandidate(view, begun, r) && r.facts().trouble().isEmpty());
     return othersMayCome && !view.hasOperationLasted(view.times().patience());
+  }
+
+  /**
+   * Whether to wait for the old primary although it is silent or slow. No other node could
+   * acknowledge commits soon, so a promotion would not bring writes back. It would only make the
+   * old primary diverge, and writes would then wait for a whole clone (decision 0009).
+   */
+  private static boolean isOldPrimaryIndispensable(
+      ClusterView view, ChoosingPrimary begun, PrimaryChoice choice) {
+    ClusterState state = view.state();
+    NodeId old = begun.cause().node();
+    if (begun.preferred().isPresent()
+        || state.primaryEpochs().size() > 1 // the lost primary was never confirmed
+        || state.asyncFallbackDelay().isPresent()
+        || old.equals(choice.candidate())
+        || view.hasOperationLasted(view.times().rebootTimeout())) {
+      return false;
+    }
+    long others =
+        state.nodes().ids().stream()
+            .filter(n -> !n.equals(old) && !n.equals(choice.candidate()) && mayFollowSoon(view, n))
+            .count();
+    return others < choice.required()
+        && state.nodes().find(old).isPresent()
+        && !state.isOutOfService(old)
+        && view.canAcknowledgeFor(choice.candidate(), old)
+        && view.findFreshReport(old).stream().allMatch(r -> mayBecomeCandidate(view, begun, r));
+  }
+
+  /** Whether the node is heard, and has a server that can run. */
+  private static boolean mayFollowSoon(ClusterView view, NodeId node) {
+    Optional<AgentReport> report = view.findFreshReport(node);
+    if (report.isEmpty() || view.state().isOutOfService(node)) {
+      return false;
+    }
+    return switch (report.get().server()) {
+      case ObservedServer.Absent _, ObservedServer.Unusable _ -> false;
+      case ObservedServer.Down _ -> report.get().facts().trouble().isEmpty();
+      case ObservedServer.Standby _, ObservedServer.Primary _, ObservedServer.Unresponsive _ ->
+          true;
+    };
   }
 
   /** Whether the other node could acknowledge the commits of the chosen one, or the reverse. */

@@ -40,6 +40,8 @@ public enum NoActionReason {
   /** The next primary fetches the WAL that it lacks from another failover candidate. */
   CATCHING_UP,
   WAITING_FOR_OLD_PRIMARY,
+  /** Without the old primary as its standby, the next primary could commit only after a clone. */
+  OLD_PRIMARY_NEEDED_AS_STANDBY,
   PROMOTING,
   WAITING_FOR_FIRST_COMMIT,
   /** No other node can connect to the new primary, so its first commit is not acknowledged. */

@@ -165,7 +165,7 @@ final class FailoverBudgetTest {
   }
 
   private static Optional<Goal> goalOfTheCrashed(Budget budget) {
-    ClusterBuilder cluster = withCandidates(lostAgain(budget), "a", "2:120");
+    ClusterBuilder cluster = withCandidates(loseB(failedOver(budget)), "a", "2:120");
     return NodeGoals.computeGoal(
         cluster.sees("b", new ObservedServer.Down(false)).view(), node("b"));
   }
@@ -228,12 +228,16 @@ final class FailoverBudgetTest {
         .sees("c", aStandby().at("2:120").lineage("1:100 2").build());
   }
 
-  /** Node b is lost as well, and c is a failover candidate. */
+  /** Node b is lost before a is rewound, and c is a failover candidate. */
   private static ClusterBuilder lostAgain(Budget budget) {
     return lostAgain(failedOver(budget));
   }
 
   private static ClusterBuilder lostAgain(ClusterBuilder cluster) {
+    return loseB(cluster).silent("a", 0).candidate("a", "1:105");
+  }
+
+  private static ClusterBuilder loseB(ClusterBuilder cluster) {
     return withCandidates(begin(cluster.silent("b", 60_000), EXIT), "c", "2:120");
   }
 

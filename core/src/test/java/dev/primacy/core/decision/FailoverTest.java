@@ -157,6 +157,33 @@ final class FailoverTest {
             "choose 2: b with "),
         arguments("and not where it does not answer", alone(), "choose 2: b with "),
         arguments(
+            "a silent primary is waited for while the only other standby has no data",
+            withOneStandby().sees("c", new ObservedServer.Absent()),
+            "OLD_PRIMARY_NEEDED_AS_STANDBY"),
+        arguments(
+            "or is lost too",
+            withOneStandby().silent("c", 60_000),
+            "OLD_PRIMARY_NEEDED_AS_STANDBY"),
+        arguments(
+            "also through a long crash recovery",
+            withOneStandby()
+                .silent("c", 60_000)
+                .silent("a", 0)
+                .sees("a", new ObservedServer.Down(false))
+                .given(v -> v.operationMillis(299_000)),
+            "OLD_PRIMARY_NEEDED_AS_STANDBY"),
+        arguments(
+            "but for no longer than a reboot",
+            withOneStandby().silent("c", 60_000).given(v -> v.operationMillis(300_000)),
+            "choose 2: b with "),
+        arguments(
+            "and not if it comes back empty",
+            withOneStandby()
+                .silent("c", 60_000)
+                .silent("a", 0)
+                .sees("a", new ObservedServer.Absent()),
+            "choose 2: b with "),
+        arguments(
             "somebody promoted the best of them by hand",
             begun()
                 .candidate("b", "1:100")
@@ -286,6 +313,16 @@ final class FailoverTest {
         .begin()
         .candidate("b", "1:100")
         .candidate("c", "1:90")
+        .silent("a", 60_000);
+  }
+
+  /** Node c had left the durability rule before the primary fell silent. */
+  private static ClusterBuilder withOneStandby() {
+    return trio()
+        .pendingRule(1, "b")
+        .activate()
+        .begin()
+        .candidate("b", "1:100")
         .silent("a", 60_000);
   }
 

@@ -145,7 +145,8 @@ final class UnequalNodesTest {
 
     assertThat(Failover.decide(cluster.view()))
         .isEqualTo(new Decision.Hold(NoActionReason.WAITING_FOR_CANDIDATES));
-    assertThat(choice(cluster.silent("c", 2000)).candidate()).hasToString("b");
+    assertThat(Failover.decide(cluster.silent("c", 2000).view()))
+        .isEqualTo(new Decision.Hold(NoActionReason.OLD_PRIMARY_NEEDED_AS_STANDBY));
   }
 
   @Test

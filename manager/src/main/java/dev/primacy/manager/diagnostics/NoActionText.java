@@ -88,6 +88,8 @@ public final class NoActionText {
           "the next primary first fetches the WAL that it lacks from another standby";
       case NO_ACTION_REASON_WAITING_FOR_OLD_PRIMARY ->
           "waiting for another node that holds more WAL, or can be a synchronous standby of the new primary";
+      case NO_ACTION_REASON_OLD_PRIMARY_NEEDED_AS_STANDBY ->
+          "writes wait, because too few standbys are left to acknowledge commits; the failover waits some minutes for the old primary, which would need a clone after a promotion";
       case NO_ACTION_REASON_PROMOTING -> "the chosen node is being promoted";
       case NO_ACTION_REASON_WAITING_FOR_FIRST_COMMIT ->
           "waiting for the first commit of the new primary";
@@ -114,6 +116,9 @@ public final class NoActionText {
       case NO_ACTION_REASON_FENCE_COMMAND_FAILED -> "the log of the leading manager says why";
       case NO_ACTION_REASON_ONLY_EXCLUDED_NODES_ARE_COMPLETE ->
           "remove that tag on one of them, then: primacy reload";
+      case NO_ACTION_REASON_OLD_PRIMARY_NEEDED_AS_STANDBY ->
+          "start its host or another standby; if it is lost for good: primacy failover %s --to NODE"
+              .formatted(cluster);
       case NO_ACTION_REASON_CATCHING_UP -> "if this lasts, its PostgreSQL log says why";
       case NO_ACTION_REASON_NEW_PRIMARY_NOT_FOLLOWED ->
           "open its port in the firewall, correct its certificate if primacy check says so, or promote another node: primacy failover %s --to NODE"

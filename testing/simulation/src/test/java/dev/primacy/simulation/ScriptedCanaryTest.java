@@ -103,6 +103,7 @@ public final class ScriptedCanaryTest {
         "an epoch begins", () -> stage.state().operation() instanceof Operation.ChoosingPrimary);
     stage.agent(old).crash();
     stage.agent(less).host().thaw();
+    stage.pass(stage.state().policy().times().rebootTimeout().toMillis());
     stage.until("the one with less is promoted", () -> stage.agent(less).host().isPrimary());
     stage.agent(more).start();
     stage.until("the other is to be copied", () -> stage.logged(more).rebuild().isPresent());
