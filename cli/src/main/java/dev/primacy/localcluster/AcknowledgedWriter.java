@@ -30,6 +30,7 @@ import java.util.stream.Collectors;
 public class AcknowledgedWriter implements AutoCloseable {
 
   private static final Duration RECONNECT_INTERVAL = Duration.ofMillis(10);
+  private static final Duration FOR_FIRST_LOGIN = Duration.ofSeconds(10);
   // A frozen server never answers. A longer limit would keep the application down for longer.
   protected static final Duration LONGEST_CALL = Duration.ofSeconds(1);
   private static final String NAME = "primacy-writer";
@@ -83,7 +84,9 @@ public class AcknowledgedWriter implements AutoCloseable {
 
   /** Creates the table and starts to write. */
   protected final void begin() throws SQLException {
-    try (Connection connection = connect();
+    // The short limit of the writes would not do for the first login of a JVM on a busy machine.
+    try (Connection connection =
+            connect(target.addresses(), "primary", timeout.plus(FOR_FIRST_LOGIN));
         Statement statement = connection.createStatement()) {
       statement.execute(
           """
