@@ -88,7 +88,11 @@ public final class ActivityInspector {
       session.execute("set statement_timeout = " + QUERY_TIMEOUT.toMillis());
       return new Result.Found(inspect(session).setInventory(inventory.awaitOrGetLast(due)).build());
     } catch (SQLException e) {
-      return new Result.Failed(String.valueOf(e.getMessage()));
+      // The driver's own message would name localhost:5432.
+      return new Result.Failed(
+          "08001".equals(e.getSQLState())
+              ? "PostgreSQL does not answer at " + config.socketPath()
+              : String.valueOf(e.getMessage()));
     }
   }
 

@@ -221,7 +221,7 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
             .toList();
     String now =
         joining != null
-            ? "this manager is being added to the group of " + String.join(" and ", members)
+            ? "this manager is being added to the group"
             : members.isEmpty() && unusable.isEmpty()
                 ? "no failover until all %d managers run and form a new group; running: %s"
                     .formatted(

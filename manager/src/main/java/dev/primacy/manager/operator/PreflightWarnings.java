@@ -111,7 +111,7 @@ final class PreflightWarnings {
       add(
           NOT_INSPECTED,
           node.node(),
-          "the agent of %s did not answer in time, so its server was not checked"
+          "%s was not checked, because its agent or its PostgreSQL did not answer in time"
               .formatted(node.node()),
           "try again in a moment");
     }

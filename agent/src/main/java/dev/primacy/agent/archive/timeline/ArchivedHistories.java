@@ -133,7 +133,7 @@ final class ArchivedHistories {
         HistoryFiles.fileName(followed),
         "another server, such as a restored copy, has archived timeline %d; a restore would follow it instead of this cluster's timeline %d"
             .formatted(followed, own),
-        "stop that server's archiving, then move the cluster to a higher timeline: primacy switchover");
+        "unless a failover has just replaced this primary, stop that server's archiving, then move the cluster to a higher timeline: primacy switchover");
   }
 
   private ServerFinding describeClash(int number) {
