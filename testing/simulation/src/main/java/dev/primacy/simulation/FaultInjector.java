@@ -120,7 +120,6 @@ final class FaultInjector {
                 agent.stateFile(AgentMemory.UNENROLLED);
               });
       case RESTORE_HOST -> restore(agent, true);
-      case RESTORE_AFTER_OUTAGE -> restoreAfterOutage(agent);
       case RESTORE_DATA -> restore(agent, false);
       case SHUT_PORT -> {
         String node = agent.node().name();
@@ -249,20 +248,6 @@ final class FaultInjector {
             .isPresent();
     if (wouldBeKnown) {
       destroy(agent, () -> setBack(agent, stateFileToo));
-    }
-  }
-
-  private void restoreAfterOutage(SimulatedAgent agent) {
-    SimulatedHost host = agent.host();
-    boolean isGivenUp =
-        host.backedUp().filter(old -> host.wal().filter(old::isIn).isEmpty()).isPresent();
-    if (isGivenUp) {
-      destroy(agent, () -> setBack(agent, true));
-      world.managers().forEach(SimulatedManager::crash);
-      world.managers().forEach(SimulatedManager::forget);
-      world.managers().forEach(SimulatedManager::restart);
-    } else {
-      backUp(agent);
     }
   }
 

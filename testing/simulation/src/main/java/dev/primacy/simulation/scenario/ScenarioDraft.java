@@ -255,9 +255,7 @@ public final class ScenarioDraft {
     double share = random.oneOf(List.of(0.15, 0.3, 0.6));
     SeededRandom apart = new SeededRandom(seed ^ 0x5DEECE66DL);
     for (SimulatedFault fault : SimulatedFault.values()) {
-      // Managers recognize a restored host only by what they remember of it.
-      if (fault != SimulatedFault.RESTORE_AFTER_OUTAGE
-          && !POLICY_CHANGES.contains(fault)
+      if (!POLICY_CHANGES.contains(fault)
           && (DRAWN_APART.contains(fault) ? apart : random).chance(share)) {
         some.add(fault);
       }

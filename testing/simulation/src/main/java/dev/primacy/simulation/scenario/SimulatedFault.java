@@ -37,8 +37,6 @@ public enum SimulatedFault {
   REPLACE_HOST,
   /** Data and state file are restored together from a backup. */
   RESTORE_HOST,
-  /** Data and state file are restored to an abandoned history, which no manager remembers. */
-  RESTORE_AFTER_OUTAGE,
   /** Only the data directory is restored from a backup. */
   RESTORE_DATA,
   CUT_ONE_WAY,

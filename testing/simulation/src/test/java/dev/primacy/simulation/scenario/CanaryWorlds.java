@@ -23,7 +23,6 @@ import static dev.primacy.simulation.scenario.SimulatedFault.OVERLOAD_SERVER;
 import static dev.primacy.simulation.scenario.SimulatedFault.POWER_OFF;
 import static dev.primacy.simulation.scenario.SimulatedFault.PROMOTE_BY_HAND;
 import static dev.primacy.simulation.scenario.SimulatedFault.REPLACE_HOST;
-import static dev.primacy.simulation.scenario.SimulatedFault.RESTORE_AFTER_OUTAGE;
 import static dev.primacy.simulation.scenario.SimulatedFault.RESTORE_DATA;
 import static dev.primacy.simulation.scenario.SimulatedFault.RESTORE_HOST;
 import static dev.primacy.simulation.scenario.SimulatedFault.STRAY_ORDER;
@@ -227,11 +226,6 @@ public final class CanaryWorlds {
             tight(s, FALSE_SUSPICION, FALSE_SUSPICION, CUT_NODE)
                 .actsInMillis(5)
                 .targetedFaults(0.5));
-    // Managers grant nothing to a standby before they have compared the end of its WAL. But a
-    // standby with a grant can still be restored from a backup.
-    worlds.put(
-        Safeguard.CHECK_HISTORY_BEFORE_ATTACH,
-        s -> tight(s, CUT_NODE, RESTORE_AFTER_OUTAGE, RESTORE_AFTER_OUTAGE).nodes(2));
   }
 
   private static void leases(SortedMap<Safeguard, LongFunction<ScenarioDraft>> worlds) {

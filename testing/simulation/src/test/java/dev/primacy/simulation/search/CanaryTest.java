@@ -32,10 +32,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  * safeguards must then break an invariant. Without such a seed, nothing shows that the safeguard is
  * necessary.
  *
- * <p>Random scenarios ({@link CanaryWorlds}) find each missing safeguard except {@code
- * REBUILD_VOIDS_GRANTS}, which needs a scripted schedule ({@link ScriptedCanaryTest}). A copy is
- * made from a primary that holds all that was acknowledged before. So the copy holds less only if
- * that primary is restored from a backup meanwhile.
+ * <p>Random scenarios ({@link CanaryWorlds}) find most missing safeguards. The others need a
+ * scripted schedule ({@link ScriptedCanaryTest}).
  *
  * <p>Two are noticed only because a cluster does not recover: without {@code
  * DELETE_STALE_HISTORY_FILES} and {@code UNUSED_GRANT_COUNTS}, no data is lost.
@@ -55,13 +53,6 @@ final class CanaryTest {
   // Several safeguards share a world.
   private static final Map<Scenario, SimulationResult> WITH_ALL_SAFEGUARDS =
       new ConcurrentHashMap<>();
-
-  /**
-   * If managers forget while hosts are restored from backups, more invariants break than this
-   * safeguard protects. Only the invariant that must never break counts as a find.
-   */
-  private static final Map<Safeguard, String> BEYOND_THE_PROMISE =
-      Map.of(Safeguard.CHECK_HISTORY_BEFORE_ATTACH, "NobodyAcknowledgesWhatItLacks");
 
   /**
    * Other safeguards nearly always cover these: random schedules find the absence of {@code
@@ -119,9 +110,10 @@ final class CanaryTest {
     SimulationResult without =
         Simulation.tryOut(CanaryWorlds.of(safeguard, seed).safeguards(safeguards).build());
     boolean found =
-        isFound(safeguard, without)
+        without instanceof SimulationResult.Failed
             && !isByChance(safeguard, without)
-            && !isFound(safeguard, Simulation.tryOut(allSafeguards(safeguard, seed)));
+            && !(Simulation.tryOut(allSafeguards(safeguard, seed))
+                instanceof SimulationResult.Failed);
     return found ? without : new SimulationResult.Passed(RunStatistics.Numbers.NONE);
   }
 
@@ -130,13 +122,6 @@ final class CanaryTest {
     return !OF_THE_DETECTOR.contains(safeguard)
         && result instanceof SimulationResult.Failed failed
         && failed.invariant().equals(Invariants.ServingPrimariesStay.class.getSimpleName());
-  }
-
-  private static boolean isFound(Safeguard safeguard, SimulationResult result) {
-    return result instanceof SimulationResult.Failed failed
-        && BEYOND_THE_PROMISE
-            .getOrDefault(safeguard, failed.invariant())
-            .equals(failed.invariant());
   }
 
   private static Scenario allSafeguards(Safeguard safeguard, long seed) {
@@ -150,9 +135,7 @@ final class CanaryTest {
     Search.Findings found =
         new Search(seed -> runOnce(allSafeguards(safeguard, seed)), false)
             .over(1, SEEDS_WITH_ALL_SAFEGUARDS);
-    List<SimulationResult.Failed> failed =
-        found.failed().stream().filter(f -> isFound(safeguard, f)).toList();
-    assertThat(failed.stream().map(SimulationResult.Failed::report)).isEmpty();
+    assertThat(found.failed().stream().map(SimulationResult.Failed::report)).isEmpty();
   }
 
   private static SimulationResult runOnce(Scenario scenario) {
