@@ -349,18 +349,19 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
   /**
    * Returns the confirmation for an agent whose reports arrive, with the managers that it has to
    * know. Empty if this manager cannot know whether the agent's primary was replaced: it knows no
-   * leader, or its group does not decide on the cluster. Such a group may consist of managers that
-   * were removed from another one.
+   * leader, it is behind the agent's last order, or its group does not decide on the cluster. Such
+   * a group may consist of managers that were removed from another one.
    */
   Optional<ReportsReceived> buildConfirmation(Key key, AgentReport report, LogStatus status) {
-    RecoveryGeneration obeyed = report.memory().accepted().generation();
+    OrderStamp obeyed = report.memory().accepted();
     if (status.leader().isEmpty()) {
       return Optional.empty();
     }
     return states
         .get()
         .find(key.cluster())
-        .filter(state -> !state.generation().isBefore(obeyed))
+        .filter(state -> !state.generation().isBefore(obeyed.generation()))
+        .filter(state -> state.revision() >= obeyed.index())
         .map(state ->
             buildConfirmation(status, state.generation())
                 .setVerifications(VerificationResults.collect(state, details(state.id())))

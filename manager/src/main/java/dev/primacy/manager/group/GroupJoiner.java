@@ -1,6 +1,7 @@
 package dev.primacy.manager.group;
 
 import dev.primacy.consensus.ElectionTimeout;
+import dev.primacy.consensus.LogStatus;
 import dev.primacy.consensus.Member;
 import dev.primacy.consensus.codec.ClusterStateMachine;
 import dev.primacy.consensus.ratis.RatisLog;
@@ -9,16 +10,22 @@ import dev.primacy.consensus.storage.RaftDirectory.OpenResult;
 import dev.primacy.manager.config.ManagerSettings;
 import dev.primacy.manager.peers.JoinedGroup;
 import dev.primacy.manager.peers.PeerManagers;
+import dev.primacy.os.Deadline;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * Brings this manager into its Raft group: as the member that it was, as a founder of a new group,
  * or as the replacement of a member that has lost its directory.
  */
 public final class GroupJoiner {
+
+  private static final Duration LONGEST_REPLAY = Duration.ofSeconds(30);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
   private final ManagerSettings settings;
   private final PeerManagers peers;
@@ -77,10 +84,26 @@ public final class GroupJoiner {
       member.log().close();
       return createManagerWithoutGroup(outdated).awaitMembership();
     }
+    awaitReplay(member);
     // A manager that was stopped while it was being added may not be a member yet.
     return member.log().status().isMember(member.self().id(), member.self().incarnation())
         ? member
         : createManagerWithoutGroup(Optional.empty()).awaitJoinCompleted(member);
+  }
+
+  /**
+   * Waits until the entries that are known to be committed are applied again. Otherwise agents,
+   * subscribers and the log would be told each past state of a cluster as the present one.
+   */
+  private void awaitReplay(JoinedGroup member) {
+    LogStatus status = member.log().status();
+    long committed = status.committed();
+    Deadline deadline = Deadline.after(LONGEST_REPLAY);
+    while (status.alive() && status.applied() < committed && !deadline.hasPassed()) {
+      onIteration.run();
+      LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+      status = member.log().status();
+    }
   }
 
   /** The group's members and agents would look for this manager at its old address. */

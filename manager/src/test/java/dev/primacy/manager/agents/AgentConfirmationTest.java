@@ -67,6 +67,18 @@ final class AgentConfirmationTest {
     assertThat(confirmation(cluster.state().id())).isEmpty();
   }
 
+  /**
+   * The agent would drop the slot of each node that had not joined yet at that point of the log.
+   */
+  @Test
+  void aManagerThatStillReplaysItsLogConfirmsNothing() {
+    cluster.promised("a");
+    assertThat(confirmation(cluster.state().id())).isPresent();
+
+    cluster.memory("a", m -> m.accepted(1, 1, cluster.state().revision() + 1));
+    assertThat(confirmation(cluster.state().id())).isEmpty();
+  }
+
   private Optional<ReportsReceived> confirmation(ClusterId of) {
     return streams.buildConfirmation(
         new AgentStreams.Key(of, new NodeId("a")), cluster.observationsByNode().report("a"), group);
