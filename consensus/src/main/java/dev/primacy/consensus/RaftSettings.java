@@ -130,6 +130,10 @@ public final class RaftSettings {
     set("raft.server.log.corruption.policy", "EXCEPTION", "never drop acknowledged entries");
     set("raft.server.log.unsafe-flush.enabled", false, "acknowledge only what is on disk");
     set("raft.server.log.async-flush.enabled", false, "as above");
+    set(
+        "raft.server.log.append-entries.compose.enabled",
+        false,
+        "else a heartbeat can commit an entry of an old leader, whose replacement is still queued");
     set("raft.server.log.force.sync.num", 128, "entries of one fsync; each waits for its own");
     set("raft.server.log.segment.size.max", "1MB", "purging takes whole segments");
     set("raft.server.log.preallocated.size", "64KB", "halves the latency of a write");
