@@ -6,6 +6,7 @@ import dev.primacy.core.candidate.FailoverCandidate;
 import dev.primacy.core.candidate.PrimaryChoiceResult;
 import dev.primacy.core.candidate.UnfollowedPrimary;
 import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.Node;
 import dev.primacy.core.cluster.ReplicatedCommand.BeginEpoch;
 import dev.primacy.core.cluster.ReplicatedCommand.Choose;
 import dev.primacy.core.cluster.ReplicatedCommand.Confirm;
@@ -141,7 +142,6 @@ public final class Failover {
     if ((alone && isWorthWaiting(view, begun, choice)) || awaitsKnownWal(view, begun, choice)) {
       return new Hold(NoActionReason.WAITING_FOR_OLD_PRIMARY);
     }
-
     if (isPreferredExpected(view, begun, choice) || isPreferredReconnecting(view, begun, choice)) {
       return new Hold(NoActionReason.WAITING_FOR_TARGET);
     }
@@ -202,7 +202,6 @@ public final class Failover {
     if (begun.preferred().isPresent()
         || state.primaryEpochs().size() > 1 // the lost primary was never confirmed
         || state.asyncFallbackDelay().isPresent()
-        || old.equals(choice.candidate())
         || view.hasOperationLasted(view.times().rebootTimeout())) {
       return false;
     }
@@ -211,8 +210,7 @@ public final class Failover {
             .filter(n -> !n.equals(old) && !n.equals(choice.candidate()) && mayFollowSoon(view, n))
             .count();
     return others < choice.required()
-        && state.nodes().find(old).isPresent()
-        && !state.isOutOfService(old)
+        && state.nodes().find(old).flatMap(Node::rebuild).isEmpty()
         && view.canAcknowledgeFor(choice.candidate(), old)
         && view.findFreshReport(old).stream().allMatch(r -> mayBecomeCandidate(view, begun, r));
   }

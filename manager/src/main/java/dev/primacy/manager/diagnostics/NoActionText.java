@@ -89,7 +89,7 @@ public final class NoActionText {
       case NO_ACTION_REASON_WAITING_FOR_OLD_PRIMARY ->
           "waiting for another node that holds more WAL, or can be a synchronous standby of the new primary";
       case NO_ACTION_REASON_OLD_PRIMARY_NEEDED_AS_STANDBY ->
-          "writes wait, because too few standbys are left to acknowledge commits; the failover waits some minutes for the old primary, which would need a clone after a promotion";
+          "no standby is promoted for some minutes, because too few are left to acknowledge its commits, and the old primary could then need a clone";
       case NO_ACTION_REASON_PROMOTING -> "the chosen node is being promoted";
       case NO_ACTION_REASON_WAITING_FOR_FIRST_COMMIT ->
           "waiting for the first commit of the new primary";
@@ -117,7 +117,7 @@ public final class NoActionText {
       case NO_ACTION_REASON_ONLY_EXCLUDED_NODES_ARE_COMPLETE ->
           "remove that tag on one of them, then: primacy reload";
       case NO_ACTION_REASON_OLD_PRIMARY_NEEDED_AS_STANDBY ->
-          "start its host or another standby; if it is lost for good: primacy failover %s --to NODE"
+          "start the old primary's host or another standby; if it is lost for good, add a node, and let its clone begin with: primacy failover %s --to NODE"
               .formatted(cluster);
       case NO_ACTION_REASON_CATCHING_UP -> "if this lasts, its PostgreSQL log says why";
       case NO_ACTION_REASON_NEW_PRIMARY_NOT_FOLLOWED ->
