@@ -22,7 +22,9 @@ import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Timeline;
+import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -258,7 +260,8 @@ class ClusterConfigurationIT {
     ClusterConfiguration unusual =
         version(
             3,
-            "initdb.locale=C;initdb.encoding=LATIN1;initdb.data_checksums=false;initdb.wal_segsize=2;initdb.locale_provider=icu;initdb.icu_locale=de-DE");
+            "initdb.locale=C;initdb.encoding=LATIN1;initdb.data_checksums=false;initdb.wal_segsize=2"
+                + (hasIcu(old) ? ";initdb.locale_provider=icu;initdb.icu_locale=de-DE" : ""));
     offer(old, 0, 2, unusual);
     old.does(new CreateDatabaseCluster(1));
     old.does(new LocalEffect.LoadRule(2, DurabilityRule.NONE_REQUIRED));
@@ -351,5 +354,17 @@ class ClusterConfigurationIT {
         Policy.QUORUM,
         new PostgresConfiguration(
             parameters, hba, ident, initdb, BackupSettings.DEFAULT, CloneSettings.DEFAULT));
+  }
+
+  private static boolean hasIcu(TestServer server) {
+    List<String> command =
+        List.of(server.config.programPath("pg_config").toString(), "--configure");
+    if (ProgramRunner.run(command, "", Duration.ofMinutes(1))
+        .lastLine()
+        .contains("--without-icu")) {
+      System.out.println("this PostgreSQL was built without ICU, so the test uses no ICU locale");
+      return false;
+    }
+    return true;
   }
 }
