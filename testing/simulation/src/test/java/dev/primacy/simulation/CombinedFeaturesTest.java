@@ -45,6 +45,7 @@ final class CombinedFeaturesTest {
     stage.agent(N3).crash(); // so that n2 cannot fetch the WAL that it lacks
     stage.agent(N1).power(false);
     stage.agent(N2).power(true);
+    stage.pass(stage.state().policy().times().rebootTimeout().toMillis());
     stage.until("n2 is chosen", () -> stage.primary().equals(N2));
     stage.agent(N3).start();
     stage.pass(1000);
