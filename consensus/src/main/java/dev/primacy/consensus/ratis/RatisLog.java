@@ -16,6 +16,7 @@ import dev.primacy.consensus.leadership.LeaderCrashCheckClient;
 import dev.primacy.consensus.leadership.LeaderCrashDetector;
 import dev.primacy.consensus.storage.RaftDirectory;
 import dev.primacy.consensus.transport.LeaderCrashCheckService;
+import dev.primacy.consensus.transport.RaftAppendLock;
 import dev.primacy.consensus.transport.RaftPortLimiter;
 import dev.primacy.consensus.transport.RaftPortSecurity;
 import dev.primacy.consensus.transport.RaftRevocationCheck;
@@ -170,6 +171,7 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
               .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
               .addTransportFilter(crashDetector)
               .addService(LeaderCrashCheckService.createService(crashDetector::answerCheck));
+          services.intercept(new RaftAppendLock());
           hooks.interceptors().forEach(services::intercept);
           tls.ifPresent(own -> services.intercept(new RaftRevocationCheck(own.revoked())));
           return services.intercept(

@@ -10,14 +10,20 @@ import dev.primacy.consensus.storage.TestGroup;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
+import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -59,6 +65,58 @@ final class OverwrittenEntryTest {
     }
   }
 
+  /** After a stall, a follower reads the stream that its leader has given up, and the new one. */
+  @Test
+  void twoStreamsDoNotAppendAtTheSameTime(@TempDir Path directory) throws IOException {
+    try (TestGroup group = TestGroup.of(directory, 3)) {
+      group.start("m1");
+      RaftServer.Division follower = group.division("m1");
+      ManagedChannel channel =
+          NettyChannelBuilder.forTarget(group.member("m1").address())
+              .usePlaintext()
+              .maxInboundMetadataSize(1 << 20)
+              .build();
+      try {
+        AppendEntriesRequestProto.Builder batch = request(1);
+        for (int index = 0; index < 300; index++) {
+          batch.addEntries(entry(1, index, 1));
+        }
+        AppendEntriesRequestProto message = addressTo(follower, batch);
+
+        List<CompletableFuture<AppendEntriesReplyProto>> replies =
+            Stream.generate(() -> sendOnNewStream(channel, message)).limit(4).toList();
+
+        assertThat(replies)
+            .allSatisfy(reply -> assertThat(reply).succeedsWithin(TestGroup.PATIENCE));
+      } finally {
+        channel.shutdownNow();
+      }
+    }
+  }
+
+  private static CompletableFuture<AppendEntriesReplyProto> sendOnNewStream(
+      ManagedChannel channel, AppendEntriesRequestProto message) {
+    CompletableFuture<AppendEntriesReplyProto> reply = new CompletableFuture<>();
+    RaftServerProtocolServiceGrpc.newStub(channel)
+        .appendEntries(
+            new StreamObserver<>() {
+              @Override
+              public void onNext(AppendEntriesReplyProto value) {
+                reply.complete(value);
+              }
+
+              @Override
+              public void onError(Throwable failure) {
+                reply.completeExceptionally(failure);
+              }
+
+              @Override
+              public void onCompleted() {}
+            })
+        .onNext(message);
+    return reply;
+  }
+
   private static AppendEntriesRequestProto.Builder request(long term) {
     return AppendEntriesRequestProto.newBuilder().setLeaderTerm(term);
   }
@@ -71,13 +129,18 @@ final class OverwrittenEntryTest {
 
   private static CompletableFuture<AppendEntriesReplyProto> send(
       RaftServer.Division follower, AppendEntriesRequestProto.Builder request) throws IOException {
+    return follower.getRaftServer().appendEntriesAsync(addressTo(follower, request));
+  }
+
+  private static AppendEntriesRequestProto addressTo(
+      RaftServer.Division follower, AppendEntriesRequestProto.Builder request) {
     request
         .getServerRequestBuilder()
         .setRequestorId(ByteString.copyFromUtf8("m2.1"))
         .setReplyId(follower.getId().toByteString())
         .getRaftGroupIdBuilder()
         .setId(follower.getGroup().getGroupId().toByteString());
-    return follower.getRaftServer().appendEntriesAsync(request.build());
+    return request.build();
   }
 
   private static LogEntryProto entry(long term, long index, long added) {
