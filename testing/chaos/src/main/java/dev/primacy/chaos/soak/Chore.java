@@ -40,7 +40,7 @@ enum Chore {
   Runnable begin(SoakCluster site, NodeId node, int round) {
     Operator operator = site.operator;
     return switch (this) {
-      case SWITCHOVER -> () -> operator.repeat("switchover --yes --to " + node);
+      case SWITCHOVER -> () -> site.switchOverTo(node);
       case ROLLING_RESTART -> {
         operator.repeat("config set --yes parameters.max_files_per_process=" + (1000 + round));
         yield () -> operator.repeat("restart --rolling --yes");
@@ -78,7 +78,7 @@ enum Chore {
         site.replaceNode(node);
         site.archive.set(UnreliableArchive.Condition.SLOW);
         yield () -> {
-          operator.repeat("switchover --yes --to " + node);
+          site.switchOverTo(node);
           site.archive.set(UnreliableArchive.Condition.WORKING);
         };
       }

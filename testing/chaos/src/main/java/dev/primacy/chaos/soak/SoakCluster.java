@@ -118,6 +118,18 @@ final class SoakCluster implements AutoCloseable {
     return listNodes().get((cluster.host(cluster.findPrimary()) + 1) % plan.countNodes());
   }
 
+  /**
+   * A switchover to a cascading standby is refused, with the advice to go by way of its upstream.
+   */
+  void switchOverTo(NodeId node) {
+    String command = "switchover --yes --to ";
+    operator.repeat(
+        command + node,
+        () ->
+            plan.findUpstream(cluster.host(node))
+                .ifPresent(upstream -> operator.repeat(command + upstream)));
+  }
+
   String executeOnPrimary(String sql) {
     return execute(cluster.findPrimary(), sql);
   }

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -72,7 +73,13 @@ public record SoakPlan(
     if (layout() == Layout.THREE_ZONES) {
       return "{zone: z" + host + "}";
     }
-    return layout() == Layout.CASCADE && host == 3 ? "{upstream: n3}" : "{promotion: neutral}";
+    return findUpstream(host)
+        .map(node -> "{upstream: " + node + "}")
+        .orElse("{promotion: neutral}");
+  }
+
+  Optional<String> findUpstream(int host) {
+    return layout() == Layout.CASCADE && host == 3 ? Optional.of("n3") : Optional.empty();
   }
 
   SortedMap<String, String> buildPolicy() {
