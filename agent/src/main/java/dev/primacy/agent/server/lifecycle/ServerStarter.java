@@ -184,8 +184,15 @@ public final class ServerStarter {
     return command;
   }
 
+  /** A start has no time limit, so this must also end if the server does. */
   private EffectOutcome awaitReady(Deadline deadline) throws SQLException, IOException {
-    return instance.lock().await(deadline, INTERVAL, () -> isReady() || isClosed()) && isReady()
+    return instance
+                .lock()
+                .await(
+                    deadline,
+                    INTERVAL,
+                    () -> isReady() || isClosed() || instance.findPostmaster().isEmpty())
+            && isReady()
         ? EffectOutcome.DONE
         : EffectOutcome.failed(
             instance
@@ -196,7 +203,7 @@ public final class ServerStarter {
                             + " is not ready; its status is '"
                             + p.status()
                             + "'")
-                    .orElse("no postmaster has started")
+                    .orElse("no postmaster runs")
                 + formatLogHint());
   }
 
