@@ -83,6 +83,8 @@ public final class HostShutdown {
           Goal.Detached _ ->
           report.memory().enrolled();
       case Goal.BeStandby _,
+          Goal.FollowSource _,
+          Goal.FollowStandbyLeader _,
           Goal.Enrol _,
           Goal.Bootstrap _,
           Goal.Stopped _,

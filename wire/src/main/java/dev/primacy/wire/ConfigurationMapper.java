@@ -6,6 +6,7 @@ import dev.primacy.core.cluster.BackupSettings;
 import dev.primacy.core.cluster.CloneSettings;
 import dev.primacy.core.cluster.ClusterConfiguration;
 import dev.primacy.core.cluster.PostgresConfiguration;
+import dev.primacy.core.cluster.SourceSettings;
 import dev.primacy.core.document.Setting;
 import java.util.List;
 import java.util.Optional;
@@ -32,7 +33,16 @@ public final class ConfigurationMapper {
   }
 
   public static dev.primacy.api.v1.PostgresConfiguration write(PostgresConfiguration postgres) {
-    return dev.primacy.api.v1.PostgresConfiguration.newBuilder()
+    var builder = dev.primacy.api.v1.PostgresConfiguration.newBuilder();
+    SourceSettings source = postgres.source();
+    if (!source.equals(SourceSettings.NONE)) {
+      builder
+          .getSourceBuilder()
+          .addAllHosts(source.hosts())
+          .setArchive(source.archive())
+          .setSlot(source.slot());
+    }
+    return builder
         .addAllParameters(write(postgres.parameters()))
         .addAllHba(postgres.hba())
         .addAllIdent(postgres.ident())
@@ -49,7 +59,12 @@ public final class ConfigurationMapper {
         postgres.getIdentList(),
         read(postgres.getInitdbList()),
         postgres.hasBackup() ? read(postgres.getBackup()) : BackupSettings.DEFAULT,
-        read(postgres.getCloning()));
+        read(postgres.getCloning()),
+        postgres.hasSource() ? read(postgres.getSource()) : SourceSettings.NONE);
+  }
+
+  private static SourceSettings read(dev.primacy.api.v1.SourceSettings source) {
+    return new SourceSettings(source.getHostsList(), source.getArchive(), source.getSlot());
   }
 
   private static dev.primacy.api.v1.BackupSettings write(BackupSettings backup) {

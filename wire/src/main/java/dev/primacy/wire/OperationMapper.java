@@ -352,7 +352,9 @@ public final class OperationMapper {
   }
 
   public static dev.primacy.api.v1.Switchover write(Switchover request) {
-    return dev.primacy.api.v1.Switchover.newBuilder()
+    var builder = dev.primacy.api.v1.Switchover.newBuilder();
+    request.successor().ifPresent(builder::setSuccessor);
+    return builder
         .setFrom(request.from().name())
         .setTo(request.to().name())
         .setRequestedBy(request.requestedBy())
@@ -361,7 +363,10 @@ public final class OperationMapper {
 
   public static Switchover read(dev.primacy.api.v1.Switchover request) {
     return new Switchover(
-        new NodeId(request.getFrom()), new NodeId(request.getTo()), request.getRequestedBy());
+        new NodeId(request.getFrom()),
+        new NodeId(request.getTo()),
+        request.getRequestedBy(),
+        request.hasSuccessor() ? OptionalLong.of(request.getSuccessor()) : OptionalLong.empty());
   }
 
   public static dev.primacy.api.v1.ForcedFailover write(ForcedFailover request) {

@@ -84,6 +84,13 @@ public final class OrderMapper {
                 .setEnd(ValueMapper.write(from.end()))
                 .setLineage(ValueMapper.write(from.lineage())));
       }
+      case Goal.FollowSource(var hosts, boolean archive) ->
+          builder.getFollowSourceBuilder().addAllHosts(hosts).setArchive(archive);
+      case Goal.FollowStandbyLeader(var address, var lineage) ->
+          builder
+              .getFollowStandbyLeaderBuilder()
+              .setAddress(address)
+              .setLineage(ValueMapper.write(lineage));
       case Goal.PromiseOnly _ -> builder.setPromiseOnly(PromiseOnly.getDefaultInstance());
       case Goal.PrepareSwitchover(Goal.BePrimary primary, long checkpoint) ->
           builder.setPrepareSwitchover(
@@ -142,6 +149,15 @@ public final class OrderMapper {
                               from.getSource(),
                               ValueMapper.read(from.getEnd()),
                               ValueMapper.read(from.getLineage())))));
+      case FOLLOW_SOURCE ->
+          Optional.of(
+              new Goal.FollowSource(
+                  goal.getFollowSource().getHostsList(), goal.getFollowSource().getArchive()));
+      case FOLLOW_STANDBY_LEADER ->
+          Optional.of(
+              new Goal.FollowStandbyLeader(
+                  goal.getFollowStandbyLeader().getAddress(),
+                  ValueMapper.read(goal.getFollowStandbyLeader().getLineage())));
       case PROMISE_ONLY -> Optional.of(new Goal.PromiseOnly());
       case PREPARE_SWITCHOVER ->
           Optional.of(

@@ -124,6 +124,7 @@ public final class ReportMapper {
     facts.storedTimeline().map(ValueMapper::write).ifPresent(builder::setStoredTimeline);
     builder.setArchivedTimeline(facts.archivedTimeline());
     facts.trouble().ifPresent(builder::setTrouble);
+    facts.source().map(SiteMapper::write).ifPresent(builder::setSource);
     facts.watchdog().map(Duration::toMillis).ifPresent(builder::setWatchdogMillis);
     facts
         .shutdown()
@@ -165,6 +166,9 @@ public final class ReportMapper {
                 facts.getRefusedServersList(),
                 facts.hasWatchdogMillis()
                     ? Optional.of(Duration.ofMillis(facts.getWatchdogMillis()))
+                    : Optional.empty(),
+                facts.hasSource()
+                    ? Optional.of(SiteMapper.read(facts.getSource()))
                     : Optional.empty()));
   }
 

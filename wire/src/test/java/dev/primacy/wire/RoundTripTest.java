@@ -15,6 +15,7 @@ import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.node.ObservedSource;
 import dev.primacy.core.order.CloneOptions;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Incarnation;
@@ -254,7 +255,12 @@ class RoundTripTest {
             5,
             List.of("cdc"),
             List.of("n2"),
-            Optional.of(Duration.ofSeconds(6)));
+            Optional.of(Duration.ofSeconds(6)),
+            Optional.of(
+                new ObservedSource(
+                    List.of(
+                        new ObservedSource.Server("a:1", true, 7, Lineage.FIRST, new Lsn(9), true)),
+                    List.of(new ObservedSource.Refusal("b:1", "no login")))));
     return new AgentReport(N1, settings, new Incarnation(1, 8), memory, facts, new MonoTime(-7));
   }
 }

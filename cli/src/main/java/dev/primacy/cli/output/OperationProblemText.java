@@ -54,6 +54,9 @@ public final class OperationProblemText {
       case OPERATION_PROBLEM_KIND_PRIMARY_STOPPED_SLOWLY -> primary + " stopped slowly";
       case OPERATION_PROBLEM_KIND_TARGET_LACKS_WAL ->
           "%s did not receive all that %s wrote".formatted(target, primary);
+      case OPERATION_PROBLEM_KIND_SITE_SWITCHOVER -> "the other site has handed the writes over";
+      case OPERATION_PROBLEM_KIND_SITE_PROMOTED ->
+          "an operator has promoted this site, which may lack the source's last commits";
       case OPERATION_PROBLEM_KIND_MANAGERS_LOST ->
           "the managers were lost, and %s given up"
               .formatted(String.join(" ", problem.getNodesList()));

@@ -53,6 +53,7 @@ public final class EnumText {
       case PHASE_CREATED,
           PHASE_OBSERVING,
           PHASE_ADOPTING,
+          PHASE_FOLLOWING,
           PHASE_BOOTSTRAPPING,
           PHASE_PREPARING_SWITCHOVER,
           PHASE_STOPPING_PRIMARY,

@@ -5,6 +5,7 @@ import dev.primacy.core.cluster.Entry.Change;
 import dev.primacy.core.cluster.LossPolicy;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.cluster.SourceSettings;
 import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.evidence.FencingEvidence;
 import dev.primacy.core.id.ClusterId;
@@ -29,6 +30,9 @@ final class EntryCodec {
 
   /** The feature level that a manager needs to apply the entry. */
   static int levelOf(Entry entry) {
+    if (mentionsOtherSite(entry.change())) {
+      return 4;
+    }
     if (mentionsNewFence(entry.change())) {
       return 3;
     }
@@ -48,6 +52,19 @@ final class EntryCodec {
       // follow.
       case Change.RaiseFeatureLevel(int level) -> level;
     };
+  }
+
+  /** Every other entry about sites follows one that has named the source. */
+  private static boolean mentionsOtherSite(Change change) {
+    SourceSettings source =
+        switch (change) {
+          case Change.CreateCluster create -> create.configuration().postgres().source();
+          case Change.RecoverCluster recover -> recover.record().source();
+          case Change.InCluster(_, _, ReplicatedCommand.ChangeConfiguration next) ->
+              next.postgres().source();
+          default -> SourceSettings.NONE;
+        };
+    return !source.equals(SourceSettings.NONE);
   }
 
   /** Whether the change mentions a watchdog, a fence command or a limit on the lag. */
@@ -229,6 +246,7 @@ final class EntryCodec {
           builder.setNodeAdopted(CommandProto.NodeAdopted.newBuilder().setNode(node.name()));
       case ReplicatedCommand.Release(var primary) ->
           builder.setRelease(AdoptionCodec.write(new Operation.Observing(primary)));
+      case ReplicatedCommand.SiteCommand site -> builder.setSite(SiteCodec.write(site));
       case ReplicatedCommand.ResumeFailovers _ ->
           builder.setResumeFailovers(CommandProto.ResumeFailovers.getDefaultInstance());
     }
@@ -349,6 +367,7 @@ final class EntryCodec {
           new ReplicatedCommand.NodeAdopted(new NodeId(command.getNodeAdopted().getNode()));
       case RELEASE ->
           new ReplicatedCommand.Release(AdoptionCodec.read(command.getRelease()).primary());
+      case SITE -> SiteCodec.read(command.getSite());
       case RESUME_FAILOVERS -> new ReplicatedCommand.ResumeFailovers();
       case REMOVE_NODE ->
           new ReplicatedCommand.RemoveNode(new NodeId(command.getRemoveNode().getNode()));

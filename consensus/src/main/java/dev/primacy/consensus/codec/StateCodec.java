@@ -142,6 +142,7 @@ final class StateCodec {
               .getAdoptingBuilder()
               .setRequest(AdoptionCodec.write(request))
               .setBefore(AdoptionCodec.write(before));
+      case Operation.Following following -> builder.setFollowing(SiteCodec.write(following));
       case Operation.Steady _ ->
           builder.setSteady(StateProto.Operation.Steady.getDefaultInstance());
       case Operation.PreparingSwitchover(Switchover request, long index) ->
@@ -183,6 +184,7 @@ final class StateCodec {
           new Operation.Adopting(
               AdoptionCodec.read(operation.getAdopting().getRequest()),
               AdoptionCodec.read(operation.getAdopting().getBefore()));
+      case FOLLOWING -> SiteCodec.read(operation.getFollowing());
       case STEADY -> new Operation.Steady();
       case PREPARING_SWITCHOVER ->
           new Operation.PreparingSwitchover(

@@ -277,6 +277,11 @@ public final class CandidateProof {
   }
 
   private Optional<List<Completeness>> proveCompleteness(PrimaryEpoch primaryEpoch) {
+    if (primaryEpoch.origin() == PrimaryEpoch.Origin.SOURCE) {
+      return proveByHolderOf(primaryEpoch.start(), primaryEpoch)
+          .or(() -> statement.findAcceptedLoss(primaryEpoch, candidates))
+          .map(List::of);
+    }
     Optional<Completeness> whole =
         proveByLaterEpoch(primaryEpoch)
             .or(() -> proveByOldPrimary(primaryEpoch))
@@ -376,11 +381,14 @@ public final class CandidateProof {
                     ? last
                     : Optional.empty())
             .filter(p -> p.timeline().equals(primaryEpoch.timeline()));
-    return end.flatMap(position ->
-        candidates.stream()
-            .filter(r -> r.lineage().holds(r.end(), position))
-            .findFirst()
-            .map(r -> new Completeness.FinalPosition(primaryEpoch.epoch(), r.node(), position)));
+    return end.flatMap(position -> proveByHolderOf(position, primaryEpoch));
+  }
+
+  private Optional<Completeness> proveByHolderOf(Position end, PrimaryEpoch primaryEpoch) {
+    return candidates.stream()
+        .filter(r -> r.lineage().holds(r.end(), end))
+        .findFirst()
+        .map(r -> new Completeness.FinalPosition(primaryEpoch.epoch(), r.node(), end));
   }
 
   /**

@@ -31,7 +31,7 @@ public record AllClusters(
     List<Revocation> revocations) {
 
   /** The level of this build. Raise it with each kind of entry that older builds do not know. */
-  public static final int NEWEST_LEVEL = 3;
+  public static final int NEWEST_LEVEL = 4;
 
   static final int REQUESTS_KEPT = 1000;
 

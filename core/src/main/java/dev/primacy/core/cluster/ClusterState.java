@@ -23,18 +23,24 @@ import dev.primacy.core.cluster.ReplicatedCommand.CancelSwitchover;
 import dev.primacy.core.cluster.ReplicatedCommand.ChangeConfiguration;
 import dev.primacy.core.cluster.ReplicatedCommand.ChangeRule;
 import dev.primacy.core.cluster.ReplicatedCommand.Choose;
+import dev.primacy.core.cluster.ReplicatedCommand.ChooseStandbyLeader;
+import dev.primacy.core.cluster.ReplicatedCommand.CompleteRebuild;
 import dev.primacy.core.cluster.ReplicatedCommand.Confirm;
+import dev.primacy.core.cluster.ReplicatedCommand.FollowSource;
 import dev.primacy.core.cluster.ReplicatedCommand.GrantSyncStandby;
+import dev.primacy.core.cluster.ReplicatedCommand.HandOver;
 import dev.primacy.core.cluster.ReplicatedCommand.MeasureLoss;
 import dev.primacy.core.cluster.ReplicatedCommand.NodeAdopted;
 import dev.primacy.core.cluster.ReplicatedCommand.OrderRebuild;
 import dev.primacy.core.cluster.ReplicatedCommand.PrepareSwitchover;
+import dev.primacy.core.cluster.ReplicatedCommand.PromoteSite;
 import dev.primacy.core.cluster.ReplicatedCommand.Register;
 import dev.primacy.core.cluster.ReplicatedCommand.Release;
 import dev.primacy.core.cluster.ReplicatedCommand.RemoveNode;
 import dev.primacy.core.cluster.ReplicatedCommand.ResumeCluster;
 import dev.primacy.core.cluster.ReplicatedCommand.ResumeFailovers;
 import dev.primacy.core.cluster.ReplicatedCommand.ResumeNode;
+import dev.primacy.core.cluster.ReplicatedCommand.SiteCommand;
 import dev.primacy.core.cluster.ReplicatedCommand.StopPrimary;
 import dev.primacy.core.cluster.ReplicatedCommand.UpdateSettings;
 import dev.primacy.core.durability.DurabilityRule;
@@ -53,11 +59,13 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.core.id.RecoveryGeneration;
 import dev.primacy.core.operation.Adoption;
 import dev.primacy.core.operation.ForcedFailover;
+import dev.primacy.core.operation.Handover;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.Operation.Adopting;
 import dev.primacy.core.operation.Operation.Bootstrapping;
 import dev.primacy.core.operation.Operation.ChoosingPrimary;
 import dev.primacy.core.operation.Operation.Created;
+import dev.primacy.core.operation.Operation.Following;
 import dev.primacy.core.operation.Operation.Observing;
 import dev.primacy.core.operation.Operation.PreparingSwitchover;
 import dev.primacy.core.operation.Operation.Promoting;
@@ -251,7 +259,8 @@ public record ClusterState(
   public Optional<PrimaryEpoch> lastConfirmedEpoch() {
     return primaryEpochs.isEmpty() || operation instanceof Bootstrapping
         ? Optional.empty()
-        : Optional.of(primaryEpochs.getFirst());
+        : Optional.of(primaryEpochs.getFirst())
+            .filter(first -> first.origin() != PrimaryEpoch.Origin.SOURCE);
   }
 
   /**
@@ -314,7 +323,8 @@ public record ClusterState(
       case Register c -> draft.registerNode(c);
       case UpdateSettings c when nodes.find(c.node()).isPresent() -> draft.updateSettings(c);
       case ChangeConfiguration c when changesConfiguration(c) -> draft.configure(c);
-      case Bootstrap(NodeId node) when !hasHadPrimary() && !isObserved() && isStandby(node) ->
+      case Bootstrap(NodeId node)
+          when !hasHadPrimary() && !isObserved() && !isStandbyCluster() && isStandby(node) ->
           draft.bootstrap(node);
       case Bootstrapped(long id) when operation instanceof Bootstrapping ->
           draft.completeBootstrap(id);
@@ -347,12 +357,13 @@ public record ClusterState(
           draft.admit(node);
       case MeasureLoss c when isLossUnmeasured(c) -> draft.recordMeasuredLoss(c);
       case OrderRebuild c when isObserved(c.node()) -> {
-        if (c.reason() != RebuildReason.REQUESTED || !hasLivePrimary()) {
+        if (c.reason() != RebuildReason.REQUESTED || !(hasLivePrimary() || isStandbyCluster())) {
           return this;
         }
         draft.discard(c.node());
       }
-      case OrderRebuild c when hasLivePrimary() && mayLoseData(c.node()) -> draft.orderRebuild(c);
+      case OrderRebuild c when (hasLivePrimary() || isStandbyCluster()) && mayLoseData(c.node()) ->
+          draft.orderRebuild(c);
       case OrderRebuild c when c.reason() == RebuildReason.REQUESTED && isSpare(c.node()) ->
           draft.orderRebuild(c);
       case ResumeFailovers _ when failovers > 0 -> draft.resumeFailovers();
@@ -369,8 +380,23 @@ public record ClusterState(
       case NodeAdopted(NodeId node) when hasLivePrimary() && adoptionToken(node).isPresent() ->
           draft.markManaged(node);
       case Release c when hasHadPrimary() || operation instanceof Adopting -> draft.release(c);
+      case FollowSource c when operation instanceof Following f -> draft.acceptForks(f, c);
+      case FollowSource c
+          when source().isConfigured() && (hasHadPrimary() || operation instanceof Created) ->
+          draft.follow(Optional.empty(), c.acceptedForks(), atMillis);
+      case HandOver c
+          when operation instanceof StoppingPrimary(var request, _)
+              && request.successor().isPresent() ->
+          draft.handOver(request, c, atMillis);
+      case ChooseStandbyLeader c when operation instanceof Following f && isStandby(c.node()) ->
+          draft.chooseStandbyLeader(f, c);
+      case CompleteRebuild(NodeId node) when isStandbyCluster() -> draft.completeRebuild(node);
+      case PromoteSite c
+          when isStandbyCluster() && epoch.isBefore(c.epoch()) && isStandby(c.preferred()) ->
+          draft.promoteSite(c, atMillis);
       case UpdateSettings _,
           BeginAdoption _,
+          SiteCommand _,
           Adopted _,
           NodeAdopted _,
           Release _,
@@ -401,9 +427,26 @@ public record ClusterState(
     return draft.build();
   }
 
-  /** Whether the cluster is managed and has, or had, a primary, so that there are data to lose. */
+  /** Whether the cluster is managed, and has a primary or is to get the next one. */
   public boolean hasHadPrimary() {
-    return !(operation instanceof Created || operation instanceof Bootstrapping || isObserved());
+    return !(operation instanceof Created
+        || operation instanceof Bootstrapping
+        || isObserved()
+        || isStandbyCluster());
+  }
+
+  /** Whether the cluster follows another site. It then has no primary epochs. */
+  public boolean isStandbyCluster() {
+    return operation instanceof Following;
+  }
+
+  /** The node that streams from the other site; empty unless this is a standby cluster. */
+  public Optional<NodeId> standbyLeader() {
+    return operation instanceof Following following ? following.leader() : Optional.empty();
+  }
+
+  public SourceSettings source() {
+    return configuration.postgres().source();
   }
 
   /** Whether Primacy controls none of the servers. That includes the first step of an adoption. */
@@ -583,6 +626,9 @@ public record ClusterState(
           && lastConfirmedEpoch().filter(last -> last.primary().equals(node)).isEmpty();
     }
 
+    if (isStandbyCluster()) {
+      return isStandby(node);
+    }
     return operation instanceof Steady
         && isStandby(node)
         && primaryEpochs.getLast().rules().stream().noneMatch(r -> r.rule().includes(node));
@@ -799,7 +845,8 @@ public record ClusterState(
       generation = c.generation();
       lastGrant += generations * GRANTS_LEFT_FREE;
       resumeFailovers(); // an operator has just looked at this cluster
-      if (c.gone().isEmpty() || !(before.hasHadPrimary() || before.isObserved())) {
+      if (c.gone().isEmpty()
+          || !(before.hasHadPrimary() || before.isObserved() || before.isStandbyCluster())) {
         return;
       }
       epoch = new Epoch(epoch.number() + generations * EPOCHS_LEFT_FREE);
@@ -807,9 +854,7 @@ public record ClusterState(
       if (before.isObserved()) {
         return; // the next adoption examines every node
       }
-      EpochCause cause =
-          new EpochCause(primaryEpochs.getLast().primary(), Verdict.UNKNOWN, List.of());
-      operation = new ChoosingPrimary(cause, index, Optional.empty(), Optional.empty());
+
       nodes = nodes.updateAll(Node::withoutGrant);
       Node.Rebuild order = new Node.Rebuild(index, RebuildReason.MISSED_RECOVERY, true);
       for (NodeId node : c.gone()) {
@@ -817,6 +862,12 @@ public record ClusterState(
             nodes.update(
                 node, n -> n.isDiscarded() || n.observed().isPresent() ? n : n.withRebuild(order));
       }
+      if (before.isStandbyCluster()) {
+        return;
+      }
+      EpochCause cause =
+          new EpochCause(primaryEpochs.getLast().primary(), Verdict.UNKNOWN, List.of());
+      operation = new ChoosingPrimary(cause, index, Optional.empty(), Optional.empty());
       addToHistory(
           OperationRecord.forFailover(index, epoch, cause, Optional.empty(), atMillis)
               .withProblem(Optional.of(OperationProblem.forLostManagers(c.gone()))));
@@ -952,6 +1003,9 @@ public record ClusterState(
 
     void remove(NodeId node) {
       nodes = nodes.without(node);
+      if (operation instanceof Following f) {
+        operation = f.withLeader(f.leader().filter(leader -> !leader.equals(node)));
+      }
       pauses = pauses.without(node);
     }
 
@@ -1102,6 +1156,81 @@ public record ClusterState(
       for (NodeId node : nodes.ids()) {
         nodes.find(node).flatMap(Node::observed).ifPresent(_ -> markObserved(node));
       }
+    }
+
+    /** Forgets all primaries. The clock serves only as a number that no other site has. */
+    void follow(Optional<Handover> handover, List<Lsn> acceptedForks, long atMillis) {
+      epoch = epoch.next();
+      operation =
+          new Following((atMillis << 20) + index, Optional.empty(), handover, acceptedForks);
+      primaryEpochs.clear();
+      orderedTimelines.clear();
+      nodes = nodes.updateAll(Node::withoutGrant);
+      history.replaceAll(OperationRecord::supersede);
+      resumeFailovers();
+    }
+
+    void acceptForks(Following f, FollowSource c) {
+      operation = new Following(f.id(), f.leader(), f.handover(), c.acceptedForks());
+    }
+
+    void handOver(Switchover request, HandOver c, long atMillis) {
+      replaceLastRecord(history.getLast().confirm(atMillis, List.of()));
+      Handover handover =
+          new Handover(
+              request.successor().orElseThrow(),
+              epoch.next(),
+              primaryEpochs.getLast().lineage(),
+              c.end(),
+              lastTimeline);
+      follow(Optional.of(handover), List.of(), atMillis);
+    }
+
+    void chooseStandbyLeader(Following following, ChooseStandbyLeader c) {
+      operation = following.withLeader(Optional.of(c.node()));
+      systemId = OptionalLong.of(systemId.orElse(c.systemId()));
+    }
+
+    void completeRebuild(NodeId node) {
+      nodes = nodes.update(node, n -> n.withGrant(Optional.empty()));
+    }
+
+    void promoteSite(PromoteSite c, long atMillis) {
+      primaryEpochs.add(buildSourceEpoch(c));
+      epoch = c.epoch();
+      lastTimeline = Math.max(lastTimeline, c.takenTimeline());
+      EpochCause cause = new EpochCause(c.preferred(), Verdict.REPLACED_ON_REQUEST, List.of());
+      operation = new ChoosingPrimary(cause, index, Optional.of(c.preferred()), Optional.empty());
+      nodes = nodes.updateAll(Node::withoutGrant);
+      OperationProblem.Kind kind =
+          c.handedOver()
+              ? OperationProblem.Kind.SITE_SWITCHOVER
+              : OperationProblem.Kind.SITE_PROMOTED;
+      addToHistory(
+          OperationRecord.forFailover(index, epoch, cause, Optional.empty(), atMillis)
+              .withProblem(Optional.of(OperationProblem.of(kind))));
+    }
+
+    /** No node is evidence for the grant 0. The rule only passes its W on to the first primary. */
+    private PrimaryEpoch buildSourceEpoch(PromoteSite c) {
+      int required = before.policy().required();
+      if (before.asyncFallbackDelay().isPresent()) {
+        required = Math.clamp(nodes.countJoinedStandbys(), 0, required);
+      }
+      Timeline timeline = c.lineage().current();
+      return new PrimaryEpoch(
+          epoch,
+          c.preferred(),
+          PrimaryEpoch.Origin.SOURCE,
+          index,
+          timeline,
+          0,
+          new Position(timeline, c.end()),
+          c.lineage(),
+          List.of(
+              new LoggedDurabilityRule(
+                  index, DurabilityRule.anyOf(required, List.of()), ACTIVE, Optional.empty())),
+          true);
     }
 
     void resumeFailovers() {

@@ -14,7 +14,8 @@ import java.util.OptionalLong;
  * The state of one cluster as subscribers see it: the confirmed primary, and the nodes that may
  * serve reads.
  *
- * @param epoch the newest confirmed epoch
+ * @param epoch the newest confirmed epoch, or the one in which the cluster has followed another
+ *     site
  * @param begun the newest epoch that was begun; above {@code epoch} while a change of primary is
  *     under way
  * @param revision the log index of the last change of the cluster's record
@@ -58,7 +59,9 @@ public record ClusterTopology(
     /** The agents only observe their servers. */
     OBSERVING,
     /** The agents prepare their servers for an adoption. */
-    ADOPTING;
+    ADOPTING,
+    /** The cluster follows another site, and has no primary. */
+    FOLLOWING;
 
     public static Phase of(Operation operation) {
       return switch (operation) {
@@ -71,6 +74,7 @@ public record ClusterTopology(
         case Operation.Promoting _ -> PROMOTING;
         case Operation.Observing _ -> OBSERVING;
         case Operation.Adopting _ -> ADOPTING;
+        case Operation.Following _ -> FOLLOWING;
       };
     }
   }
@@ -124,7 +128,7 @@ public record ClusterTopology(
 
   public ClusterTopology {
     nodes = List.copyOf(nodes);
-    if (begun.isBefore(epoch) || primary.isPresent() == epoch.equals(Epoch.NONE)) {
+    if (begun.isBefore(epoch) || (primary.isPresent() && epoch.equals(Epoch.NONE))) {
       throw new IllegalArgumentException(
           "epoch %s of %s, begun %s, primary %s".formatted(epoch, cluster, begun, primary));
     }

@@ -20,7 +20,8 @@ public record PostgresConfiguration(
     List<String> ident,
     SortedMap<String, String> initdb,
     BackupSettings backup,
-    CloneSettings cloning) {
+    CloneSettings cloning,
+    SourceSettings source) {
 
   public static final PostgresConfiguration NONE =
       new PostgresConfiguration(
@@ -38,7 +39,22 @@ public record PostgresConfiguration(
     initdb = Collections.unmodifiableSortedMap(new TreeMap<>(initdb));
   }
 
+  /** A configuration without another site. */
+  public PostgresConfiguration(
+      SortedMap<String, String> parameters,
+      List<String> hba,
+      List<String> ident,
+      SortedMap<String, String> initdb,
+      BackupSettings backup,
+      CloneSettings cloning) {
+    this(parameters, hba, ident, initdb, backup, cloning, SourceSettings.NONE);
+  }
+
+  public PostgresConfiguration withSource(SourceSettings other) {
+    return new PostgresConfiguration(parameters, hba, ident, initdb, backup, cloning, other);
+  }
+
   public PostgresConfiguration with(BackupSettings newBackup, CloneSettings newCloning) {
-    return new PostgresConfiguration(parameters, hba, ident, initdb, newBackup, newCloning);
+    return new PostgresConfiguration(parameters, hba, ident, initdb, newBackup, newCloning, source);
   }
 }

@@ -202,4 +202,40 @@ public sealed interface ReplicatedCommand {
    * @param primary the node whose server may start as a primary from now on
    */
   record Release(Optional<NodeId> primary) implements ReplicatedCommand {}
+
+  /** A command of a standby cluster, or one that changes the role of a site (decision 0049). */
+  sealed interface SiteCommand extends ReplicatedCommand {}
+
+  /** Makes the cluster a standby cluster at once. If it is one, only its accepted forks change. */
+  record FollowSource(List<Lsn> acceptedForks) implements SiteCommand {
+    public FollowSource {
+      acceptedForks = List.copyOf(acceptedForks);
+    }
+  }
+
+  /** Ends this site's part of a planned move: its primary has stopped cleanly at {@code end}. */
+  record HandOver(Lsn end) implements SiteCommand {}
+
+  /** Chooses the node that streams from the source. The first one also names the database. */
+  record ChooseStandbyLeader(NodeId node, long systemId) implements SiteCommand {}
+
+  /** Ends the rebuild of a node in a standby cluster, where no grant does that. */
+  record CompleteRebuild(NodeId node) implements SiteCommand {}
+
+  /**
+   * Begins the epoch in which a standby cluster gets a primary.
+   *
+   * @param preferred the node to choose if it can be
+   * @param end the WAL that the new primary must hold, on {@code lineage}
+   * @param takenTimeline the highest timeline number that the source may have taken
+   * @param handedOver whether the source is known to have stopped at {@code end}
+   */
+  record PromoteSite(
+      Epoch epoch,
+      NodeId preferred,
+      Lineage lineage,
+      Lsn end,
+      int takenTimeline,
+      boolean handedOver)
+      implements SiteCommand {}
 }

@@ -24,6 +24,7 @@ import dev.primacy.core.operation.Operation.Adopting;
 import dev.primacy.core.operation.Operation.Bootstrapping;
 import dev.primacy.core.operation.Operation.ChoosingPrimary;
 import dev.primacy.core.operation.Operation.Created;
+import dev.primacy.core.operation.Operation.Following;
 import dev.primacy.core.operation.Operation.Observing;
 import dev.primacy.core.operation.Operation.PreparingSwitchover;
 import dev.primacy.core.operation.Operation.Promoting;
@@ -166,7 +167,7 @@ final class ManagerObservations {
   /** Takes a new state from the log. Observations for one operation do not count for the next. */
   void onStateChanged(ClusterState from, ClusterState to, MonoTime now) {
     acknowledged.retainGrantsOf(to);
-    if (to.isObserved() || from.adoptedAt() != to.adoptedAt()) {
+    if (to.isObserved() || to.isStandbyCluster() || from.adoptedAt() != to.adoptedAt()) {
       unacknowledged = Optional.empty();
     }
     if (from.isPaused() && !to.isPaused()) {
@@ -195,6 +196,7 @@ final class ManagerObservations {
         case Created _,
             Observing _,
             Adopting _,
+            Following _,
             Bootstrapping _,
             PreparingSwitchover _,
             Steady _ -> {
@@ -238,7 +240,9 @@ final class ManagerObservations {
     return report != null
         && (!report.memory().accepted().equals(order.stamp())
             || !report.memory().goal().getClass().equals(order.goal().getClass())
-            || ((order.goal() instanceof Goal.BeStandby || order.goal() instanceof Goal.CatchUp)
+            || ((order.goal() instanceof Goal.BeStandby
+                    || order.goal() instanceof Goal.CatchUp
+                    || order.goal().followsOtherSite())
                 && !report.memory().goal().equals(order.goal())));
   }
 
@@ -328,6 +332,7 @@ final class ManagerObservations {
       case Created _,
           Observing _,
           Adopting _,
+          Following _,
           Bootstrapping _,
           Steady _,
           PreparingSwitchover _,

@@ -36,12 +36,22 @@ public final class TopologyBuilder {
     state.nodes().forEach(e -> members.add(buildMember(view, confirmed, e.getKey(), e.getValue())));
     return new ClusterTopology(
         state.id(),
-        confirmed.map(PrimaryEpoch::epoch).orElse(Epoch.NONE),
+        confirmed.map(PrimaryEpoch::epoch).orElseGet(() -> findEpochWithoutPrimary(state)),
         state.epoch(),
         state.revision(),
         state.isObserved() && isCertain(state) ? Phase.STEADY : Phase.of(state.operation()),
         confirmed.map(primaryEpoch -> buildPrimary(state, primaryEpoch)),
         members);
+  }
+
+  /** Subscribers would ignore a topology below the epoch of the site's last primary (I10). */
+  private static Epoch findEpochWithoutPrimary(ClusterState state) {
+    if (state.systemId().isEmpty()) {
+      return Epoch.NONE;
+    }
+    return state.primaryEpochs().isEmpty()
+        ? state.epoch()
+        : state.primaryEpochs().getFirst().epoch();
   }
 
   private static ClusterTopology.Primary buildPrimary(
@@ -81,6 +91,12 @@ public final class TopologyBuilder {
             : confirmed
                 .filter(primaryEpoch -> mayServeReads(view, primaryEpoch, id, node, shown))
                 .isPresent();
+    if (view.state().isStandbyCluster()) {
+      readable =
+          node.settings().reads()
+              && !view.state().isOutOfService(id)
+              && shown.state().mayReceiveWal();
+    }
     return new Member(
         id,
         node.settings().address(),

@@ -6,6 +6,7 @@ import dev.primacy.core.operation.Operation.Adopting;
 import dev.primacy.core.operation.Operation.Bootstrapping;
 import dev.primacy.core.operation.Operation.ChoosingPrimary;
 import dev.primacy.core.operation.Operation.Created;
+import dev.primacy.core.operation.Operation.Following;
 import dev.primacy.core.operation.Operation.Observing;
 import dev.primacy.core.operation.Operation.PreparingSwitchover;
 import dev.primacy.core.operation.Operation.Promoting;
@@ -39,7 +40,12 @@ public final class DecisionMaker {
     }
     List<Decision> others =
         switch (view.state().operation()) {
-          case Created _, Observing _, Adopting _, Bootstrapping _, ChoosingPrimary _ ->
+          case Created _,
+              Observing _,
+              Adopting _,
+              Following _,
+              Bootstrapping _,
+              ChoosingPrimary _ ->
               List.of(NodeProvisioning.decide(view));
           // The durability rule must not change while the primary stops, because the next choice of
           // a primary is checked against it.

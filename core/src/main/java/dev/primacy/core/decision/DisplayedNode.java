@@ -139,6 +139,7 @@ public record DisplayedNode(
       case STEADY, PREPARING_SWITCHOVER, STOPPING_PRIMARY -> Role.PRIMARY;
       case OBSERVING, ADOPTING ->
           state.releasedPrimary().equals(Optional.of(id)) ? Role.PRIMARY : Role.UNKNOWN;
+      case FOLLOWING -> Role.STANDBY;
       case CREATED, BOOTSTRAPPING, CHOOSING_PRIMARY, PROMOTING -> Role.UNKNOWN;
     };
   }
@@ -200,6 +201,14 @@ public record DisplayedNode(
     }
     if (standby.upstream().isEmpty()) {
       return State.DETACHED;
+    }
+    if (view.state().isStandbyCluster()) {
+      if (standby.receiving() && !standby.lacksWal()) {
+        return State.STREAMING;
+      }
+      return standby.upstream().get().equals(ObservedServer.Upstream.ARCHIVE)
+          ? State.CATCHING_UP
+          : State.CONNECTING;
     }
     if (!standby.receiving() || standby.lacksWal() || RemovedWal.isNeededBy(view, id)) {
       return State.CONNECTING;

@@ -26,6 +26,7 @@ import dev.primacy.core.operation.Operation.Adopting;
 import dev.primacy.core.operation.Operation.Bootstrapping;
 import dev.primacy.core.operation.Operation.ChoosingPrimary;
 import dev.primacy.core.operation.Operation.Created;
+import dev.primacy.core.operation.Operation.Following;
 import dev.primacy.core.operation.Operation.Observing;
 import dev.primacy.core.operation.Operation.PreparingSwitchover;
 import dev.primacy.core.operation.Operation.Promoting;
@@ -56,6 +57,7 @@ public final class Failover {
       case Bootstrapping _ -> new Hold(NoActionReason.BOOTSTRAPPING);
       case Observing _ -> new Hold(NoActionReason.OBSERVING);
       case Adopting _ -> new Hold(NoActionReason.ADOPTING);
+      case Following _ -> new Hold(NoActionReason.FOLLOWING);
       case Steady _ -> watchPrimary(view);
       case PreparingSwitchover switchover -> watchAndPrepareSwitchover(view, switchover);
       case StoppingPrimary switchover -> SwitchoverSteps.awaitStop(view, switchover);

@@ -9,6 +9,7 @@ import dev.primacy.core.operation.Operation.Adopting;
 import dev.primacy.core.operation.Operation.Bootstrapping;
 import dev.primacy.core.operation.Operation.ChoosingPrimary;
 import dev.primacy.core.operation.Operation.Created;
+import dev.primacy.core.operation.Operation.Following;
 import dev.primacy.core.operation.Operation.Observing;
 import dev.primacy.core.operation.Operation.PreparingSwitchover;
 import dev.primacy.core.operation.Operation.Promoting;
@@ -79,7 +80,7 @@ public record LeaderPlacement(
 
   private static boolean isQuiet(ClusterView view) {
     return switch (view.state().operation()) {
-      case Created _ -> true;
+      case Created _, Following _ -> true;
       case Steady _ -> view.hasVerdict(Verdict.HEALTHY) && view.hasOperationLasted(QUIET);
       case Bootstrapping _,
           Observing _,

@@ -20,6 +20,7 @@ import dev.primacy.core.operation.Operation.Adopting;
 import dev.primacy.core.operation.Operation.Bootstrapping;
 import dev.primacy.core.operation.Operation.ChoosingPrimary;
 import dev.primacy.core.operation.Operation.Created;
+import dev.primacy.core.operation.Operation.Following;
 import dev.primacy.core.operation.Operation.Observing;
 import dev.primacy.core.operation.Operation.PreparingSwitchover;
 import dev.primacy.core.operation.Operation.Promoting;
@@ -85,6 +86,8 @@ public final class NodeGoals {
     }
     return switch (view.state().operation()) {
       case Created _, Observing _, Adopting _ -> Optional.empty();
+      case Following following ->
+          Optional.of(new StandbyCluster(view, following).computeGoal(node.get(), report.get()));
       case Bootstrapping _ -> computeForBootstrap(view.state(), id);
       case PreparingSwitchover switchover ->
           Optional.of(computeForSwitchover(view, switchover, id, node.get()));

@@ -24,6 +24,7 @@ import dev.primacy.core.operation.Operation.Adopting;
 import dev.primacy.core.operation.Operation.Bootstrapping;
 import dev.primacy.core.operation.Operation.ChoosingPrimary;
 import dev.primacy.core.operation.Operation.Created;
+import dev.primacy.core.operation.Operation.Following;
 import dev.primacy.core.operation.Operation.Observing;
 import dev.primacy.core.operation.Operation.PreparingSwitchover;
 import dev.primacy.core.operation.Operation.Promoting;
@@ -60,7 +61,13 @@ public final class NodeProvisioning {
 
   private static Optional<ReplicatedCommand> decideByOperation(ClusterView view) {
     return switch (view.state().operation()) {
-      case Created _ -> bootstrap(view);
+      case Created _ ->
+          bootstrap(view)
+              .map(first ->
+                  view.state().source().isConfigured()
+                      ? new ReplicatedCommand.FollowSource(List.of())
+                      : first);
+      case Following following -> new StandbyCluster(view, following).decide();
       case Bootstrapping _ ->
           completeBootstrap(view)
               .or(() -> isBootstrapNodeLost(view) ? bootstrap(view) : Optional.empty());

@@ -117,6 +117,9 @@ public final class SwitchoverSteps {
     if (end.isEmpty()) {
       return beginEpochPreferring(to, Kind.PRIMARY_NOT_STOPPED_CLEANLY, heldUpBy);
     }
+    if (switchover.request().successor().isPresent() && isFinalEnd(view, end.get())) {
+      return new Commit(new ReplicatedCommand.HandOver(end.get().lsn()));
+    }
     if (switchover.request().isRestart() || hasFlushed(view, to, end.get())) {
       return heldUpBy.isEmpty()
           ? new Commit(new ReplicatedCommand.BeginSwitchoverEpoch(to, Optional.empty()))
@@ -128,6 +131,15 @@ public final class SwitchoverSteps {
     return late || hasCrashed || isGone(view, to)
         ? beginEpochPreferring(switchover.request().from(), Kind.TARGET_LACKS_WAL, heldUpBy)
         : new Hold(NoActionReason.WAITING_FOR_TARGET);
+  }
+
+  /** Whether the stopped server still has the data with which it was primary. */
+  private static boolean isFinalEnd(ClusterView view, Position end) {
+    PrimaryEpoch last = view.state().primaryEpochs().getLast();
+    return end.timeline().equals(last.timeline())
+        && view.findFreshReport(last.primary())
+            .filter(r -> r.memory().isEvidenceFor(last.grant()))
+            .isPresent();
   }
 
   private static boolean hasFlushed(ClusterView view, NodeId target, Position end) {

@@ -20,6 +20,9 @@ import static dev.primacy.core.document.ConfigurationKeys.OTHER_ZONE;
 import static dev.primacy.core.document.ConfigurationKeys.PARAMETERS;
 import static dev.primacy.core.document.ConfigurationKeys.REMOTE_APPLY;
 import static dev.primacy.core.document.ConfigurationKeys.RESTORE_COMMAND;
+import static dev.primacy.core.document.ConfigurationKeys.SOURCE_ARCHIVE;
+import static dev.primacy.core.document.ConfigurationKeys.SOURCE_HOSTS;
+import static dev.primacy.core.document.ConfigurationKeys.SOURCE_SLOT;
 import static dev.primacy.core.document.ConfigurationKeys.STANDBYS;
 import static dev.primacy.core.document.ConfigurationKeys.VERIFY_COMMAND;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -31,6 +34,7 @@ import dev.primacy.core.cluster.ClusterConfiguration;
 import dev.primacy.core.cluster.LossPolicy;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.PostgresConfiguration;
+import dev.primacy.core.cluster.SourceSettings;
 import dev.primacy.core.units.Units;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -58,6 +62,7 @@ public final class ConfigurationDocument {
     PostgresConfiguration postgres = configuration.postgres();
     putBackup(postgres.backup());
     putCloning(postgres.cloning());
+    putSource(postgres.source());
     postgres.parameters().forEach((name, value) -> put(PARAMETERS + name, value));
     values.put(HBA, postgres.hba());
     values.put(IDENT, postgres.ident());
@@ -98,6 +103,26 @@ public final class ConfigurationDocument {
     cloning.command().ifPresent(command -> put(CLONE_COMMAND, command));
     put(CLONE_FROM, cloning.fromStandby() ? "standby" : "primary");
     put(CLONE_MAX_RATE, cloning.maxRate().map(Units::formatSize).orElse("unlimited"));
+  }
+
+  /** Leaves the defaults out, because most clusters have no other site. */
+  private void putSource(SourceSettings source) {
+    if (!source.hosts().isEmpty()) {
+      put(SOURCE_HOSTS, String.join(",", source.hosts()));
+    }
+    if (source.archive()) {
+      put(SOURCE_ARCHIVE, "true");
+    }
+    if (!source.slot().equals(SourceSettings.NONE.slot())) {
+      put(SOURCE_SLOT, source.slot());
+    }
+  }
+
+  private SourceSettings toSourceSettings() {
+    return new SourceSettings(
+        get(SOURCE_HOSTS).isEmpty() ? List.of() : List.of(getText(SOURCE_HOSTS).split(",", -1)),
+        Boolean.parseBoolean(getText(SOURCE_ARCHIVE)),
+        get(SOURCE_SLOT).stream().findFirst().orElse(SourceSettings.NONE.slot()));
   }
 
   private BackupSettings toBackupSettings() {
@@ -155,7 +180,8 @@ public final class ConfigurationDocument {
         get(IDENT),
         initdb,
         toBackupSettings(),
-        toCloneSettings());
+        toCloneSettings(),
+        toSourceSettings());
   }
 
   private SortedMap<String, String> getSection(String prefix) {

@@ -5,6 +5,7 @@ import static dev.primacy.core.document.ConfigurationKeys.OTHER_ZONE;
 import static dev.primacy.core.document.ConfigurationKeys.STANDBYS;
 
 import dev.primacy.core.cluster.ClusterConfiguration;
+import dev.primacy.core.cluster.PostgresConfiguration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -60,6 +61,7 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
     unsetKeys(document, problems);
     setKeys(document, problems);
     findZoneProblem(document).ifPresent(problems::add);
+    findSourceProblem(document.toPostgresConfiguration()).ifPresent(problems::add);
     Optional<String> tooLarge = findSizeProblem(document);
     tooLarge.ifPresent(problems::add);
     if (hasDatabase) {
@@ -202,6 +204,15 @@ public record ConfigurationEdit(List<Setting> set, List<String> unset, boolean r
                 findSetting(STANDBYS).isPresent() ? STANDBYS : OTHER_ZONE,
                 "commits cannot wait for another zone and for no standby; set %s=false, or %s=1"
                     .formatted(OTHER_ZONE, STANDBYS)))
+        : Optional.empty();
+  }
+
+  private Optional<String> findSourceProblem(PostgresConfiguration postgres) {
+    return postgres.source().archive() && postgres.backup().restoreCommand().isEmpty()
+        ? Optional.of(
+            formatProblem(
+                ConfigurationKeys.SOURCE_ARCHIVE,
+                "needs a command that reads the archive; set " + ConfigurationKeys.RESTORE_COMMAND))
         : Optional.empty();
   }
 

@@ -31,6 +31,9 @@ public final class ConfigurationKeys {
   public static final String CLONE_COMMAND = "clone.command";
   public static final String CLONE_FROM = "clone.from";
   public static final String CLONE_MAX_RATE = "clone.max_rate";
+  public static final String SOURCE_HOSTS = "source.hosts";
+  public static final String SOURCE_ARCHIVE = "source.archive";
+  public static final String SOURCE_SLOT = "source.slot";
   public static final String HBA = "hba";
   public static final String IDENT = "ident";
 
@@ -41,7 +44,7 @@ public final class ConfigurationKeys {
   public static final String INITDB = "initdb.";
 
   public static final List<String> SECTIONS =
-      List.of("failover", "synchronous", "backup", "clone", "parameters", "initdb");
+      List.of("failover", "synchronous", "backup", "clone", "source", "parameters", "initdb");
 
   private static final int SPARE_WAL_SENDERS = 5;
   private static final Duration DAY = Duration.ofDays(1);
@@ -61,6 +64,7 @@ public final class ConfigurationKeys {
           Map.entry("synchronous_mode_strict", FALLBACK),
           Map.entry("create_replica_methods", CLONE_COMMAND),
           Map.entry("archive_command", PARAMETERS + "archive_command"),
+          Map.entry("standby_cluster", SOURCE_HOSTS),
           Map.entry("pg_hba", HBA),
           Map.entry("pg_ident", IDENT));
 
@@ -93,6 +97,9 @@ public final class ConfigurationKeys {
     types.put(CLONE_COMMAND, ValueType.TEXT);
     types.put(CLONE_FROM, ValueType.ofWords("primary", "standby"));
     types.put(CLONE_MAX_RATE, ValueType.ofWords("unlimited").or(ValueType.RATE));
+    types.put(SOURCE_HOSTS, ValueType.SERVERS);
+    types.put(SOURCE_ARCHIVE, ValueType.SWITCH);
+    types.put(SOURCE_SLOT, ValueType.SLOT);
     types.put(HBA, ValueType.TEXT);
     types.put(IDENT, ValueType.TEXT);
     types.put(INITDB + "encoding", ValueType.ofName("UTF8"));

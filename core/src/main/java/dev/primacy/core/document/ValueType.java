@@ -1,8 +1,10 @@
 package dev.primacy.core.document;
 
+import dev.primacy.core.id.Address;
 import dev.primacy.core.units.Units;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -47,6 +49,28 @@ record ValueType(String expected, Function<String, Optional<String>> normalizer)
               matchWord(text, "true", "on", "yes")
                   .map(_ -> "true")
                   .or(() -> matchWord(text, "false", "off", "no").map(_ -> "false")));
+
+  static final ValueType SERVERS =
+      new ValueType(
+          "hosts with commas between them, such as db1,db2:5433", ValueType::normalizeServers);
+
+  /** The source's agents would drop a slot with their own prefix. */
+  static final ValueType SLOT =
+      new ValueType(
+          "up to 63 small letters, digits and _, without primacy_ at the beginning",
+          text -> Optional.of(text).filter(t -> t.matches("(?!primacy_)[a-z0-9_]{1,63}")));
+
+  private static Optional<String> normalizeServers(String text) {
+    List<String> servers =
+        Arrays.stream(text.split(",", -1))
+            .map(String::strip)
+            .map(host -> Address.parse(host).isPresent() ? host : host + ":5432")
+            .distinct()
+            .toList();
+    return servers.stream().allMatch(server -> Address.parse(server).isPresent())
+        ? Optional.of(String.join(",", servers))
+        : Optional.empty();
+  }
 
   static ValueType ofWords(String... words) {
     return new ValueType(String.join(" or ", words), text -> matchWord(text, words));

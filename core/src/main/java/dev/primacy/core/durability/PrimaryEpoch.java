@@ -41,7 +41,12 @@ public record PrimaryEpoch(
   public enum Origin {
     BOOTSTRAPPED,
     PROMOTED,
-    REINSTATED
+    REINSTATED,
+    /**
+     * The primary ran at the site that this cluster has followed. The epoch names the node that is
+     * to succeed it, and {@code start} is the WAL that its successor must hold.
+     */
+    SOURCE
   }
 
   public PrimaryEpoch {

@@ -52,7 +52,8 @@ final class StateChanges {
     logPause(Optional.empty());
     after.nodes().ids().forEach(id -> logPause(Optional.of(id)));
     logAdoption();
-    if (!before.hasHadPrimary() && !before.isObserved()) {
+    logStandbyCluster();
+    if (!before.hasHadPrimary() && !before.isObserved() && !before.isStandbyCluster()) {
       logFirstPrimary();
     }
     for (OperationRecord operation : after.history()) {
@@ -119,6 +120,18 @@ final class StateChanges {
           warning(
               "the cluster is released, so there is no failover until: primacy adopt "
                   + after.id()));
+    }
+  }
+
+  private void logStandbyCluster() {
+    if (after.isStandbyCluster() && !before.isStandbyCluster()) {
+      log.accept(
+          info("the cluster is now a standby cluster: it follows its source, and takes no writes"));
+    }
+    if (!after.standbyLeader().equals(before.standbyLeader())) {
+      after
+          .standbyLeader()
+          .ifPresent(node -> log.accept(info(node + " is now the standby leader")));
     }
   }
 

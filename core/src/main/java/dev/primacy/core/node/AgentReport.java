@@ -92,7 +92,7 @@ public record AgentReport(
    * the cluster was recovered since, or it was lost and created again under the same name.
    */
   public boolean isBeyond(ClusterState state) {
-    if (state.operation() instanceof Operation.Adopting) {
+    if (state.operation() instanceof Operation.Adopting || state.isStandbyCluster()) {
       // The agent may hear of the first epoch before this manager does.
       return state.generation().isBefore(memory.accepted().generation());
     }

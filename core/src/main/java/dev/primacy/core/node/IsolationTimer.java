@@ -65,6 +65,8 @@ final class IsolationTimer {
           Goal.BeStandby _,
           Goal.Detached _,
           Goal.CatchUp _,
+          Goal.FollowSource _,
+          Goal.FollowStandbyLeader _,
           Goal.StopPrimary _,
           Goal.Stopped _,
           Goal.Paused _,

@@ -35,6 +35,7 @@ import java.util.stream.Stream;
  *     certificates
  * @param watchdog the timeout of the host's watchdog, while it is armed and the agent means to keep
  *     it so
+ * @param source empty until the agent has asked all hosts that {@code source.hosts} names now
  */
 public record LocalFacts(
     OptionalLong systemId,
@@ -50,7 +51,8 @@ public record LocalFacts(
     int archivedTimeline,
     List<String> failoverSlots,
     List<String> refusedServers,
-    Optional<Duration> watchdog) {
+    Optional<Duration> watchdog,
+    Optional<ObservedSource> source) {
 
   /**
    * A shutdown of the server, also one begun by hand. The agent ends one that makes no progress.
@@ -98,6 +100,7 @@ public record LocalFacts(
         0,
         List.of(),
         List.of(),
+        Optional.empty(),
         Optional.empty());
   }
 
@@ -133,6 +136,10 @@ public record LocalFacts(
     return copyWith(copy -> copy.watchdog = timeout);
   }
 
+  public LocalFacts withSource(Optional<ObservedSource> found) {
+    return copyWith(copy -> copy.source = found);
+  }
+
   public LocalFacts withTrouble(String words) {
     return copyWith(copy -> copy.trouble = Optional.of(words));
   }
@@ -162,7 +169,8 @@ public record LocalFacts(
         copy.archivedTimeline,
         copy.failoverSlots,
         copy.refusedServers,
-        copy.watchdog);
+        copy.watchdog,
+        copy.source);
   }
 
   /** The components that a copy may change. */
@@ -177,6 +185,7 @@ public record LocalFacts(
     List<String> failoverSlots = failoverSlots();
     List<String> refusedServers = refusedServers();
     Optional<Duration> watchdog = watchdog();
+    Optional<ObservedSource> source = source();
   }
 
   public LocalFacts withPlannedStop() {

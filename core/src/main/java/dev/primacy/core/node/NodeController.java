@@ -328,6 +328,8 @@ public final class NodeController {
       case Goal.BeStandby beStandby -> StandbySteps.becomeStandby(beStandby, now);
       case Goal.Detached _ -> StandbySteps.ensureDetached(now);
       case Goal.CatchUp catchUp -> StandbySteps.catchUp(catchUp, now);
+      case Goal.FollowSource source -> StandbyClusterSteps.followSource(source, now);
+      case Goal.FollowStandbyLeader leader -> StandbyClusterSteps.followLeader(leader, now);
       case Goal.Paused _ -> new Rest(Why.PAUSED);
       case Goal.Observe observe -> AdoptionSteps.observe(observe, now);
       case Goal.Adopt adopt -> AdoptionSteps.adopt(adopt, now);

@@ -2,6 +2,7 @@ package dev.primacy.core.node;
 
 import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
@@ -224,6 +225,12 @@ public sealed interface ObservedServer {
     // No grant has this name, because it does not end in a number.
     private static final String CATCH_UP = "primacy_catch_up";
 
+    /** The application name of a standby leader. No grant has it, and no node. */
+    public static final String STANDBY_LEADER = "primacy_standby_leader";
+
+    // No grant has the number 0.
+    private static final String WITHOUT_GRANT = "_0";
+
     public Upstream(String address, String applicationName) {
       this(address, applicationName, Optional.empty());
     }
@@ -235,6 +242,26 @@ public sealed interface ObservedServer {
     /** A failover candidate as the source. No primary runs then, so it stands in for one. */
     public static Upstream forCatchUp(String address) {
       return new Upstream(address, CATCH_UP, Optional.of(address));
+    }
+
+    /** A server of the other site, for the standby leader. */
+    public static Upstream forSource(String address) {
+      return new Upstream(address, STANDBY_LEADER);
+    }
+
+    /**
+     * The standby leader, for another node. The cluster has no primary, so it stands in for one.
+     */
+    public static Upstream forStandbyLeader(String address, NodeId follower) {
+      return new Upstream(address, follower.name() + WITHOUT_GRANT, Optional.of(address));
+    }
+
+    public boolean isSource() {
+      return applicationName.equals(STANDBY_LEADER);
+    }
+
+    public boolean isStandbyLeader() {
+      return isStandby() && applicationName.endsWith(WITHOUT_GRANT);
     }
 
     public boolean isForCatchUp() {

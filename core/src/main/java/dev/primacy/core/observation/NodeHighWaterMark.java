@@ -33,7 +33,7 @@ public record NodeHighWaterMark(
     // A standby reports less WAL than it has until it has replayed all that is on its disk.
     boolean less =
         isOfSameData(memory)
-            && !memory.isObserving()
+            && !mayLoseWal(memory)
             && switch (report.server()) {
               case ObservedServer.Standby s -> s.settled() && !holdsEnd(s);
               case ObservedServer.Primary p -> !holdsEnd(p);
@@ -55,13 +55,12 @@ public record NodeHighWaterMark(
     if (isOlder(memory)) {
       return new NodeHighWaterMark(highest, enrolmentIndex, highestVoidGrant, rebuilt, end);
     }
-    // Data that are only observed may be exchanged at any time.
-    Optional<Position> known =
-        isOfSameData(memory) && !memory.isObserving() ? end : Optional.empty();
+
+    Optional<Position> known = isOfSameData(memory) && !mayLoseWal(memory) ? end : Optional.empty();
     // A bootstrap may begin again, and nothing is acknowledged before it has ended.
     boolean further =
         !(memory.goal() instanceof Goal.Bootstrap)
-            && !memory.isObserving()
+            && !mayLoseWal(memory)
             && (known.isEmpty() || holdsPosition(report.server(), known.get()));
     return new NodeHighWaterMark(
         highest,
@@ -69,6 +68,13 @@ public record NodeHighWaterMark(
         memory.highestVoidGrant(),
         memory.rebuilt(),
         further ? findWalEnd(report.server()).or(() -> known) : known);
+  }
+
+  /**
+   * Observed data may be exchanged. A standby cluster drops unreplayed WAL that its source gave up.
+   */
+  private static boolean mayLoseWal(AgentMemory memory) {
+    return memory.isObserving() || memory.goal().followsOtherSite();
   }
 
   private boolean isOfSameData(AgentMemory memory) {

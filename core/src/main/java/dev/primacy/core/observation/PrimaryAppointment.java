@@ -7,6 +7,7 @@ import dev.primacy.core.operation.Operation.Adopting;
 import dev.primacy.core.operation.Operation.Bootstrapping;
 import dev.primacy.core.operation.Operation.ChoosingPrimary;
 import dev.primacy.core.operation.Operation.Created;
+import dev.primacy.core.operation.Operation.Following;
 import dev.primacy.core.operation.Operation.Observing;
 import dev.primacy.core.operation.Operation.PreparingSwitchover;
 import dev.primacy.core.operation.Operation.Promoting;
@@ -37,6 +38,7 @@ public enum PrimaryAppointment {
       case Created _,
           Observing _,
           Adopting _,
+          Following _,
           Steady _,
           PreparingSwitchover _,
           StoppingPrimary _,

@@ -3,6 +3,8 @@ package dev.primacy.core.operation;
 import dev.primacy.core.evidence.EpochCause;
 import dev.primacy.core.evidence.PrimaryChoice;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.wal.Lsn;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -72,4 +74,25 @@ public sealed interface Operation {
 
   /** The agents prepare their servers for an adoption. Replication goes on as it was. */
   record Adopting(Adoption request, Observing before) implements Operation {}
+
+  /**
+   * The cluster is a standby cluster: it follows another site, and never promotes a node by itself.
+   *
+   * @param id differs between sites, and each time that this one begins to follow
+   * @param leader the standby leader, which streams from the other site
+   * @param handover present if the cluster gave up its primary in a planned move
+   * @param acceptedForks an operator has given up all WAL that leaves the source's history at these
+   *     positions
+   */
+  record Following(
+      long id, Optional<NodeId> leader, Optional<Handover> handover, List<Lsn> acceptedForks)
+      implements Operation {
+    public Following {
+      acceptedForks = List.copyOf(acceptedForks);
+    }
+
+    public Following withLeader(Optional<NodeId> next) {
+      return new Following(id, next, handover, acceptedForks);
+    }
+  }
 }

@@ -48,7 +48,11 @@ public record OperationProblem(
     PRIMARY_STOPPED_SLOWLY,
 
     /** All managers lost the cluster's record. It was recovered without some of the nodes. */
-    MANAGERS_LOST
+    MANAGERS_LOST,
+    /** The standby cluster took the writes over from the other site, with its handover. */
+    SITE_SWITCHOVER,
+    /** An operator promoted the standby cluster. The source's last commits may be missing. */
+    SITE_PROMOTED
   }
 
   public OperationProblem {

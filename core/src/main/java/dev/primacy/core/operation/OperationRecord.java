@@ -119,14 +119,20 @@ public record OperationRecord(
 
   /**
    * A switchover succeeded if its target is confirmed, and was aborted if the old primary is. A
-   * restart was aborted if the primary never stopped.
+   * restart was aborted if the primary never stopped. A move to another site was aborted if any
+   * node was chosen here.
    */
   public OperationRecord confirm(long at, List<PhaseTime> all) {
     boolean succeeded =
         planned.isEmpty()
             || (planned.get().isRestart()
+                && planned.get().successor().isEmpty()
                 && choice.filter(c -> c.origin() == PrimaryEpoch.Origin.PROMOTED).isPresent())
-            || choice.filter(c -> c.candidate().equals(planned.get().from())).isEmpty();
+            || choice
+                .filter(c ->
+                    c.candidate().equals(planned.get().from())
+                        || planned.get().successor().isPresent())
+                .isEmpty();
     return with(choice, succeeded ? Outcome.CONFIRMED : Outcome.ABORTED, at, all, problem);
   }
 

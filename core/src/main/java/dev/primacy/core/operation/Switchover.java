@@ -1,6 +1,7 @@
 package dev.primacy.core.operation;
 
 import dev.primacy.core.id.NodeId;
+import java.util.OptionalLong;
 
 /**
  * An operator's request to move the primary to another node, or to restart it, while nothing is
@@ -8,11 +9,17 @@ import dev.primacy.core.id.NodeId;
  *
  * @param from the primary at the time of the request
  * @param requestedBy the name of the operator, for the audit record
+ * @param successor present if the writes move to another site: see {@link Handover#successor}.
+ *     Until the primary has stopped, such a request is a restart
  */
-public record Switchover(NodeId from, NodeId to, String requestedBy) {
+public record Switchover(NodeId from, NodeId to, String requestedBy, OptionalLong successor) {
 
   /** How {@code requestedBy} begins if the primary's own agent asks. The node's name follows. */
   public static final String BY_SHUTDOWN = "the shutdown of ";
+
+  public Switchover(NodeId from, NodeId to, String requestedBy) {
+    this(from, to, requestedBy, OptionalLong.empty());
+  }
 
   /**
    * Whether the primary is only restarted. It is stopped and then preferred in the choice, so a

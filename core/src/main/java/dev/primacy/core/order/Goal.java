@@ -30,6 +30,8 @@ public sealed interface Goal {
           BeStandby _,
           Detached _,
           CatchUp _,
+          FollowSource _,
+          FollowStandbyLeader _,
           PromiseOnly _,
           StopPrimary _,
           Stopped _,
@@ -53,6 +55,8 @@ public sealed interface Goal {
           BeStandby _,
           Detached _,
           CatchUp _,
+          FollowSource _,
+          FollowStandbyLeader _,
           Rebuild _ ->
           false;
     };
@@ -61,6 +65,11 @@ public sealed interface Goal {
   /** Whether writes wait for this standby, so that it must replay in spite of its apply delay. */
   default boolean suspendsApplyDelay() {
     return this instanceof CatchUp || (this instanceof BeStandby standby && standby.urgent());
+  }
+
+  /** Whether the node gets its WAL from another site, directly or not. */
+  default boolean followsOtherSite() {
+    return this instanceof FollowSource || this instanceof FollowStandbyLeader;
   }
 
   /** Whether the server is not under Primacy's control. */
@@ -216,7 +225,8 @@ public sealed interface Goal {
    * Become a copy of {@code source}, once for each {@code order}, and then stay detached.
    *
    * @param order the number of the rebuild order
-   * @param source {@code host:port}
+   * @param source {@code host:port}. In a standby cluster, it is the standby leader or the other
+   *     site's primary; empty if only a backup can give the data
    * @param highestGrant the highest grant number in the log; the rebuilt node is evidence for none
    *     up to it
    * @param cloneOnly whether a rewind is ruled out, for example because the old data may be the
@@ -278,4 +288,22 @@ public sealed interface Goal {
    */
   record Adopt(long token, Optional<String> upstream, long systemId, long highestGrant)
       implements Goal {}
+
+  /**
+   * Be the standby leader: stream from the other site, without a grant. The agent chooses the host.
+   *
+   * @param archive whether WAL also comes from the archive
+   */
+  record FollowSource(List<String> hosts, boolean archive) implements Goal {
+    public FollowSource {
+      hosts = List.copyOf(hosts);
+    }
+  }
+
+  /**
+   * Stream from the standby leader without a grant, if the node's WAL ends on that node's history.
+   *
+   * @param address {@code host:port}
+   */
+  record FollowStandbyLeader(String address, Lineage lineage) implements Goal {}
 }

@@ -167,6 +167,7 @@ public record RecoveryPlan(
       case Operation.Created _,
           Operation.Observing _,
           Operation.Adopting _,
+          Operation.Following _,
           Operation.Bootstrapping _,
           Operation.Steady _,
           Operation.PreparingSwitchover _ ->

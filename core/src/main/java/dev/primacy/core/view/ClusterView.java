@@ -324,6 +324,7 @@ public record ClusterView(
       case Operation.Created _,
           Operation.Observing _,
           Operation.Adopting _,
+          Operation.Following _,
           Operation.Bootstrapping _,
           Operation.StoppingPrimary _,
           Operation.ChoosingPrimary _,

@@ -29,6 +29,8 @@ public enum NoActionReason {
   BOOTSTRAPPING,
   OBSERVING,
   ADOPTING,
+  /** The cluster is a standby cluster. */
+  FOLLOWING,
   WAITING_FOR_CANDIDATES,
   OLD_PRIMARY_NOT_FENCED,
   WAITING_FOR_LEASE,

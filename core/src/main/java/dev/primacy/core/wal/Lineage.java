@@ -40,6 +40,38 @@ public record Lineage(List<Position> branches, Timeline current) {
     return skipped;
   }
 
+  /**
+   * Returns this history with the IDs that {@code other} has for the same timelines. Another site
+   * may know a timeline that Primacy has not ordered under another ID, or none. So number and
+   * ancestry identify it.
+   */
+  public Lineage withIdsOf(Lineage other) {
+    List<Position> renamed = new ArrayList<>(branches);
+    for (int i = 0; i <= other.branches.size(); i++) {
+      Timeline here = timelineAt(i);
+      Timeline there = other.timelineAt(i);
+      boolean isSame =
+          here.isOrdered() || there.isOrdered()
+              ? here.equals(there)
+              : here.number() == there.number();
+      if (!isSame) {
+        break;
+      }
+      if (i == branches.size()) {
+        return new Lineage(renamed, there);
+      }
+      renamed.set(i, new Position(there, branches.get(i).lsn()));
+      if (!other.branches.contains(renamed.get(i))) {
+        break;
+      }
+    }
+    return new Lineage(renamed, current);
+  }
+
+  private Timeline timelineAt(int depth) {
+    return depth < branches.size() ? branches.get(depth).timeline() : current;
+  }
+
   /** The history after a promotion to {@code next} at {@code fork}. */
   public Lineage forkAt(Lsn fork, Timeline next) {
     List<Position> longer = new ArrayList<>(branches);

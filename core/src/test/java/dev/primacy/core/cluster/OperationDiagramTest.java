@@ -149,6 +149,7 @@ final class OperationDiagramTest {
       case Operation.Created _ -> "no primary yet";
       case Operation.Bootstrapping _ -> "creating the first primary";
       case Operation.Observing _ -> "only observed";
+      case Operation.Following _ -> "following another site";
       case Operation.Adopting _ -> "preparing an adoption";
       case Operation.Steady _ -> "a primary serves, no operation";
       case Operation.PreparingSwitchover _ -> "preparing a switchover";

@@ -322,6 +322,8 @@ final class NodeGoalsTest {
 
   private static String say(Goal goal) {
     return switch (goal) {
+      case Goal.FollowSource _, Goal.FollowStandbyLeader _ -> "follow";
+
       case Goal.Enrol(long highest) -> "Enrol(" + highest + ")";
       case Goal.Bootstrap(long token) -> "Bootstrap(" + token + ")";
       case Goal.BePrimary lead -> "BePrimary(" + lead.epoch() + " by " + lead.rule() + ")";

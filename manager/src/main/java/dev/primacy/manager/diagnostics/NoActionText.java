@@ -65,6 +65,7 @@ public final class NoActionText {
           "the primary has failed again; after so many failovers, it gets time to come back";
       case NO_ACTION_REASON_OBSERVING ->
           "the cluster is only observed, so Primacy does not fail over";
+      case NO_ACTION_REASON_FOLLOWING -> "a standby cluster gets a primary only from an operator";
       case NO_ACTION_REASON_ADOPTING -> "the adoption waits until every node is ready";
       case NO_ACTION_REASON_NO_NODE_TO_BOOTSTRAP -> "no agent has joined yet";
       case NO_ACTION_REASON_BOOTSTRAPPING -> "the first primary is being created";

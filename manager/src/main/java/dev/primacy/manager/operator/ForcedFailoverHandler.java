@@ -92,6 +92,7 @@ record ForcedFailoverHandler(ReplicatedClusters clusters) {
           case Operation.Created _,
               Operation.Observing _,
               Operation.Adopting _,
+              Operation.Following _,
               Operation.Bootstrapping _,
               Operation.Steady _,
               Operation.PreparingSwitchover _,

@@ -40,6 +40,7 @@ final class NoFailoverExplanation {
       case Operation.Created _,
           Operation.Observing _,
           Operation.Adopting _,
+          Operation.Following _,
           Operation.Bootstrapping _,
           Operation.StoppingPrimary _ ->
           false;

@@ -217,6 +217,7 @@ final class SwitchoverHandler {
       case Operation.Created _,
           Operation.Observing _,
           Operation.Adopting _,
+          Operation.Following _,
           Operation.Bootstrapping _,
           Operation.Steady _,
           Operation.Promoting _ ->

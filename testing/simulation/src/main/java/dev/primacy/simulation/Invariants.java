@@ -440,6 +440,7 @@ public final class Invariants {
             ReplicatedCommand.Adopted _,
             ReplicatedCommand.NodeAdopted _,
             ReplicatedCommand.Release _,
+            ReplicatedCommand.SiteCommand _,
             ReplicatedCommand.ResumeCluster _,
             ReplicatedCommand.ResumeFailovers _ -> {}
       }

@@ -109,6 +109,7 @@ final class SimulationHistory {
           ReplicatedCommand.BeginAdoption _,
           ReplicatedCommand.NodeAdopted _,
           ReplicatedCommand.Release _,
+          ReplicatedCommand.SiteCommand _,
           ReplicatedCommand.ResumeCluster _,
           ReplicatedCommand.ResumeFailovers _ -> {}
     }

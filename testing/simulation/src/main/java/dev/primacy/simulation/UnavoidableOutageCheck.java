@@ -127,6 +127,7 @@ final class UnavoidableOutageCheck {
       case Operation.Created _,
           Operation.Observing _,
           Operation.Adopting _,
+          Operation.Following _,
           Operation.Bootstrapping _ ->
           world.faultScheduler().hasDestroyed();
       case Operation.Steady _,

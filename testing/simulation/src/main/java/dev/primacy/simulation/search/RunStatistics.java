@@ -64,6 +64,7 @@ public final class RunStatistics {
           ReplicatedCommand.Adopted _,
           ReplicatedCommand.NodeAdopted _,
           ReplicatedCommand.Release _,
+          ReplicatedCommand.SiteCommand _,
           ReplicatedCommand.ResumeCluster _,
           ReplicatedCommand.ResumeFailovers _ -> {}
     }

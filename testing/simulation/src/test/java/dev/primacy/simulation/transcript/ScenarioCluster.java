@@ -361,6 +361,7 @@ final class ScenarioCluster implements SimulatedServerNetwork {
           ReplicatedCommand.Adopted _,
           ReplicatedCommand.NodeAdopted _,
           ReplicatedCommand.Release _,
+          ReplicatedCommand.SiteCommand _,
           ReplicatedCommand.ResumeCluster _ ->
           command.getClass().getSimpleName();
       case ReplicatedCommand.ResumeFailovers _ -> "ResumeFailovers";

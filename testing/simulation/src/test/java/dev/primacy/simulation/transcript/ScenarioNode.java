@@ -213,6 +213,8 @@ final class ScenarioNode {
           "lead on timeline %s by %s".formatted(lead.timeline(), lead.rule());
       case Goal.BeStandby beStandby -> "stand as " + beStandby.grant();
       case Goal.CatchUp _ -> "catch up";
+      case Goal.FollowSource _ -> "follow the source";
+      case Goal.FollowStandbyLeader leader -> "follow " + leader.address();
       case Goal.Detached _ -> "be detached";
       case Goal.Observe _ -> "observe";
       case Goal.Adopt _ -> "adopt";

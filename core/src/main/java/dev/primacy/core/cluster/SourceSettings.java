@@ -1,0 +1,23 @@
+package dev.primacy.core.cluster;
+
+import java.util.List;
+
+/**
+ * The other site, from which a standby cluster gets its WAL. A cluster with a primary only watches
+ * it.
+ *
+ * @param hosts the {@code host:port} of each server that may be its primary
+ * @param archive whether WAL also comes from {@code backup.restore_command}
+ * @param slot the physical replication slot that the standby leader keeps there
+ */
+public record SourceSettings(List<String> hosts, boolean archive, String slot) {
+  public static final SourceSettings NONE = new SourceSettings(List.of(), false, "standby_cluster");
+
+  public SourceSettings {
+    hosts = List.copyOf(hosts);
+  }
+
+  public boolean isConfigured() {
+    return archive || !hosts.isEmpty();
+  }
+}

@@ -1,0 +1,260 @@
+package dev.primacy.core.decision;
+
+import dev.primacy.core.candidate.TimelineNumbers;
+import dev.primacy.core.cluster.Node;
+import dev.primacy.core.cluster.RebuildReason;
+import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.node.ObservedServer.Standby;
+import dev.primacy.core.node.ObservedSource;
+import dev.primacy.core.operation.Operation.Following;
+import dev.primacy.core.order.CloneOptions;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/** Decides for a cluster that follows another site: which node leads, and which is rebuilt. */
+public record StandbyCluster(ClusterView view, Following following) {
+  /** A failover at the source may give up this much WAL. More looks like a restore or a mistake. */
+  private static final long MOST_REWOUND_BYTES = 64L << 20;
+
+  public static Optional<StandbyCluster> of(ClusterView view) {
+    return view.state().operation() instanceof Following following
+        ? Optional.of(new StandbyCluster(view, following))
+        : Optional.empty();
+  }
+
+  Optional<ReplicatedCommand> decide() {
+    return completeRebuild().or(this::chooseLeader).or(this::orderRebuild);
+  }
+
+  Goal computeGoal(Node node, AgentReport report) {
+    if (node.rebuild().isPresent()) {
+      return computeRebuildGoal(node.rebuild().get(), report);
+    }
+    if (following.leader().equals(Optional.of(report.node()))) {
+      return new Goal.FollowSource(view.state().source().hosts(), view.state().source().archive());
+    }
+    Optional<Goal> goal =
+        following
+            .leader()
+            .flatMap(leader ->
+                findStandby(leader)
+                    .map(s -> new Goal.FollowStandbyLeader(addressOf(leader), s.lineage())));
+    // The leader's server may still send WAL while its agent is silent.
+    return goal.orElse(
+        report.memory().goal() instanceof Goal.FollowStandbyLeader last
+            ? last
+            : new Goal.Detached());
+  }
+
+  /** Returns the nodes that are in service, and run as standbys with this cluster's data. */
+  public List<NodeId> listStandbys() {
+    return view.state().nodes().ids().stream().filter(id -> findStandby(id).isPresent()).toList();
+  }
+
+  private Optional<Standby> findStandby(NodeId id) {
+    return findObeyingReport(id)
+        .filter(_ -> findRebuild(id).isEmpty())
+        .flatMap(_ -> view.runningStandby(id));
+  }
+
+  private Optional<AgentReport> findObeyingReport(NodeId id) {
+    return view.findFreshReport(id)
+        .filter(r -> r.hasPromised(view.state()) && !view.state().isOutOfService(id));
+  }
+
+  private Optional<Node.Rebuild> findRebuild(NodeId id) {
+    return view.state().nodes().find(id).flatMap(Node::rebuild);
+  }
+
+  /** Returns the source's primary, if this node reaches it and may copy it. */
+  private Optional<ObservedSource.Server> findSourcePrimary(NodeId id) {
+    return view.findFreshReport(id)
+        .flatMap(r -> r.facts().source())
+        .flatMap(ObservedSource::findOnlyPrimary)
+        .filter(primary -> primary.isUsableFor(view.state().systemId()));
+  }
+
+  /** Returns where the node's WAL leaves the history of the source's primary. */
+  public Optional<Lsn> findFork(NodeId id) {
+    return findStandby(id)
+        .flatMap(s -> findSourcePrimary(id).flatMap(primary -> primary.findFork(s)));
+  }
+
+  /** Whether the node has diverged, and needs no further consent to give up that WAL. */
+  public boolean mayRewind(NodeId id) {
+    return findFork(id)
+        .filter(fork -> following.acceptedForks().contains(fork) || isLeftByFailover(id, fork))
+        .isPresent();
+  }
+
+  private boolean isLeftByFailover(NodeId id, Lsn fork) {
+    Position end = findStandby(id).orElseThrow().end();
+    return end.timeline().isBelow(findSourcePrimary(id).orElseThrow().lineage().current())
+        && end.lsn().bytesSince(fork) <= MOST_REWOUND_BYTES;
+  }
+
+  private Optional<ReplicatedCommand> completeRebuild() {
+    return view.state().nodes().ids().stream()
+        .filter(id ->
+            findRebuild(id)
+                .flatMap(order ->
+                    findObeyingReport(id)
+                        .filter(r ->
+                            r.memory().rebuilt() >= order.order()
+                                && (r.server() instanceof Standby
+                                    || r.server() instanceof ObservedServer.Absent)))
+                .isPresent())
+        .findFirst()
+        .map(ReplicatedCommand.CompleteRebuild::new);
+  }
+
+  private Optional<ReplicatedCommand> chooseLeader() {
+    return listStandbys().stream()
+        .min(
+            compareFitness()
+                .thenComparing(
+                    id -> findStandby(id).orElseThrow().end(), Comparator.reverseOrder()))
+        .filter(best -> following.leader().stream().allMatch(leader -> shouldReplace(leader, best)))
+        .map(best ->
+            new ReplicatedCommand.ChooseStandbyLeader(
+                best, view.findFreshReport(best).orElseThrow().facts().systemId().orElseThrow()));
+  }
+
+  /** Sorts the better leaders first. */
+  private Comparator<NodeId> compareFitness() {
+    return Comparator.comparing((NodeId id) -> findSourcePrimary(id).isEmpty())
+        .thenComparing(id -> findFork(id).isPresent())
+        .thenComparing(view::isDelayed)
+        .thenComparing(id -> !view.state().nodes().mayBePromoted(id));
+  }
+
+  private boolean shouldReplace(NodeId leader, NodeId best) {
+    if (findFork(best).isPresent() || !view.hasOperationLasted(view.times().grace())) {
+      return false;
+    }
+    if (findStandby(leader).isPresent()) {
+      boolean onlyMissedAnAnswer =
+          findSourcePrimary(leader).isEmpty() && hasJustHeardUpstream(leader);
+      return compareFitness().compare(best, leader) < 0
+          && !onlyMissedAnAnswer
+          && view.hasOperationLasted(view.times().stuck());
+    }
+    // A slow leader stays while it passes WAL on. Without its agent, it would miss a failover.
+    boolean isOnlySlow =
+        view.findFreshReport(leader)
+            .map(r ->
+                r.server() instanceof ObservedServer.Unresponsive && hasJustHeardUpstream(best))
+            .orElse(
+                !view.observations(leader)
+                        .isSilentFor(
+                            view.now(),
+                            hasJustHeardUpstream(best)
+                                ? view.times().stuck()
+                                : view.times().silent())
+                    && !view.observations(leader).duplicate());
+    return !isOnlySlow;
+  }
+
+  private boolean hasJustHeardUpstream(NodeId id) {
+    return findStandby(id)
+        .filter(s -> s.receiving() && !s.lacksWal())
+        .flatMap(Standby::heardMillisAgo)
+        .filter(ago -> ago < view.times().grace().toMillis())
+        .isPresent();
+  }
+
+  /**
+   * Rebuilds one node until a leader follows the source. So only one copy crosses the sites, and
+   * the other nodes could still be promoted.
+   */
+  private Optional<ReplicatedCommand> orderRebuild() {
+    List<NodeId> nodes =
+        view.state().nodes().ids().stream()
+            .filter(id -> findObeyingReport(id).isPresent())
+            .toList();
+    boolean awaitsFirst =
+        view.state().nodes().ids().stream().anyMatch(this::isBeingRebuilt)
+            || listStandbys().stream()
+                .anyMatch(id -> findSourcePrimary(id).isPresent() && findFork(id).isEmpty());
+    if (findWorkingLeader().isEmpty() && awaitsFirst) {
+      return Optional.empty();
+    }
+    return nodes.stream()
+        .filter(id -> findRebuild(id).isEmpty())
+        .flatMap(id ->
+            findRebuildReason(id).stream()
+                .<ReplicatedCommand>map(reason ->
+                    new ReplicatedCommand.OrderRebuild(
+                        id, reason, TimelineNumbers.findHighestUnlogged(view, id))))
+        .findFirst();
+  }
+
+  /** Includes a node that replays its new data, and one whose agent restarts. */
+  private boolean isBeingRebuilt(NodeId id) {
+    return findRebuild(id).isPresent()
+        && !view.state().isOutOfService(id)
+        && !view.observations(id).isSilentFor(view.now(), view.times().patience());
+  }
+
+  private Optional<RebuildReason> findRebuildReason(NodeId id) {
+    if (mayRewind(id)) {
+      return Optional.of(RebuildReason.DIVERGED);
+    }
+    return NodeProvisioning.isEmpty(view, id)
+        ? chooseCloneSource(id).map(_ -> RebuildReason.NO_DATA)
+        : Optional.empty();
+  }
+
+  private Optional<NodeId> findWorkingLeader() {
+    return following
+        .leader()
+        .filter(leader -> findStandby(leader).isPresent() && findFork(leader).isEmpty());
+  }
+
+  private Optional<String> chooseCloneSource(NodeId id) {
+    return findWorkingLeader()
+        .map(this::addressOf)
+        .or(() -> findSourcePrimary(id).map(ObservedSource.Server::address))
+        .or(() -> Optional.of("").filter(_ -> view.state().source().hosts().isEmpty()));
+  }
+
+  /**
+   * A rewind needs a primary. A copy that is under way keeps its source for as long as it works.
+   */
+  private Goal computeRebuildGoal(Node.Rebuild order, AgentReport report) {
+    Optional<Goal> begun =
+        Optional.of(report.memory().goal())
+            .filter(
+                goal -> goal instanceof Goal.Rebuild rebuild && rebuild.order() == order.order());
+    if (begun.isPresent() && report.facts().trouble().isEmpty()) {
+      return begun.get();
+    }
+    boolean rewinds = order.reason() == RebuildReason.DIVERGED;
+    Optional<String> source =
+        rewinds
+            ? findSourcePrimary(report.node()).map(ObservedSource.Server::address)
+            : chooseCloneSource(report.node());
+    CloneOptions options =
+        new CloneOptions(
+            false,
+            false,
+            findWorkingLeader().filter(_ -> rewinds).map(this::addressOf).stream().toList());
+    return source
+        .<Goal>map(from ->
+            new Goal.Rebuild(order.order(), from, view.state().lastGrant(), !rewinds, options))
+        .or(() -> begun)
+        .orElse(order.voidsData() ? new Goal.Stopped() : new Goal.Detached());
+  }
+
+  private String addressOf(NodeId id) {
+    return view.state().nodes().find(id).orElseThrow().settings().replicationAddress();
+  }
+}

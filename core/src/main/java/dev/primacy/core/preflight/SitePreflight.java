@@ -1,0 +1,248 @@
+package dev.primacy.core.preflight;
+
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.decision.StandbyCluster;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.ObservedServer.Standby;
+import dev.primacy.core.node.ObservedSource;
+import dev.primacy.core.operation.Handover;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Checks the requests that change the role of a site, and builds their commands (decision 0049).
+ */
+public record SitePreflight(ClusterView view) {
+  /** The epochs and timeline numbers that a source may still take without this site's knowledge. */
+  private static final int LEFT_FREE = 10;
+
+  /** What prevents a request. */
+  public enum Obstacle {
+    PAUSED,
+    /** The cluster is only observed, or has no data yet. */
+    NOT_MANAGED,
+    NOT_A_STANDBY_CLUSTER,
+    /** No running node has data and may be promoted. */
+    NO_CANDIDATE,
+    /** No agent has asked the source's hosts yet. */
+    SOURCE_NOT_ASKED,
+    SOURCE_TAKES_WRITES,
+    /** A server of the source runs, but refuses the agents. So its role is unknown. */
+    SOURCE_REFUSES,
+    /** The handover names another site, or an earlier time in which this one followed. */
+    HANDOVER_NOT_VALID,
+    /** No node holds the WAL of the handover yet. */
+    LACKS_WAL,
+    SOURCE_HAS_NO_PRIMARY,
+    SOURCE_HAS_SEVERAL_PRIMARIES,
+    OTHER_SYSTEM_ID
+  }
+
+  /** The answer to a request. */
+  public sealed interface Result {
+    record Passed(ReplicatedCommand command) implements Result {}
+
+    record Refused(Obstacle obstacle) implements Result {}
+  }
+
+  /**
+   * Returns this site's handover, once its agents have saved it. Managers that recover the record
+   * from an agent that has not would choose a primary again.
+   */
+  public Optional<Handover> findHandover() {
+    List<AgentReport> reports =
+        listReports().filter(r -> !view.state().isOutOfService(r.node())).toList();
+    return view.state().operation() instanceof Operation.Following following
+            && !reports.isEmpty()
+            && reports.stream().allMatch(r -> r.hasPromised(view.state()))
+        ? following.handover()
+        : Optional.empty();
+  }
+
+  /** Checks the second half of a planned move. */
+  public Result checkTakeover(Handover handover) {
+    Optional<Obstacle> obstacle = findPromotionObstacle();
+    if (obstacle.isPresent()) {
+      return new Result.Refused(obstacle.get());
+    }
+    if (StandbyCluster.of(view).orElseThrow().following().id() != handover.successor()) {
+      return new Result.Refused(Obstacle.HANDOVER_NOT_VALID);
+    }
+    // An operator has promoted the stopped site again. An older answer may still show its old
+    // primary.
+    if (listSourceServers()
+        .anyMatch(server ->
+            handover.lineage().current().isBelow(server.lineage().current()) && server.primary())) {
+      return new Result.Refused(Obstacle.SOURCE_TAKES_WRITES);
+    }
+    return listStandbys()
+        .filter(s ->
+            s.end()
+                .equals(
+                    new Position(
+                        handover.lineage().withIdsOf(s.lineage()).current(), handover.end())))
+        .findFirst()
+        .map(holder -> promote(holder, handover.epoch().number(), handover.lastTimeline(), true))
+        .orElse(new Result.Refused(Obstacle.LACKS_WAL));
+  }
+
+  /** Checks a promotion without a handover. {@code force} allows it beside a source that runs. */
+  public Result checkPromotion(boolean force) {
+    Optional<Obstacle> obstacle =
+        findPromotionObstacle().or(() -> findSignOfWrites().filter(_ -> !force));
+    if (obstacle.isPresent()) {
+      return new Result.Refused(obstacle.get());
+    }
+    Standby furthest = findFurthestStandby().orElseThrow();
+    long epoch = listStandbys().mapToLong(s -> s.marker().number()).max().orElseThrow();
+    int timeline =
+        listSourceServers()
+            .mapToInt(server -> server.lineage().current().number())
+            .reduce(furthest.end().timeline().number(), Math::max);
+    return promote(furthest, epoch + LEFT_FREE, timeline + LEFT_FREE, false);
+  }
+
+  /** Checks whether this site can give up its own WAL, and follow the source. */
+  public Result checkFollowing() {
+    ClusterState state = view.state();
+    if (state.isPaused()) {
+      return new Result.Refused(Obstacle.PAUSED);
+    }
+    if (!state.hasHadPrimary() && !state.isStandbyCluster()) {
+      return new Result.Refused(Obstacle.NOT_MANAGED);
+    }
+    return findSourceObstacle()
+        .<Result>map(Result.Refused::new)
+        .orElseGet(() ->
+            new Result.Passed(
+                new ReplicatedCommand.FollowSource(listForks(listSourcePrimaries().getFirst()))));
+  }
+
+  /** Returns why the source has no primary that this site could follow. */
+  public Optional<Obstacle> findSourceObstacle() {
+    List<ObservedSource.Server> primaries = listSourcePrimaries();
+    if (primaries.isEmpty()) {
+      return findSignOfWrites().or(() -> Optional.of(Obstacle.SOURCE_HAS_NO_PRIMARY));
+    }
+    if (primaries.stream().map(ObservedSource.Server::address).distinct().count() > 1) {
+      return Optional.of(Obstacle.SOURCE_HAS_SEVERAL_PRIMARIES);
+    }
+    long theirs = primaries.getFirst().systemId();
+    return view.state().systemId().orElse(theirs) == theirs
+        ? Optional.empty()
+        : Optional.of(Obstacle.OTHER_SYSTEM_ID);
+  }
+
+  /**
+   * Returns where this site's histories leave the source's. The log knows those of stopped nodes.
+   */
+  private List<Lsn> listForks(ObservedSource.Server source) {
+    Stream<Lsn> logged =
+        view.state().primaryEpochs().stream()
+            .map(PrimaryEpoch::writtenLineage)
+            .flatMap(own -> source.lineage().withIdsOf(own).findDivergenceFrom(own).stream())
+            .map(Position::lsn);
+    Stream<Lsn> seen =
+        view.state().nodes().ids().stream()
+            .flatMap(id -> view.runningStandby(id).flatMap(source::findFork).stream());
+    Stream<Lsn> accepted =
+        StandbyCluster.of(view).stream().flatMap(site -> site.following().acceptedForks().stream());
+    return Stream.concat(accepted, Stream.concat(logged, seen)).distinct().sorted().toList();
+  }
+
+  /** Returns why no promotion can begin, whatever the source does. */
+  public Optional<Obstacle> findPromotionObstacle() {
+    if (!view.state().isStandbyCluster()) {
+      return Optional.of(Obstacle.NOT_A_STANDBY_CLUSTER);
+    }
+    if (view.state().isPaused()) {
+      return Optional.of(Obstacle.PAUSED);
+    }
+    return findNextPrimary().isEmpty() || view.state().systemId().isEmpty()
+        ? Optional.of(Obstacle.NO_CANDIDATE)
+        : Optional.empty();
+  }
+
+  private Optional<Obstacle> findSignOfWrites() {
+    if (listSources().findAny().isEmpty() && !view.state().source().hosts().isEmpty()) {
+      return Optional.of(Obstacle.SOURCE_NOT_ASKED);
+    }
+    if (!listSourcePrimaries().isEmpty()) {
+      return Optional.of(Obstacle.SOURCE_TAKES_WRITES);
+    }
+    return listSources()
+        .flatMap(source -> source.refusals().stream())
+        .findAny()
+        .map(_ -> Obstacle.SOURCE_REFUSES);
+  }
+
+  /** Returns the node that a promotion prefers. It fetches any WAL that another node has. */
+  public Optional<NodeId> findNextPrimary() {
+    return StandbyCluster.of(view).stream()
+        .flatMap(site -> site.listStandbys().stream())
+        .filter(view.state().nodes()::mayBePromoted)
+        .min(
+            Comparator.comparing(view::isDelayed)
+                .thenComparing(
+                    id -> view.state().nodes().find(id).orElseThrow().settings().promotion())
+                .thenComparing(id -> !view.state().standbyLeader().equals(Optional.of(id))));
+  }
+
+  /** Leaves out nodes that have diverged from the leader, because they still wait for a rewind. */
+  private Optional<Standby> findFurthestStandby() {
+    Optional<Standby> leader = view.state().standbyLeader().flatMap(view::runningStandby);
+    return listStandbys()
+        .max(
+            Comparator.comparing((Standby s) ->
+                    leader.filter(l -> s.lineage().holds(s.end(), l.end())).isPresent())
+                .thenComparing(Standby::end));
+  }
+
+  /** An epoch marker counts as evidence, so the new epoch must be above all of the source. */
+  private Result promote(Standby holder, long takenEpoch, int takenTimeline, boolean handedOver) {
+    Epoch epoch = new Epoch(Math.max(takenEpoch, view.state().epoch().number())).next();
+    return new Result.Passed(
+        new ReplicatedCommand.PromoteSite(
+            epoch,
+            findNextPrimary().orElseThrow(),
+            holder.lineage(),
+            holder.end().lsn(),
+            takenTimeline,
+            handedOver));
+  }
+
+  private Stream<Standby> listStandbys() {
+    return StandbyCluster.of(view).stream()
+        .flatMap(site -> site.listStandbys().stream())
+        .flatMap(id -> view.runningStandby(id).stream());
+  }
+
+  /** Returns each primary once for each agent that reaches it. */
+  public List<ObservedSource.Server> listSourcePrimaries() {
+    return listSourceServers().filter(ObservedSource.Server::primary).toList();
+  }
+
+  private Stream<ObservedSource.Server> listSourceServers() {
+    return listSources()
+        .flatMap(source -> source.servers().stream())
+        .filter(server -> view.state().source().hosts().contains(server.address()));
+  }
+
+  private Stream<ObservedSource> listSources() {
+    return listReports().flatMap(r -> r.facts().source().stream());
+  }
+
+  private Stream<AgentReport> listReports() {
+    return view.state().nodes().ids().stream().flatMap(id -> view.findFreshReport(id).stream());
+  }
+}

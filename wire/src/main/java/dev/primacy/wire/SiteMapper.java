@@ -1,0 +1,66 @@
+package dev.primacy.wire;
+
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.node.ObservedSource;
+import dev.primacy.core.operation.Handover;
+import dev.primacy.core.wal.Lsn;
+
+/** Converts what one site knows of another to protobuf and back. */
+public final class SiteMapper {
+  private SiteMapper() {}
+
+  public static dev.primacy.api.v1.Handover write(Handover handover) {
+    return dev.primacy.api.v1.Handover.newBuilder()
+        .setSuccessor(handover.successor())
+        .setEpoch(handover.epoch().number())
+        .setLineage(ValueMapper.write(handover.lineage()))
+        .setEnd(handover.end().value())
+        .setLastTimeline(handover.lastTimeline())
+        .build();
+  }
+
+  public static Handover read(dev.primacy.api.v1.Handover handover) {
+    return new Handover(
+        handover.getSuccessor(),
+        new Epoch(handover.getEpoch()),
+        ValueMapper.read(handover.getLineage()),
+        new Lsn(handover.getEnd()),
+        handover.getLastTimeline());
+  }
+
+  static dev.primacy.api.v1.ObservedSource write(ObservedSource source) {
+    var builder = dev.primacy.api.v1.ObservedSource.newBuilder();
+    for (ObservedSource.Server server : source.servers()) {
+      builder
+          .addServersBuilder()
+          .setAddress(server.address())
+          .setPrimary(server.primary())
+          .setSystemId(server.systemId())
+          .setLineage(ValueMapper.write(server.lineage()))
+          .setEnd(server.end().value())
+          .setCountsAnyStandby(server.countsAnyStandby());
+    }
+    source
+        .refusals()
+        .forEach(r -> builder.addRefusalsBuilder().setAddress(r.address()).setReason(r.reason()));
+    return builder.build();
+  }
+
+  static ObservedSource read(dev.primacy.api.v1.ObservedSource source) {
+    return new ObservedSource(
+        source.getServersList().stream().map(SiteMapper::read).toList(),
+        source.getRefusalsList().stream()
+            .map(r -> new ObservedSource.Refusal(r.getAddress(), r.getReason()))
+            .toList());
+  }
+
+  private static ObservedSource.Server read(dev.primacy.api.v1.ObservedSource.Server server) {
+    return new ObservedSource.Server(
+        server.getAddress(),
+        server.getPrimary(),
+        server.getSystemId(),
+        ValueMapper.read(server.getLineage()),
+        new Lsn(server.getEnd()),
+        server.getCountsAnyStandby());
+  }
+}
