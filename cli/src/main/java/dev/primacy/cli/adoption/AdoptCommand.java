@@ -9,6 +9,7 @@ import dev.primacy.cli.command.AwaitedStatus;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.ConfirmationPrompt;
 import dev.primacy.cli.command.FormattedCommand;
+import dev.primacy.cli.command.Poller;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
 import dev.primacy.cli.command.Seconds;
 import dev.primacy.cli.output.Format;
@@ -39,6 +40,7 @@ public final class AdoptCommand extends FormattedCommand {
 
   // The agents examine their servers for the answer.
   private static final int SECONDS_FOR_PLAN = 20;
+  private static final int SECONDS_FOR_STARTING_AGENTS = 30;
 
   @Mixin private final ClusterParameter cluster = new ClusterParameter();
 
@@ -77,10 +79,7 @@ public final class AdoptCommand extends FormattedCommand {
             .addAllDiscard(discard)
             .setRequestedBy(System.getProperty("user.name", "unknown"))
             .build();
-    AdoptResponse answer =
-        managers.query(o ->
-            o.withDeadlineAfter(SECONDS_FOR_PLAN, TimeUnit.SECONDS)
-                .adopt(request.toBuilder().setDryRun(true).build()));
+    AdoptResponse answer = dryRun ? fetchPlan(managers, request) : awaitPlan(managers, request);
     if (!dryRun && answer.getOutcome() == AdoptionOutcome.ADOPTION_OUTCOME_POSSIBLE) {
       confirm(answer);
       AdoptRequest confirmed = request.toBuilder().setPrimary(answer.getPrimary()).build();
@@ -91,6 +90,29 @@ public final class AdoptCommand extends FormattedCommand {
     } else {
       printAnswer(answer);
     }
+  }
+
+  private static AdoptResponse fetchPlan(ManagerClient managers, AdoptRequest request) {
+    return managers.query(o ->
+        o.withDeadlineAfter(SECONDS_FOR_PLAN, TimeUnit.SECONDS)
+            .adopt(request.toBuilder().setDryRun(true).build()));
+  }
+
+  /** After a restore or an upgrade, the operator has just restarted the agents. */
+  private AdoptResponse awaitPlan(ManagerClient managers, AdoptRequest request) {
+    AdoptResponse first = fetchPlan(managers, request);
+    if (first.getSilentNodesCount() == 0) {
+      return first;
+    }
+    int seconds = Math.min(wait, SECONDS_FOR_STARTING_AGENTS);
+    context.printMessage(
+        "waiting for up to %d s: no answer yet from %s"
+            .formatted(seconds, String.join(", ", first.getSilentNodesList())));
+    return new Poller(Duration.ofSeconds(seconds))
+        .pollUntil(() ->
+            Optional.of(fetchPlan(managers, request))
+                .filter(plan -> plan.getSilentNodesCount() == 0))
+        .orElseGet(() -> fetchPlan(managers, request));
   }
 
   private void confirm(AdoptResponse plan) {

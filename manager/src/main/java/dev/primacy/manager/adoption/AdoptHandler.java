@@ -88,7 +88,10 @@ public record AdoptHandler(ReplicatedClusters clusters, AgentStreams agents) {
         buildResponse(found).addAllPlans(new AdoptionPlans(found).combineWith(ofAgents));
     if (answer.getPlansList().stream().anyMatch(plan -> plan.getObstaclesCount() > 0)
         || !found.passes()) {
-      return answer.setOutcome(ADOPTION_OUTCOME_REFUSED).build();
+      return answer
+          .setOutcome(ADOPTION_OUTCOME_REFUSED)
+          .addAllSilentNodes(new AdoptionPlans(found).listSilentNodes(ofAgents))
+          .build();
     }
     if (!request.getPrimary().isEmpty() && !request.getPrimary().equals(answer.getPrimary())) {
       throw Refusal.of(

@@ -34,6 +34,23 @@ record AdoptionPlans(AdoptionPreflight found) {
     return plans;
   }
 
+  /** Returns the nodes that do not answer, for no known reason. */
+  List<String> listSilentNodes(Map<NodeId, NodeAdoptionPlan> ofAgents) {
+    return found.listNodes().stream()
+        .filter(id ->
+            isSilent(
+                found.checkNode(id),
+                ofAgents.getOrDefault(id, NodeAdoptionPlan.getDefaultInstance())))
+        .map(NodeId::name)
+        .toList();
+  }
+
+  private static boolean isSilent(Finding finding, NodeAdoptionPlan ofAgent) {
+    return finding == Finding.AGENT_SILENT
+        || ofAgent.equals(UNANSWERED)
+        || (finding == Finding.SERVER_SILENT && ofAgent.getObstaclesCount() == 0);
+  }
+
   private NodeAdoptionPlan buildClusterPlan() {
     NodeAdoptionPlan.Builder plan = NodeAdoptionPlan.newBuilder();
     findClusterObstacle().ifPresent(plan::addObstacles);
@@ -143,7 +160,13 @@ record AdoptionPlans(AdoptionPreflight found) {
   }
 
   Optional<AdoptionObstacle> findNodeObstacle(NodeId id) {
-    String orDiscard = ", or give up its data with --discard " + id;
+    // Without a primary, this node may have the only good data, as after pg_upgrade or a restore.
+    boolean isReplaceable = found.findOnlyPrimary().isPresent();
+    String orDiscard = isReplaceable ? ", or give up its data with --discard " + id : "";
+    String orRemove =
+        isReplaceable
+            ? ", or forget the node (primacy remove-node %s %s)".formatted(clusterName(), id)
+            : "";
     return Optional.ofNullable(
         switch (found.checkNode(id)) {
           case PRIMARY, STANDBY, EMPTY, DISCARDED, DISCARDED_WHILE_SILENT -> null;
@@ -151,18 +174,13 @@ record AdoptionPlans(AdoptionPreflight found) {
           case AGENT_SILENT ->
               buildObstacle(
                   "its agent does not answer",
-                  "start it (systemctl start primacy-agent), or forget the node (primacy remove-node %s %s)"
-                          .formatted(clusterName(), id)
-                      + orDiscard);
+                  "start it (systemctl start primacy-agent)" + orRemove + orDiscard);
           case SERVER_SILENT ->
               buildObstacle(
                   "PostgreSQL does not answer its agent" + describeServerProblem(id),
                   "wait until it has started, and check agent.postgres.admin and the port in agent.postgres.listen");
           case STOPPED ->
-              buildObstacle(
-                  "PostgreSQL does not run",
-                  "start it as you did before"
-                      + (found.findOnlyPrimary().isPresent() ? orDiscard : ""));
+              buildObstacle("PostgreSQL does not run", "start it as you did before" + orDiscard);
           case UNUSABLE ->
               buildObstacle(
                   "its data directory cannot be used" + describeServerProblem(id),

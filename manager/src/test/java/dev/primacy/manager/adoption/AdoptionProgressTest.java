@@ -76,6 +76,23 @@ final class AdoptionProgressTest {
         .contains("only after you", "cut short");
   }
 
+  @Test
+  void aSilentNodeIsAwaitedAndMayBeGivenUpOnlyBesideAPrimary() {
+    cluster.withStandby("b").apply(new ReplicatedCommand.Release(Optional.of(node("a"))));
+    obey();
+    cluster.unheard("b");
+    assertThat(plans().listSilentNodes(Map.of())).containsExactly("b");
+    assertThat(plans().combineWith(Map.of()).toString()).contains("--discard b");
+
+    cluster.unheard("a");
+    assertThat(plans().listSilentNodes(Map.of())).containsExactly("a", "b");
+    assertThat(plans().combineWith(Map.of()).toString()).doesNotContain("--discard", "remove-node");
+  }
+
+  private AdoptionPlans plans() {
+    return new AdoptionPlans(new AdoptionPreflight(cluster.view(), List.of()));
+  }
+
   private void begin(NodeId... discarded) {
     cluster.apply(new ReplicatedCommand.Release(Optional.of(node("a"))));
     obey();

@@ -51,6 +51,7 @@ class AdoptionIT {
       keepWhatTheServersHad();
       failOver(writer);
       release(writer);
+      waitForAStartingAgent();
       restartWithoutPrimacy(writer);
       assertThat(writer.compare().lost()).isEmpty();
     }
@@ -220,6 +221,16 @@ class AdoptionIT {
     assertThat(run(0, "release")).contains("nothing was done");
     assertThat(run(0, "history")).contains("adopt", "released");
     run(0, "check", "--wait", "30s");
+  }
+
+  private void waitForAStartingAgent() {
+    NodeId primary = cluster.findPrimary();
+    cluster.killAgent(primary);
+    assertThat(run(1, "adopt", "--yes", "--wait", "1s"))
+        .contains("no answer yet from " + primary)
+        .doesNotContain("--discard", "remove-node");
+    cluster.startAgent(primary);
+    assertThat(run(2, "adopt")).contains("needs --yes");
   }
 
   private void restartWithoutPrimacy(ChaosWriter writer) throws IOException {
