@@ -22,6 +22,7 @@ import dev.primacy.api.v1.PauseProto;
 import dev.primacy.api.v1.PolicyProto;
 import dev.primacy.api.v1.PoolerProto;
 import dev.primacy.api.v1.RecoveryProto;
+import dev.primacy.api.v1.SiteProto;
 import dev.primacy.api.v1.TopologyProto;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -57,6 +58,7 @@ class WireCompatibilityTest {
         PauseProto.getDescriptor(),
         PolicyProto.getDescriptor(),
         PoolerProto.getDescriptor(),
+        SiteProto.getDescriptor(),
         InspectionProto.getDescriptor());
   }
 

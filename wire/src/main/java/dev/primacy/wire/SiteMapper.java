@@ -54,7 +54,7 @@ public final class SiteMapper {
             .toList());
   }
 
-  private static ObservedSource.Server read(dev.primacy.api.v1.ObservedSource.Server server) {
+  private static ObservedSource.Server read(dev.primacy.api.v1.ObservedSource.Host server) {
     return new ObservedSource.Server(
         server.getAddress(),
         server.getPrimary(),

@@ -17,6 +17,7 @@ import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.RecordedRequest;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.cluster.Revocation;
+import dev.primacy.core.cluster.SourceSettings;
 import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.evidence.Completeness;
 import dev.primacy.core.evidence.FencingEvidence;
@@ -82,7 +83,8 @@ final class ClusterStateMachineTest {
 
   private static List<Class<?>> kinds(Class<?>... sealed) {
     return Stream.of(sealed)
-        .<Class<?>>flatMap(type -> Stream.of(type.getPermittedSubclasses()))
+        .<Class<?>>flatMap(type ->
+            type.isSealed() ? kinds(type.getPermittedSubclasses()).stream() : Stream.of(type))
         .toList();
   }
 
@@ -189,6 +191,20 @@ final class ClusterStateMachineTest {
 
     assertThat(machine.levelOf(entry)).isEqualTo(3);
     assertThat(EntryCodec.read(EntryCodec.write(entry))).isEqualTo(entry);
+  }
+
+  @Test
+  void anOlderManagerMustNotOverlookASource() {
+    var source =
+        new ReplicatedCommand.ChangeConfiguration(
+            Policy.QUORUM,
+            ClusterConfiguration.DEFAULT
+                .postgres()
+                .withSource(new SourceSettings(List.of("far:5432"), false, "slot")));
+    assertThat(
+            machine.levelOf(
+                new Entry(new Entry.Change.InCluster(new ClusterId("orders"), 1, source), 0)))
+        .isEqualTo(4);
   }
 
   private void assertUnreadable(byte[] command) {

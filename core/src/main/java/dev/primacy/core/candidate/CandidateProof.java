@@ -277,11 +277,7 @@ public final class CandidateProof {
   }
 
   private Optional<List<Completeness>> proveCompleteness(PrimaryEpoch primaryEpoch) {
-    if (primaryEpoch.origin() == PrimaryEpoch.Origin.SOURCE) {
-      return proveByHolderOf(primaryEpoch.start(), primaryEpoch)
-          .or(() -> statement.findAcceptedLoss(primaryEpoch, candidates))
-          .map(List::of);
-    }
+
     Optional<Completeness> whole =
         proveByLaterEpoch(primaryEpoch)
             .or(() -> proveByOldPrimary(primaryEpoch))
@@ -302,6 +298,10 @@ public final class CandidateProof {
 
   private Optional<Completeness> proveForRule(
       PrimaryEpoch primaryEpoch, LoggedDurabilityRule rule) {
+    if (primaryEpoch.origin() == PrimaryEpoch.Origin.SOURCE) {
+      // Its rule names nobody, so any candidate would be a quorum.
+      return proveByHolderOf(primaryEpoch.start(), primaryEpoch);
+    }
     return rule.rule().isAsync()
         ? proveWithinLossLimit(primaryEpoch, rule)
         : proveByQuorum(primaryEpoch, rule);

@@ -40,6 +40,10 @@ public record MissingWal(FailoverCandidate candidate, Optional<Position> seen, l
       Optional<Position> end = Optional.of(later.get().start());
       return of(candidate, later.get().lineage(), end, Stream.empty());
     }
+    if (primaryEpoch.origin() == PrimaryEpoch.Origin.SOURCE) {
+      return of(
+          candidate, primaryEpoch.lineage(), Optional.of(primaryEpoch.start()), Stream.empty());
+    }
     Optional<Position> sampled =
         Stream.concat(view.lastSampled().stream(), knownEarlier.stream()).max(Position::compareTo);
     MissingWal missing =

@@ -130,6 +130,7 @@ public record PrimaryChoiceResult(
   public static List<PrimaryEpoch> listReinstatableEpochs(ClusterView view) {
     List<PrimaryEpoch> primaryEpochs = view.state().primaryEpochs();
     return primaryEpochs.reversed().stream()
+        .filter(r -> r.origin() != PrimaryEpoch.Origin.SOURCE)
         .filter(r ->
             primaryEpochs.stream().noneMatch(other -> r.timeline().compareTo(other.timeline()) < 0)
                 || view.safeguards().isOff(REINSTATE_ON_HIGHEST_TIMELINE))

@@ -35,6 +35,9 @@ public record StandbyCluster(ClusterView view, Following following) {
   }
 
   Goal computeGoal(Node node, AgentReport report) {
+    if (mayStillBePrimary(report)) {
+      return new Goal.Stopped();
+    }
     if (node.rebuild().isPresent()) {
       return computeRebuildGoal(node.rebuild().get(), report);
     }
@@ -52,6 +55,13 @@ public record StandbyCluster(ClusterView view, Following following) {
         report.memory().goal() instanceof Goal.FollowStandbyLeader last
             ? last
             : new Goal.Detached());
+  }
+
+  /** Any other goal would wait for a server that is too busy to answer, while it takes writes. */
+  private static boolean mayStillBePrimary(AgentReport report) {
+    return report.memory().goal().mayLeavePrimaryRunning()
+        && (report.server() instanceof ObservedServer.Primary
+            || report.server() instanceof ObservedServer.Unresponsive);
   }
 
   /** Returns the nodes that are in service, and run as standbys with this cluster's data. */
@@ -95,10 +105,12 @@ public record StandbyCluster(ClusterView view, Following following) {
         .isPresent();
   }
 
+  /** No failover gives up WAL that this site has handed over: it holds acknowledged commits. */
   private boolean isLeftByFailover(NodeId id, Lsn fork) {
     Position end = findStandby(id).orElseThrow().end();
     return end.timeline().isBelow(findSourcePrimary(id).orElseThrow().lineage().current())
-        && end.lsn().bytesSince(fork) <= MOST_REWOUND_BYTES;
+        && end.lsn().bytesSince(fork) <= MOST_REWOUND_BYTES
+        && following.handover().filter(own -> fork.isBefore(own.end())).isEmpty();
   }
 
   private Optional<ReplicatedCommand> completeRebuild() {
@@ -143,7 +155,7 @@ public record StandbyCluster(ClusterView view, Following following) {
     if (findStandby(leader).isPresent()) {
       boolean onlyMissedAnAnswer =
           findSourcePrimary(leader).isEmpty() && hasJustHeardUpstream(leader);
-      return compareFitness().compare(best, leader) < 0
+      return (compareFitness().compare(best, leader) < 0 || isStuckBehind(leader, best))
           && !onlyMissedAnAnswer
           && view.hasOperationLasted(view.times().stuck());
     }
@@ -161,6 +173,12 @@ public record StandbyCluster(ClusterView view, Following following) {
                                 : view.times().silent())
                     && !view.observations(leader).duplicate());
     return !isOnlySlow;
+  }
+
+  /** An earlier leader may have moved the slot beyond this one's WAL. */
+  private boolean isStuckBehind(NodeId leader, NodeId other) {
+    Standby standby = findStandby(leader).orElseThrow();
+    return standby.lacksWal() && standby.end().isBefore(findStandby(other).orElseThrow().end());
   }
 
   private boolean hasJustHeardUpstream(NodeId id) {

@@ -1,8 +1,8 @@
 package dev.primacy.core.preflight;
 
 import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.Node;
 import dev.primacy.core.cluster.ReplicatedCommand;
-import dev.primacy.core.decision.StandbyCluster;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
@@ -75,7 +75,7 @@ public record SitePreflight(ClusterView view) {
     if (obstacle.isPresent()) {
       return new Result.Refused(obstacle.get());
     }
-    if (StandbyCluster.of(view).orElseThrow().following().id() != handover.successor()) {
+    if (findFollowing().orElseThrow().id() != handover.successor()) {
       return new Result.Refused(Obstacle.HANDOVER_NOT_VALID);
     }
     // An operator has promoted the stopped site again. An older answer may still show its old
@@ -104,12 +104,29 @@ public record SitePreflight(ClusterView view) {
       return new Result.Refused(obstacle.get());
     }
     Standby furthest = findFurthestStandby().orElseThrow();
-    long epoch = listStandbys().mapToLong(s -> s.marker().number()).max().orElseThrow();
+    if (!force && lacksHandedOverWal(furthest)) {
+      return new Result.Refused(Obstacle.LACKS_WAL);
+    }
+    // A successor counts on from this site's own numbers.
+    long epoch =
+        listStandbys()
+            .mapToLong(s -> s.marker().number())
+            .reduce(view.state().epoch().number(), Math::max);
     int timeline =
         listSourceServers()
             .mapToInt(server -> server.lineage().current().number())
-            .reduce(furthest.end().timeline().number(), Math::max);
+            .reduce(
+                Math.max(furthest.end().timeline().number(), view.state().lastTimeline()),
+                Math::max);
     return promote(furthest, epoch + LEFT_FREE, timeline + LEFT_FREE, false);
+  }
+
+  /** An operator takes a move back while the node with the last commits is still starting. */
+  private boolean lacksHandedOverWal(Standby standby) {
+    return findFollowing()
+        .flatMap(Operation.Following::handover)
+        .filter(own -> standby.end().isBefore(new Position(own.lineage().current(), own.end())))
+        .isPresent();
   }
 
   /** Checks whether this site can give up its own WAL, and follow the source. */
@@ -156,7 +173,7 @@ public record SitePreflight(ClusterView view) {
         view.state().nodes().ids().stream()
             .flatMap(id -> view.runningStandby(id).flatMap(source::findFork).stream());
     Stream<Lsn> accepted =
-        StandbyCluster.of(view).stream().flatMap(site -> site.following().acceptedForks().stream());
+        findFollowing().stream().flatMap(following -> following.acceptedForks().stream());
     return Stream.concat(accepted, Stream.concat(logged, seen)).distinct().sorted().toList();
   }
 
@@ -188,8 +205,7 @@ public record SitePreflight(ClusterView view) {
 
   /** Returns the node that a promotion prefers. It fetches any WAL that another node has. */
   public Optional<NodeId> findNextPrimary() {
-    return StandbyCluster.of(view).stream()
-        .flatMap(site -> site.listStandbys().stream())
+    return listCandidates().stream()
         .filter(view.state().nodes()::mayBePromoted)
         .min(
             Comparator.comparing(view::isDelayed)
@@ -221,10 +237,33 @@ public record SitePreflight(ClusterView view) {
             handedOver));
   }
 
+  private Optional<Operation.Following> findFollowing() {
+    return view.state().operation() instanceof Operation.Following following
+        ? Optional.of(following)
+        : Optional.empty();
+  }
+
+  /**
+   * A node that awaits a rebuild is the last resort. The source may have failed before it began.
+   */
+  private List<NodeId> listCandidates() {
+    ClusterState state = view.state();
+    List<NodeId> running =
+        listReports()
+            .filter(r ->
+                state.isStandbyCluster() && r.hasPromised(state) && r.server() instanceof Standby)
+            .filter(r -> !state.isOutOfService(r.node()) && !view.hasVoidData(r))
+            .map(AgentReport::node)
+            .toList();
+    List<NodeId> staying =
+        running.stream()
+            .filter(id -> state.nodes().find(id).flatMap(Node::rebuild).isEmpty())
+            .toList();
+    return staying.stream().anyMatch(state.nodes()::mayBePromoted) ? staying : running;
+  }
+
   private Stream<Standby> listStandbys() {
-    return StandbyCluster.of(view).stream()
-        .flatMap(site -> site.listStandbys().stream())
-        .flatMap(id -> view.runningStandby(id).stream());
+    return listCandidates().stream().flatMap(id -> view.runningStandby(id).stream());
   }
 
   /** Returns each primary once for each agent that reaches it. */

@@ -51,7 +51,7 @@ public record Lineage(List<Position> branches, Timeline current) {
       Timeline here = timelineAt(i);
       Timeline there = other.timelineAt(i);
       boolean isSame =
-          here.isOrdered() || there.isOrdered()
+          (here.isOrdered() || there.isOrdered())
               ? here.equals(there)
               : here.number() == there.number();
       if (!isSame) {

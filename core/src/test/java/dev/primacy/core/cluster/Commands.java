@@ -35,6 +35,9 @@ final class Commands {
   private static final OperationProblem LATE =
       OperationProblem.ofStop(OperationProblem.Kind.PRIMARY_NOT_STOPPED, "archiver");
 
+  static final PostgresConfiguration WITH_SOURCE =
+      PostgresConfiguration.NONE.withSource(new SourceSettings(List.of("far:1"), false, "slot"));
+
   private Commands() {}
 
   static List<ReplicatedCommand> of(ClusterState state) {
@@ -58,8 +61,8 @@ final class Commands {
     commands.add(new ReplicatedCommand.BeginPause(Optional.of(B), pause));
     commands.add(new ReplicatedCommand.ResumeNode(B));
     commands.add(new ReplicatedCommand.ResumeCluster(Optional.empty()));
-    commands.add(
-        new ReplicatedCommand.ChangeConfiguration(Policy.ASYNC, PostgresConfiguration.NONE));
+    commands.add(new ReplicatedCommand.ChangeConfiguration(Policy.ASYNC, WITH_SOURCE));
+    sites(state, commands);
     for (long number : List.of(state.epoch().number(), state.epoch().number() + 1)) {
       for (NodeId to : List.of(A, B, UNKNOWN_NODE)) {
         commands.add(forced(new Epoch(number), A, to));
@@ -191,6 +194,22 @@ final class Commands {
               new Adoption(A, 43, Timeline.FIRST, 99, List.of(other), List.of(), "an operator")));
       commands.add(
           new ReplicatedCommand.Adopted(Lineage.FIRST, Lsn.ZERO, List.of(other), List.of(), 3));
+    }
+  }
+
+  private static void sites(ClusterState state, List<ReplicatedCommand> commands) {
+    commands.add(
+        new ReplicatedCommand.PrepareSwitchover(
+            new Switchover(A, A, "an operator", OptionalLong.of(7))));
+    commands.add(new ReplicatedCommand.HandOver(Texts.lsn(100)));
+    commands.add(new ReplicatedCommand.FollowSource(List.of(Texts.lsn(90))));
+    for (NodeId node : List.of(A, UNKNOWN_NODE)) {
+      commands.add(new ReplicatedCommand.ChooseStandbyLeader(node, 42));
+      commands.add(new ReplicatedCommand.CompleteRebuild(node));
+      for (Epoch epoch : List.of(state.epoch(), state.epoch().next())) {
+        commands.add(
+            new ReplicatedCommand.PromoteSite(epoch, node, Lineage.FIRST, Texts.lsn(100), 3, true));
+      }
     }
   }
 }

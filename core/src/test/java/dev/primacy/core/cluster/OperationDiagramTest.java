@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -33,7 +34,10 @@ final class OperationDiagramTest {
 
   private static final List<Class<?>> STATES = List.of(Operation.class.getPermittedSubclasses());
   private static final List<Class<?>> COMMANDS =
-      List.of(ReplicatedCommand.class.getPermittedSubclasses());
+      Stream.of(ReplicatedCommand.class.getPermittedSubclasses())
+          .<Class<?>>flatMap(
+              type -> type.isSealed() ? Stream.of(type.getPermittedSubclasses()) : Stream.of(type))
+          .toList();
 
   private record Move(Class<?> from, Class<?> command, Class<?> to) {}
 
@@ -82,7 +86,8 @@ final class OperationDiagramTest {
               new ReplicatedCommand.Register(
                   new NodeId(node), NodeSettings.forAddress(node + ":1")));
     }
-    return state;
+    return apply(
+        state, new ReplicatedCommand.ChangeConfiguration(Policy.QUORUM, Commands.WITH_SOURCE));
   }
 
   private static ClusterState apply(ClusterState state, ReplicatedCommand command) {

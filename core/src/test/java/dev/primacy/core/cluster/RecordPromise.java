@@ -49,10 +49,11 @@ enum RecordPromise {
     boolean isKept(Step step) {
       return step.grown() == 0
           || (step.grown() == 1 && step.command() instanceof ReplicatedCommand.Bootstrap)
-          || (step.grown() == 1 && step.isAdopted())
+          || (step.grown() == 1 && (step.isAdopted() || step.beginsToFollow()))
           || (step.grown() > 0
               && (step.command() instanceof ReplicatedCommand.BeginEpoch
                   || step.command() instanceof ReplicatedCommand.BeginForcedFailover
+                  || step.command() instanceof ReplicatedCommand.PromoteSite
                   || step.command() instanceof ReplicatedCommand.StopPrimary));
     }
   },
@@ -136,7 +137,10 @@ enum RecordPromise {
     @Override
     boolean isKept(Step step) {
       List<OperationRecord> history = step.after().history();
-      boolean steady = step.after().operation() instanceof Steady || step.after().isObserved();
+      boolean steady =
+          step.after().operation() instanceof Steady
+              || step.after().isObserved()
+              || step.after().isStandbyCluster();
       return history.stream()
           .limit(Math.max(0, history.size() - (steady ? 0 : 1)))
           .noneMatch(r -> r.outcome() == OperationRecord.Outcome.UNDER_WAY);
@@ -145,7 +149,9 @@ enum RecordPromise {
   NO_DATA_GOES_THAT_SOMEBODY_MAY_ASK_FOR {
     @Override
     boolean isAbout(Step step) {
-      return step.changed() && step.command() instanceof ReplicatedCommand.OrderRebuild;
+      return step.changed()
+          && step.command() instanceof ReplicatedCommand.OrderRebuild
+          && !step.before().isStandbyCluster();
     }
 
     @Override
@@ -168,7 +174,8 @@ enum RecordPromise {
     boolean isAbout(Step step) {
       return !(step.command() instanceof ReplicatedCommand.Confirm)
           && !step.isFoundedElsewhere()
-          && !step.isAdopted();
+          && !step.isAdopted()
+          && !step.beginsToFollow();
     }
 
     @Override
@@ -188,7 +195,7 @@ enum RecordPromise {
   PRIMARY_EPOCHS_GO_ONLY_WITH_CONFIRM {
     @Override
     boolean isAbout(Step step) {
-      return !step.isFoundedElsewhere() && !step.isAdopted();
+      return !step.isFoundedElsewhere() && !step.isAdopted() && !step.beginsToFollow();
     }
 
     @Override
@@ -237,6 +244,18 @@ enum RecordPromise {
                       && step.after().nodes().grantOf(a.node()).equals(Optional.of(a)));
     }
   },
+  A_STANDBY_CLUSTER_HAS_NO_PRIMARY_AND_NO_GRANTS {
+    @Override
+    boolean isAbout(Step step) {
+      return step.after().isStandbyCluster();
+    }
+
+    @Override
+    boolean isKept(Step step) {
+      return step.after().primaryEpochs().isEmpty() && admissions(step.after()).isEmpty();
+    }
+  },
+
   FENCES_ARE_NEVER_TAKEN_BACK {
     @Override
     boolean isKept(Step step) {
@@ -253,6 +272,7 @@ enum RecordPromise {
     boolean isKept(Step step) {
       int grown = confirmed(step.after()).compareTo(confirmed(step.before()));
       return grown == 0
+          || step.beginsToFollow()
           || (grown > 0
               && (step.command() instanceof ReplicatedCommand.Confirm
                   || step.isAdopted()
@@ -284,6 +304,10 @@ enum RecordPromise {
       return command instanceof ReplicatedCommand.Adopted
           && before.operation() instanceof Operation.Adopting(var request, _)
           && isPrimary(request.primary());
+    }
+
+    boolean beginsToFollow() {
+      return after.isStandbyCluster() && !before.isStandbyCluster();
     }
 
     long grown() {

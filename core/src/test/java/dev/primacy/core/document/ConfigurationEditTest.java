@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.ClusterConfiguration;
 import dev.primacy.core.cluster.LossPolicy;
+import dev.primacy.core.cluster.SourceSettings;
 import dev.primacy.core.durability.LeaseTerms;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -53,6 +54,12 @@ final class ConfigurationEditTest {
           clone.command=restore              | needs %d
           parameters.archive_command=(hidden) | write the real value
           clone.max_rate=100                 | from 32kB to 1GB
+          source.hosts=db1,,db2              | hosts with commas between them
+          source.hosts=db1 db2               | hosts with commas between them
+          source.hosts=db1:port              | hosts with commas between them
+          source.slot=primacy_b              | without primacy_
+          source.archive=true                | set backup.restore_command
+          standby_cluster=db1                | did you mean source.hosts?
           ident=map root                     | is too short
           initdb.auth=trust                  | there is no such key
           initdb.locale=de_DE.UTF-8          | the database exists already; keep C.UTF-8
@@ -69,6 +76,14 @@ final class ConfigurationEditTest {
             DEFAULT,
             "parameters.recovery_min_apply_delay=0; parameters.tcp_user_timeout=0; parameters.wal_sender_timeout=60s; parameters.include_dir=conf.d");
     assertThat(pasted.postgres().parameters()).hasSize(4);
+  }
+
+  @Test
+  void theHostsOfASourceGetTheirPortsAndSurviveOtherChanges() {
+    var named = after(DEFAULT, "source.hosts=db1, db2:5433,db1:5432,[::1]; source.slot=west");
+    assertThat(after(named, "clone.from=standby").postgres().source())
+        .isEqualTo(
+            new SourceSettings(List.of("db1:5432", "db2:5433", "[::1]:5432"), false, "west"));
   }
 
   @Test

@@ -2,6 +2,7 @@ package dev.primacy.core.given;
 
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.node.ObservedSource;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -27,6 +28,8 @@ public final class FactsBuilder {
   private final SortedMap<String, Long> limits = new TreeMap<>();
 
   private Optional<LocalFacts.Shutdown> shutdown = Optional.empty();
+
+  private Optional<ObservedSource> source = Optional.empty();
 
   private FactsBuilder() {}
 
@@ -113,10 +116,16 @@ public final class FactsBuilder {
     return this;
   }
 
+  public FactsBuilder source(ObservedSource found) {
+    source = Optional.of(found);
+    return this;
+  }
+
   public LocalFacts build() {
     LocalFacts facts =
         new LocalFacts(systemId, token, incarnation, fsync, server, trouble)
             .withWatchdog(watchdog)
+            .withSource(source)
             .withLimits(limits)
             .withRefusedServers(refusedServers)
             .withFailoverSlots(failoverSlots);

@@ -7,8 +7,10 @@ import static dev.primacy.core.given.Texts.timeline;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import dev.primacy.core.given.Texts;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -144,5 +146,41 @@ final class LineageTest {
         .containsExactly(at("1:10"), at("1:999"), at("2:10"), at("2:11"));
     assertThat(at("1:999").isBefore(at("2:1"))).isTrue();
     assertThat(at("2:1").isBefore(at("2:1"))).isFalse();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          1:90 2       | 1:90 2*      | 1:90 2*
+          1:90 2:110 3 | 1:90 2*      | 1:90 2*:110 3
+          1:90 2       | 1:90 2*:99 3 | 1:90 2*
+          1:80 2       | 1:90 2*      | 1:80 2
+          1:90 3       | 1:90 2*      | 1:90 3
+          """)
+  void takesTheIdOfATimelineWithTheSameNumberAndAncestry(
+      String own, String other, String expected) {
+    assertThat(parseUnordered(own).withIdsOf(parseUnordered(other)))
+        .isEqualTo(parseUnordered(expected));
+  }
+
+  @Test
+  void neverTakesTheIdOfAnOrderedTimeline() {
+    Lineage byHand = parseUnordered("1:90 2");
+    assertThat(byHand.withIdsOf(Lineage.FIRST.forkAt(new Lsn(90), new Timeline(2, 17))))
+        .isEqualTo(byHand);
+  }
+
+  /** Gives each timeline with a star an ID that is too large for a log index. */
+  private static Lineage parseUnordered(String text) {
+    UnaryOperator<Timeline> hashed =
+        timeline -> new Timeline(timeline.number(), timeline.id() << 45);
+    Lineage parsed = Texts.lineage(text);
+    return new Lineage(
+        parsed.branches().stream()
+            .map(end -> new Position(hashed.apply(end.timeline()), end.lsn()))
+            .toList(),
+        hashed.apply(parsed.current()));
   }
 }

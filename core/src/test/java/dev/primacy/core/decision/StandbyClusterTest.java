@@ -1,0 +1,132 @@
+package dev.primacy.core.decision;
+
+import static dev.primacy.core.given.Sites.aStandbyCluster;
+import static dev.primacy.core.given.Sites.aStoppedSite;
+import static dev.primacy.core.given.Sites.aWritableSite;
+import static dev.primacy.core.given.Sites.withSource;
+import static dev.primacy.core.given.StandbyBuilder.aStandby;
+import static dev.primacy.core.given.Texts.lsn;
+import static dev.primacy.core.given.Texts.node;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.core.cluster.RebuildReason;
+import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.given.FactsBuilder;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.preflight.ForcedFailoverPreflight;
+import dev.primacy.core.view.NoActionReason;
+import dev.primacy.core.wal.Lineage;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+final class StandbyClusterTest {
+  private static final Decision HOLD = new Decision.Hold(NoActionReason.FOLLOWING);
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          1:100      | 1      | x primary 1:100 2                  | false | false
+          1:100      | 1      | x primary 1:90 2                   | true  | true
+          1:99000000 | 1      | x primary 1:90 2                   | false | true
+          1:99000000 | 1      | x primary 1:80 2                   | false | false
+          2:100      | 1:90 2 | x primary 1                        | false | true
+          1:100      | 1      | x standby 1:90 2                   | false | false
+          1:100      | 1      | x foreign 1:90 2                   | false | false
+          1:100      | 1      | x primary 1:90 2; y primary 1:90 3 | false | false
+          """)
+  void onlyWhatAFailoverLeavesIsRewoundWithoutConsent(
+      String end, String lineage, String source, boolean unasked, boolean withConsent) {
+    ClusterBuilder site =
+        withSource(aStandbyCluster(), source)
+            .sees("a", aStandby().at(end).lineage(lineage).build());
+    assertThat(mayRewind(site, "a")).isEqualTo(unasked);
+    site.apply(new ReplicatedCommand.FollowSource(List.of(lsn(90))));
+    assertThat(mayRewind(site, "a")).isEqualTo(withConsent);
+  }
+
+  @Test
+  void walThatWasHandedOverIsNotRewoundWithoutConsent() {
+    ClusterBuilder site =
+        aStoppedSite().apply(new ReplicatedCommand.HandOver(lsn(100))).promised("b");
+    assertThat(mayRewind(withSource(site, "x primary 1:90 2"), "b")).isFalse();
+  }
+
+  @Test
+  void rewindsOneNodeFirst() {
+    ClusterBuilder site = withSource(aStandbyCluster(), "x primary 1:90 2");
+    var first = new ReplicatedCommand.OrderRebuild(node("a"), RebuildReason.DIVERGED);
+    assertThat(decide(site)).isEqualTo(new Decision.Commit(first));
+    assertThat(decide(site.apply(first))).isEqualTo(HOLD);
+  }
+
+  @Test
+  void theNodeWithTheMostWalReplacesALeaderThatIsLostOrStuck() {
+    ClusterBuilder site =
+        withSource(aStandbyCluster(), "x primary 1")
+            .candidate("c", "1:110")
+            .given(view -> view.operationMillis(60_000));
+    var replaced =
+        new Decision.Commit(
+            new ReplicatedCommand.ChooseStandbyLeader(node("c"), FactsBuilder.SYSTEM_ID));
+    assertThat(decide(site)).isEqualTo(HOLD);
+    assertThat(decide(site.silent("a", 60_000))).isEqualTo(replaced);
+    assertThat(decide(site.sees("a", aStandby().lacksWal().build()))).isEqualTo(replaced);
+  }
+
+  @Test
+  void stopsAFormerPrimaryThatDoesNotAnswer() {
+    Goal asPrimary = NodeGoals.computeGoal(aWritableSite().view(), node("a")).orElseThrow();
+    ClusterBuilder site =
+        aStandbyCluster()
+            .memory("a", memory -> memory.goal(asPrimary))
+            .sees("a", new ObservedServer.Unresponsive("busy"));
+    assertThat(NodeGoals.computeGoal(site.view(), node("a"))).contains(new Goal.Stopped());
+  }
+
+  @Test
+  void handsOverOnlyAfterACleanStopWithTheSameData() {
+    var handOver = new Decision.Commit(new ReplicatedCommand.HandOver(lsn(100)));
+    assertThat(decide(aStoppedSite())).isEqualTo(handOver);
+    assertThat(decide(aStoppedSite().sees("a", new ObservedServer.Down(false))))
+        .isNotEqualTo(handOver);
+    assertThat(decide(aStoppedSite().memory("a", memory -> memory.highestVoidGrant(99))))
+        .isNotEqualTo(handOver);
+  }
+
+  @Test
+  void aPromotionWaitsForTheWalOfTheSourceOrStatesItsLoss() {
+    ClusterBuilder site =
+        beginPromotion().candidate("b", "1:90").candidate("c", "1:90").silent("a", 60_000);
+    assertThat(decide(site)).isEqualTo(new Decision.Hold(NoActionReason.CANDIDATES_INCOMPLETE));
+    assertThat(ForcedFailoverPreflight.of(site.view(), node("b")).lacks()).contains(10L);
+    assertThat(decide(site.candidate("a", "1:100"))).isInstanceOf(Decision.Commit.class);
+  }
+
+  @Test
+  void aSlowSuccessorIsNotStoppedLikeAnOldPrimary() {
+    ClusterBuilder site = beginPromotion().sees("a", new ObservedServer.Unresponsive("busy"));
+    assertThat(NodeGoals.computeGoal(site.view(), node("a"))).contains(new Goal.Detached());
+  }
+
+  private static ClusterBuilder beginPromotion() {
+    return aStandbyCluster()
+        .apply(
+            new ReplicatedCommand.PromoteSite(
+                new Epoch(9), node("a"), Lineage.FIRST, lsn(100), 1, true));
+  }
+
+  private static Decision decide(ClusterBuilder site) {
+    return DecisionMaker.decide(site.view());
+  }
+
+  private static boolean mayRewind(ClusterBuilder site, String name) {
+    return StandbyCluster.of(site.view()).orElseThrow().mayRewind(node(name));
+  }
+}
