@@ -179,6 +179,29 @@ groups:
         annotations:
           summary: "{{ $labels.node }} of {{ $labels.cluster }} archives no WAL as a primary: run primacy check"
 
+      - alert: PrimacyBothSitesWritable
+        expr: max by (cluster) (primacy_diagnostic{code="both_sites_writable"})
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: "both sites of {{ $labels.cluster }} take writes: run primacy check"
+
+      - alert: PrimacySourceWithoutPrimary
+        expr: max by (cluster) (primacy_diagnostic{code="source_without_primary"})
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "neither site of {{ $labels.cluster }} seems to take writes: run primacy check"
+
+      - alert: PrimacySiteBehind
+        expr: >-
+          max by (cluster) (primacy_site_promotion_loss_seconds) > 120
+          or max by (cluster) (primacy_site_promotion_loss_bytes) > 256 * 1024 * 1024
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "a promotion of the standby cluster {{ $labels.cluster }} would lose many commits: run primacy check"
+
       - alert: PrimacyProblemRemains
         # Every problem that has no alert of its own, except for a restart that is pending.
         expr: >-
@@ -187,7 +210,7 @@ groups:
           code!~"archiver_lags|archiver_off|backup_verify_failed|backup_verify_overdue|certificate_expires|commits_wait",
           code!~"controller_failed|disk_full|failover_delayed|failover_impossible|failover_slow|foreign_timeline|history_not_archived",
           code!~"manager_outside_group|manager_unreachable|managers_on_primary|no_primary|node_error|observed_node_not_ready",
-          code!~"pause_overdue|paused|pooler_error|primary_in_doubt|restart_pending|role_change_failed",
+          code!~"pause_overdue|paused|pooler_error|primary_in_doubt|restart_pending|role_change_failed|both_sites_writable|source_without_primary",
           code!~"standby_not_ready|timeline_clash|unexpected_primary|unprotected_writer|zone_promise_broken"})
         for: 10m
         labels: {severity: warning}

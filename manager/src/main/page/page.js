@@ -13,6 +13,10 @@ const FENCES = {
   'operator override': 'an operator confirmed that it was down',
   'lease expired': 'its lease had expired',
 };
+const SITE_CHANGES = {
+  OPERATION_PROBLEM_KIND_SITE_SWITCHOVER: 'move from the other site',
+  OPERATION_PROBLEM_KIND_SITE_PROMOTED: 'promotion of this site, perhaps without the last commits',
+};
 const STANDINGS = {
   chosen: 'was chosen',
   equal: 'had as much WAL',
@@ -135,12 +139,13 @@ function operationCard(operation) {
   if (problem?.kind === 'OPERATION_PROBLEM_KIND_PROMOTED_BY_HAND') {
     return card('good', `Epoch ${operation.epoch}: ${problem.nodes[0]} was promoted by hand`, line(element('small', '', when(new Date(Number(operation.begun_at_millis))))));
   }
+  const site = planned?.successor === undefined ? SITE_CHANGES[problem?.kind] : 'move to the other site';
   const order = planned ?? forced;
-  const kind = planned ? 'switchover' : forced ? 'forced failover' : 'failover';
+  const kind = site ?? (planned ? 'switchover' : forced ? 'forced failover' : 'failover');
   return card({OUTCOME_CONFIRMED: 'good', OUTCOME_UNDER_WAY: 'busy'}[outcome] ?? 'bad', `Epoch ${operation.epoch}: ${kind}, ${words(outcome, 'OUTCOME')}`,
     line(element('small', '', when(new Date(Number(operation.begun_at_millis))))),
-    line(order ? `Requested by ${order.requested_by}: from ${order.from} to ${order.to}.` : `The primary ${cause.node} failed: ${words(cause.verdict, 'VERDICT')}.`),
-    problem && line(`Problem: ${words(problem.kind, 'OPERATION_PROBLEM_KIND')}.`),
+    !site && line(order ? `Requested by ${order.requested_by}: from ${order.from} to ${order.to}.` : `The primary ${cause.node} failed: ${words(cause.verdict, 'VERDICT')}.`),
+    problem && !SITE_CHANGES[problem.kind] && line(`Problem: ${words(problem.kind, 'OPERATION_PROBLEM_KIND')}.`),
     ...(choice?.fences ?? []).map(fenceLine),
     choice && line(choice.ranking.map(standing).join(' ')),
     ...operation.losses.map(loss => line(`Lost on ${loss.primary}: ${loss.bytes === undefined ? 'not yet known' : bytes(Number(loss.bytes))}.`)),
@@ -151,6 +156,7 @@ function headline(cluster) {
   if (!cluster) return 'No cluster yet';
   if (cluster.phase === 'PHASE_OBSERVING') return `${cluster.name}: ${cluster.primary ? `${cluster.primary} is primary; ` : ''}only observed, so Primacy does not fail over`;
   if (cluster.pauses.some(pause => !pause.node)) return `${cluster.name}: paused, so there is no failover`;
+  if (cluster.phase === 'PHASE_FOLLOWING') return `${cluster.name}: standby cluster, with ${cluster.site.standby_leader || 'no node'} as standby leader`;
   if (cluster.commit_wait) return `${cluster.name}: writes have been waiting for ${Math.round(Number(cluster.commit_wait.millis) / 1000)} s`;
   if (cluster.phase === 'PHASE_STEADY' && !cluster.failover_budget.primary_up) return `${cluster.name}: primary ${cluster.primary}, ${words(cluster.verdict, 'VERDICT')}`;
   if (cluster.phase === 'PHASE_STEADY') return `${cluster.name}: ${cluster.primary} is primary in epoch ${cluster.epoch}`;
@@ -161,7 +167,7 @@ function clusterRow(cluster) {
   const more = cluster.problems > 1 ? ` (and ${cluster.problems - 1} more)` : '';
   const cells = [
     Object.assign(element('a', '', cluster.name), {href: `?${cluster.name}`}),
-    cluster.takes_writes ? 'work' : element('b', '', cluster.takes_writes === false ? 'fail' : 'unknown'),
+    cluster.phase === 'PHASE_FOLLOWING' ? 'standby cluster' : cluster.takes_writes ? 'work' : element('b', '', cluster.takes_writes === false ? 'fail' : 'unknown'),
     cluster.primary,
     `${cluster.working_nodes} of ${cluster.nodes}`,
     cluster.lag_bytes !== undefined && bytes(Number(cluster.lag_bytes)),
@@ -193,7 +199,8 @@ function showState({status, operations}) {
   const found = [status, ...status.clusters].flatMap(each => each.diagnostics);
   const cards = (severity, tone) => found.filter(each => each.severity === severity).map(each => diagnosticCard(each, tone));
   const problems = cards('SEVERITY_PROBLEM', 'bad');
-  show('problems', [...problems, !problems.length && !troubled && element('p', 'card good', 'No problem found.'), ...cards('SEVERITY_WARNING', 'busy')]);
+  show('problems', [...problems, !problems.length && !troubled && element('p', 'card good', 'No problem found.'), ...cards('SEVERITY_WARNING', 'busy'),
+    ...found.filter(each => each.code === 'site_ready').map(each => diagnosticCard(each, 'good'))]);
   showClusters(summaries);
   show('nodes', (cluster?.nodes ?? []).map(node => nodeCard(node, cluster.diagnostics)));
   const access = cluster ? accessCards(cluster) : [];

@@ -11,6 +11,7 @@ import dev.primacy.cli.cluster.ReloadCommand;
 import dev.primacy.cli.cluster.RemoveNodeCommand;
 import dev.primacy.cli.cluster.RestartCommand;
 import dev.primacy.cli.cluster.ResumeCommand;
+import dev.primacy.cli.cluster.SiteCommand;
 import dev.primacy.cli.cluster.SwitchoverCommand;
 import dev.primacy.cli.daemon.AgentCommand;
 import dev.primacy.cli.daemon.CertCommand;
@@ -75,6 +76,7 @@ final class RootCommand implements Runnable {
           TopologyCommand.class,
           SwitchoverCommand.class,
           FailoverCommand.class,
+          SiteCommand.class,
           ReloadCommand.class,
           RestartCommand.class,
           PauseCommand.class,

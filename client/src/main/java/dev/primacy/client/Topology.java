@@ -11,7 +11,7 @@ import java.util.OptionalLong;
  * @param begunEpoch the newest epoch that was begun; higher than {@code epoch} while the primary is
  *     being replaced
  * @param revision a number that grows with each change of the managers' record of the cluster
- * @param primary the primary of {@code epoch}; empty before the first one
+ * @param primary the primary of {@code epoch}; empty before the first one, and in a standby cluster
  * @param nodes all nodes including the primary, ordered by name
  */
 public record Topology(
@@ -39,6 +39,8 @@ public record Topology(
     PREPARING_SWITCHOVER,
     /** The primary is being stopped for a switchover. */
     STOPPING_PRIMARY,
+    /** The cluster is a standby cluster of another site, and has no primary. */
+    FOLLOWING,
     /** A phase that this version of the client does not know. */
     UNKNOWN
   }

@@ -41,8 +41,8 @@ final class TopologyMessageReader {
 
   private static Topology.Phase readPhase(dev.primacy.api.v1.Phase phase) {
     return switch (phase) {
-      case PHASE_CREATED, PHASE_OBSERVING, PHASE_ADOPTING, PHASE_FOLLOWING ->
-          Topology.Phase.CREATED;
+      case PHASE_CREATED, PHASE_OBSERVING, PHASE_ADOPTING -> Topology.Phase.CREATED;
+      case PHASE_FOLLOWING -> Topology.Phase.FOLLOWING;
       case PHASE_BOOTSTRAPPING -> Topology.Phase.BOOTSTRAPPING;
       case PHASE_STEADY -> Topology.Phase.STEADY;
       case PHASE_PREPARING_SWITCHOVER -> Topology.Phase.PREPARING_SWITCHOVER;

@@ -60,6 +60,7 @@ public final class TopologyMessageWriter {
       case PROMOTING -> Phase.PHASE_PROMOTING;
       case PREPARING_SWITCHOVER -> Phase.PHASE_PREPARING_SWITCHOVER;
       case STOPPING_PRIMARY -> Phase.PHASE_STOPPING_PRIMARY;
+      case FOLLOWING -> Phase.PHASE_FOLLOWING;
       case UNKNOWN -> Phase.PHASE_UNSPECIFIED;
     };
   }

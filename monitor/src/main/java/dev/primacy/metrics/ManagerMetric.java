@@ -175,7 +175,7 @@ public enum ManagerMetric implements Metric {
       GAUGE,
       LEADING_MANAGER,
       "1 for the cluster's current phase: created, bootstrapping, steady, preparing_switchover,"
-          + " stopping_primary, choosing_primary, promoting, observing or adopting.",
+          + " stopping_primary, choosing_primary, promoting, observing, adopting or following.",
       "cluster",
       "phase"),
   CLUSTER_PRIMARY_UP(
@@ -184,7 +184,19 @@ public enum ManagerMetric implements Metric {
       LEADING_MANAGER,
       "1 while a confirmed primary accepts writes, as far as the leader knows. 0 while there is"
           + " none, it is being replaced, it does not respond, its disk hangs, or its commits"
-          + " wait for standbys.",
+          + " wait for standbys. No series in a standby cluster.",
+      "cluster"),
+  SITE_LOSS_BYTES(
+      "primacy_site_promotion_loss_bytes",
+      GAUGE,
+      LEADING_MANAGER,
+      "How much of the source's known WAL the promotion of a standby cluster would lose; no series if that is unknown.",
+      "cluster"),
+  SITE_LOSS_SECONDS(
+      "primacy_site_promotion_loss_seconds",
+      GAUGE,
+      LEADING_MANAGER,
+      "A standby cluster holds every commit of its source that is older than this; +Inf if that is unknown. It grows while the source is silent.",
       "cluster"),
   CLUSTER_VERDICT(
       "primacy_cluster_verdict",
@@ -305,7 +317,7 @@ public enum ManagerMetric implements Metric {
       "primacy_cluster_last_confirmed_timestamp_seconds",
       GAUGE,
       LEADING_MANAGER,
-      "When the last operation of each kind (failover, switchover, reinstatement) was confirmed, by"
+      "When the last operation of each kind (failover, switchover, reinstatement, site_switchover, site_promotion) was confirmed, by"
           + " the wall clock of the manager that was leader then; no series before the first one.",
       "cluster",
       "kind"),

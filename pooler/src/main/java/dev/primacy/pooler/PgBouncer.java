@@ -106,6 +106,8 @@ public final class PgBouncer implements Pooler {
       } else if (topology.hasPrimary() && topology.getBegunEpoch() > heldForEpoch) {
         killConnections(_ -> true);
         heldForEpoch = topology.getBegunEpoch();
+      } else if (topology.getPhase() == Phase.PHASE_FOLLOWING && logged.isPresent()) {
+        dismissClients();
       }
     } finally {
       if (!shouldHold(topology)) {
@@ -183,7 +185,8 @@ public final class PgBouncer implements Pooler {
 
   private boolean shouldHold(Topology topology) {
     boolean isAboutToStop = isDrained && topology.getPhase() == Phase.PHASE_PREPARING_SWITCHOVER;
-    return (isAboutToStop || unreached.isPresent() || !topology.getPrimary().getCertain())
+    return topology.getPhase() != Phase.PHASE_FOLLOWING
+        && (isAboutToStop || unreached.isPresent() || !topology.getPrimary().getCertain())
         && System.nanoTime() - heldSince < limits.hold().toNanos();
   }
 
@@ -239,6 +242,16 @@ public final class PgBouncer implements Pooler {
             database.name());
       }
     }
+  }
+
+  /** Cuts even the clients that wait, so that they look for the other site. */
+  private void dismissClients() throws IOException {
+    holdClients();
+    for (Database database : listDatabases()) {
+      run(database.formatCommand("KILL"));
+    }
+    logged = Optional.empty();
+    LOGGER.info("all connections were terminated, because the writes have moved to the other site");
   }
 
   private void pointTo(Address primary) throws IOException {

@@ -51,6 +51,9 @@ public final class ClusterStatusMapper {
                 .setEpoch(primaryEpoch.epoch().number())
                 .setPrimary(primaryEpoch.primary().name())
                 .setDurability(writeDurability(state)));
+    if (state.source().isConfigured()) {
+      builder.setSite(new SiteStatusMapper(view, details).write());
+    }
     VerificationResults.buildStatus(view, details).ifPresent(builder::setBackup);
     StalledCommits.of(view)
         .map(ClusterStatusMapper::writeCommitWait)

@@ -106,6 +106,9 @@ public final class NodeStatusMapper {
         .ifPresentOrElse(
             standby -> builder.setReplayBacklogBytes(standby.unreplayedBytes()),
             builder.getDetailsBuilder()::clearReplayPace);
+    if (view.state().isStandbyCluster()) {
+      new SiteStatusMapper(view, details).addTo(builder, id, shown.state());
+    }
     return builder.build();
   }
 
@@ -302,13 +305,12 @@ public final class NodeStatusMapper {
         .filter(
             operation -> operation.epoch().equals(state.epoch()) && operation.planned().isEmpty())
         .filter(operation ->
-            operation
-                .problem()
-                .filter(p -> p.kind() == OperationProblem.Kind.PROMOTED_BY_HAND)
-                .isEmpty())
+            !operation.hasProblem(OperationProblem.Kind.PROMOTED_BY_HAND)
+                && !operation.hasProblem(OperationProblem.Kind.SITE_SWITCHOVER))
         .forEach(failover ->
             standing.setFailoverCause(
                 failover.forced().isPresent()
+                        || failover.hasProblem(OperationProblem.Kind.SITE_PROMOTED)
                     ? "an operator has forced it"
                     : VerdictText.describe(failover.cause())));
     return standing.build();

@@ -47,7 +47,8 @@ public final class ClusterCommand implements Runnable {
       name = "create",
       description = {
         "Registers a new cluster with the managers, so that its agents can join.",
-        "The first agent with an empty data directory creates the database; the others clone it."
+        "The first agent with an empty data directory creates the database; the others clone it.",
+        "With source.hosts or source.archive, it is a standby cluster of another site."
       })
   static final class Create extends FormattedCommand {
 
@@ -135,6 +136,10 @@ public final class ClusterCommand implements Runnable {
     private String describeResult(CreateClusterResponse created) {
       if (adopt) {
         return "cluster %1$s is created; its agents will only observe, and change nothing. Start them (systemctl enable --now primacy-agent), then type: primacy adopt %1$s --dry-run"
+            .formatted(name);
+      }
+      if (created.getStandbyCluster()) {
+        return "cluster %s is created as a standby cluster: it copies and follows its source, and takes no writes. Now start its agents: systemctl enable --now primacy-agent"
             .formatted(name);
       }
       Policy policy = created.getPolicy();

@@ -74,6 +74,14 @@ public final class RemoteOptions {
     warnings = shell::printMessage;
   }
 
+  /** Returns a client for the managers of this file, whatever the environment names. */
+  public static ManagerClient connectTo(Path file, int timeoutSeconds, CommandContext shell) {
+    RemoteOptions options = new RemoteOptions(shell);
+    options.file = file;
+    options.timeout = timeoutSeconds;
+    return options.connect();
+  }
+
   /** Sends warnings about certificates to the log of a daemon. */
   public void setWarningHandler(Consumer<String> log) {
     warnings = log;

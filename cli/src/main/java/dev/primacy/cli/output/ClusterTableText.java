@@ -59,6 +59,9 @@ final class ClusterTableText {
   }
 
   private static Cell buildWritesCell(ClusterSummary cluster) {
+    if (cluster.getPhase() == Phase.PHASE_FOLLOWING) {
+      return Cell.of("standby cluster");
+    }
     if (!cluster.hasTakesWrites()) {
       return Cell.of("unknown", Tone.UNSETTLED);
     }

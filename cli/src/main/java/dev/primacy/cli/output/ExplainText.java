@@ -78,6 +78,10 @@ public final class ExplainText {
         style.colorize(Tone.STRONG, "%s, epoch %d".formatted(cluster, operation.getEpoch()))
             + ": "
             + describeOutcome(operation));
+    if (OperationProblemText.isFromOtherSite(operation)) {
+      addSiteOperation(operation);
+      return;
+    }
     if (operation.hasCause()) {
       List<Observation> evidence = operation.getCause().getEvidenceList();
       boolean isClean =
@@ -120,7 +124,29 @@ public final class ExplainText {
         operation.getPhaseTimesList());
   }
 
+  /**
+   * The recorded evidence names a node of this site in place of the source's primary, and would
+   * mislead.
+   */
+  private void addSiteOperation(OperationRecord operation) {
+    boolean isPlanned = !OperationProblemText.isSitePromotion(operation);
+    addTitledLine("why", OperationProblemText.describe(operation));
+    addTitledLine(
+        "other site",
+        isPlanned
+            ? "its primary has stopped cleanly, and all its WAL has arrived here"
+            : "not fenced; the commits that had not arrived here are lost");
+    if (operation.hasChoice()) {
+      addChoice(operation.getChoice().toBuilder().clearFences().clearCompleteness().build());
+    }
+    addPhases("time since the request", operation.getPhaseTimesList());
+  }
+
   private static String describeOutcome(OperationRecord operation) {
+    if (operation.getPlanned().hasSuccessor()
+        && operation.getOutcome() == Outcome.OUTCOME_CONFIRMED) {
+      return "the writes were handed over to the other site";
+    }
     String candidate = operation.getChoice().getCandidate();
     return switch (operation.getOutcome()) {
       case OUTCOME_UNDER_WAY ->
@@ -132,7 +158,12 @@ public final class ExplainText {
               ? OperationProblemText.describe(operation)
               : candidate + " became primary";
       case OUTCOME_ABORTED ->
-          "the switchover was aborted: " + OperationProblemText.describe(operation);
+          "the %s was aborted: "
+                  .formatted(
+                      operation.getPlanned().hasSuccessor()
+                          ? "move to the other site"
+                          : "switchover")
+              + OperationProblemText.describe(operation);
       case OUTCOME_SUPERSEDED ->
           candidate.isEmpty()
               ? "a later epoch replaced this one before a node was chosen"

@@ -78,6 +78,14 @@ public final class HistoryText {
   }
 
   private static String describeCause(OperationRecord operation, TerminalCapabilities style) {
+    if (operation.getPlanned().hasSuccessor()) {
+      return "move to the other site by " + operation.getPlanned().getRequestedBy();
+    }
+    if (OperationProblemText.isFromOtherSite(operation)) {
+      return OperationProblemText.isSitePromotion(operation)
+          ? "promotion of this site"
+          : "move from the other site";
+    }
     if (operation.hasPlanned()) {
       boolean isRestart = operation.getPlanned().getTo().equals(operation.getPlanned().getFrom());
       return "%s %s by %s"

@@ -1,6 +1,7 @@
 package dev.primacy.cli.output;
 
 import dev.primacy.api.v1.OperationProblem;
+import dev.primacy.api.v1.OperationProblemKind;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.RebuildReason;
 import dev.primacy.cli.terminal.EnumText;
@@ -16,7 +17,8 @@ public final class OperationProblemText {
     String primary = operation.getPlanned().getFrom();
     String target = operation.getPlanned().getTo();
     if (!operation.hasProblem()) {
-      return target + " could not take over";
+      return (operation.getPlanned().hasSuccessor() ? "the other site" : target)
+          + " could not take over";
     }
     return switch (problem.getKind()) {
       case OPERATION_PROBLEM_KIND_OTHER_OPERATION -> "another operation was under way";
@@ -63,6 +65,18 @@ public final class OperationProblemText {
       case OPERATION_PROBLEM_KIND_UNSPECIFIED, UNRECOGNIZED ->
           "a reason unknown to this version of primacy";
     };
+  }
+
+  /** Whether the operation has given a standby cluster its primary. */
+  static boolean isFromOtherSite(OperationRecord operation) {
+    return isSitePromotion(operation)
+        || operation.getProblem().getKind()
+            == OperationProblemKind.OPERATION_PROBLEM_KIND_SITE_SWITCHOVER;
+  }
+
+  static boolean isSitePromotion(OperationRecord operation) {
+    return operation.getProblem().getKind()
+        == OperationProblemKind.OPERATION_PROBLEM_KIND_SITE_PROMOTED;
   }
 
   private static String describeSilentAgent(String node) {

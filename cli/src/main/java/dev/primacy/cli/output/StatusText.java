@@ -21,6 +21,7 @@ import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.RebuildReason;
 import dev.primacy.api.v1.Role;
+import dev.primacy.api.v1.SiteStatus;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.api.v1.TakeoverObstacle;
 import dev.primacy.api.v1.Verdict;
@@ -100,11 +101,14 @@ public final class StatusText {
 
   private void addCluster(ClusterStatus cluster, List<Diagnostic> ofManagers) {
     lines.add(formatHeadline(cluster, ofManagers));
-    if (!ObservedClusterDiagnostics.isObserved(cluster)) {
+    if (cluster.getPhase() == Phase.PHASE_FOLLOWING) {
+      lines.add("  takes no writes, and follows " + describeSource(cluster.getSite()));
+    } else if (!ObservedClusterDiagnostics.isObserved(cluster)) {
       lines.add("  " + describeDurability(cluster));
     }
     addDiagnostics(cluster, each -> each.getSeverity() != SEVERITY_OK && each.getNodesCount() == 0);
     addDiagnostics(cluster, FAILOVER_READY::matches);
+    addDiagnostics(cluster, DiagnosticCode.SITE_READY::matches);
     if (cluster.getNodesCount() > 0) {
       Columns columns =
           new Columns(style, "  ")
@@ -126,7 +130,26 @@ public final class StatusText {
         .forEach(each -> lines.addAll(DiagnosticText.formatForStatus(each, "", style)));
   }
 
+  private static String describeSource(SiteStatus site) {
+    if (site.getSourceHostsCount() == 0) {
+      return "the archive";
+    }
+    return site.getSourcePrimary().isEmpty()
+        ? String.join(" or ", site.getSourceHostsList())
+        : site.getSourcePrimary();
+  }
+
   private String formatHeadline(ClusterStatus cluster, List<Diagnostic> ofManagers) {
+    if (cluster.getPhase() == Phase.PHASE_FOLLOWING) {
+      String leader = cluster.getSite().getStandbyLeader();
+      return "%s  standby cluster  %s  %s"
+          .formatted(
+              style.colorize(Tone.STRONG, cluster.getName()),
+              formatHealth(cluster, ofManagers),
+              leader.isEmpty()
+                  ? "no standby leader yet"
+                  : "standby leader " + style.colorize(Tone.STRONG, leader));
+    }
     String begun =
         cluster.getBegunEpoch() > cluster.getEpoch()
             ? ", epoch %d begun".formatted(cluster.getBegunEpoch())
@@ -165,7 +188,7 @@ public final class StatusText {
     if (PauseDiagnostics.isPaused(cluster)) {
       return style.colorize(Tone.UNSETTLED, "paused");
     }
-    if (cluster.getPhase() != Phase.PHASE_STEADY
+    if ((cluster.getPhase() != Phase.PHASE_STEADY && cluster.getPhase() != Phase.PHASE_FOLLOWING)
         || Stream.concat(ofManagers.stream(), found.stream()).noneMatch(Diagnostics::isProblem)) {
       return style.colorize(
           EnumText.chooseTone(cluster.getPhase()), EnumText.describe(cluster.getPhase()));
@@ -216,7 +239,11 @@ public final class StatusText {
     return new Cell[] {
       Cell.of(node.getName(), isPrimary ? Tone.STRONG : Tone.PLAIN),
       Cell.of(node.getAddress()),
-      Cell.of(EnumText.describe(node.getRole()), isPrimary ? Tone.STRONG : Tone.PLAIN),
+      Cell.of(
+          node.getName().equals(cluster.getSite().getStandbyLeader())
+              ? "standby leader"
+              : EnumText.describe(node.getRole()),
+          isPrimary ? Tone.STRONG : Tone.PLAIN),
       Cell.of(describeState(node), EnumText.chooseStateTone(node.getState())),
       Cell.ofNumber(formatOrUnknown(node.getTimeline() == 0 ? "" : "" + node.getTimeline())),
       Cell.ofNumber(formatOrUnknown(node.getLsn())),
@@ -266,7 +293,7 @@ public final class StatusText {
       if (node.getObserved() && !ObservedClusterDiagnostics.isObserved(cluster)) {
         return Cell.of("only observed", Tone.UNSETTLED);
       }
-      if (node.getState().equals("catching_up")) {
+      if (node.getState().equals("catching_up") && cluster.getPhase() != Phase.PHASE_FOLLOWING) {
         return Cell.of("behind", Tone.UNSETTLED);
       }
       if (node.getTakeoverObstacle() != TakeoverObstacle.TAKEOVER_OBSTACLE_UNSPECIFIED) {

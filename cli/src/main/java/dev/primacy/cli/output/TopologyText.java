@@ -65,7 +65,9 @@ public final class TopologyText {
                     style.colorize(Tone.STRONG, topology.getPrimary().getNode()),
                     topology.getPrimary().getAddress(),
                     topology.getPrimary().getCertain() ? "" : " (may be replaced)")
-            : "no primary yet";
+            : topology.getPhase() == Phase.PHASE_FOLLOWING
+                ? "no primary at this site"
+                : "no primary yet";
     String reads =
         topology.getNodesList().stream()
             .filter(TopologyNode::getMayServeReads)

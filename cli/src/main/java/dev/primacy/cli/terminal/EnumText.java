@@ -49,11 +49,10 @@ public final class EnumText {
 
   public static Tone chooseTone(Phase phase) {
     return switch (phase) {
-      case PHASE_STEADY -> Tone.GOOD;
+      case PHASE_STEADY, PHASE_FOLLOWING -> Tone.GOOD;
       case PHASE_CREATED,
           PHASE_OBSERVING,
           PHASE_ADOPTING,
-          PHASE_FOLLOWING,
           PHASE_BOOTSTRAPPING,
           PHASE_PREPARING_SWITCHOVER,
           PHASE_STOPPING_PRIMARY,

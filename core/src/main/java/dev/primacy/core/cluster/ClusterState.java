@@ -821,7 +821,16 @@ public record ClusterState(
       epoch = c.epoch();
       operation = new ChoosingPrimary(c.cause(), index, Optional.empty(), stillForced);
       nodes = nodes.updateAll(Node::withoutGrant);
-      addToHistory(OperationRecord.forFailover(index, epoch, c.cause(), stillForced, atMillis));
+      // Another attempt to promote this site may lack the source's last commits too.
+      Optional<OperationProblem> stillPromoted =
+          before.lastConfirmedEpoch().isEmpty()
+                  && !history.isEmpty()
+                  && history.getLast().hasProblem(OperationProblem.Kind.SITE_PROMOTED)
+              ? history.getLast().problem()
+              : Optional.empty();
+      addToHistory(
+          OperationRecord.forFailover(index, epoch, c.cause(), stillForced, atMillis)
+              .withProblem(stillPromoted));
     }
 
     void beginForcedFailover(BeginForcedFailover c, long atMillis) {

@@ -181,7 +181,8 @@ public final class ClusterEvents {
 
   private void logStandbyChanges(AgentReport report) {
     if (report.server() instanceof ObservedServer.Down
-        && report.memory().goal() instanceof Goal.BeStandby
+        && (report.memory().goal() instanceof Goal.BeStandby
+            || report.memory().goal().followsOtherSite())
         && down.add(report.node())) {
       log.accept(warning("PostgreSQL on the standby " + report.node() + " is down"));
     } else if (report.server() instanceof ObservedServer.Standby && down.remove(report.node())) {

@@ -12,6 +12,7 @@ import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.evidence.Loss;
+import dev.primacy.core.evidence.PrimaryChoice;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.OperationProblem;
@@ -172,8 +173,7 @@ final class StateChanges {
       log.accept(describeStart(now));
     }
     if (old.flatMap(OperationRecord::choice).isEmpty()) {
-      now.choice()
-          .ifPresent(choice -> log.accept(describeChoice(choice.candidate(), now.losses())));
+      now.choice().ifPresent(choice -> log.accept(describeChoice(choice.candidate(), now)));
     }
     if (old.filter(o -> o.outcome() == now.outcome()).isEmpty()) {
       String writes =
@@ -185,7 +185,8 @@ final class StateChanges {
                 .ifPresent(choice ->
                     log.accept(
                         new LogLine(
-                            now.planned().isEmpty(),
+                            now.planned().isEmpty()
+                                && !now.hasProblem(OperationProblem.Kind.SITE_SWITCHOVER),
                             "%s is now primary (epoch %s)%s"
                                 .formatted(choice.candidate(), now.epoch(), writes))));
         case ABORTED ->
@@ -193,10 +194,8 @@ final class StateChanges {
                 warning(
                     "the %s was given up, and %s stays primary%s; to see why: primacy explain %s"
                         .formatted(
-                            now.planned().filter(Switchover::isRestart).isPresent()
-                                ? "restart"
-                                : "switchover",
-                            now.cause().node(),
+                            now.planned().map(StateChanges::describeKind).orElse("switchover"),
+                            now.choice().map(PrimaryChoice::candidate).orElse(now.cause().node()),
                             writes,
                             after.id())));
         case UNDER_WAY, SUPERSEDED -> {}
@@ -218,7 +217,27 @@ final class StateChanges {
     }
   }
 
+  private static String describeKind(Switchover request) {
+    if (request.isToOtherSite()) {
+      return "move to the other site";
+    }
+    return request.isRestart() ? "restart" : "switchover";
+  }
+
   private static LogLine describeStart(OperationRecord operation) {
+    if (operation.planned().filter(Switchover::isToOtherSite).isPresent()) {
+      return info(
+          "a move of the writes to the other site begins, requested by "
+              + operation.planned().orElseThrow().requestedBy());
+    }
+    if (operation.hasProblem(OperationProblem.Kind.SITE_SWITCHOVER)) {
+      return info("this site takes the writes over (epoch %s)".formatted(operation.epoch()));
+    }
+    if (operation.hasProblem(OperationProblem.Kind.SITE_PROMOTED)) {
+      return warning(
+          "an operator promotes this site (epoch %s); the other site is not fenced"
+              .formatted(operation.epoch()));
+    }
     Optional<OperationProblem> byHand =
         operation.problem().filter(p -> p.kind() == OperationProblem.Kind.PROMOTED_BY_HAND);
     if (byHand.isPresent()) {
@@ -248,7 +267,12 @@ final class StateChanges {
                     .formatted(operation.epoch(), VerdictText.describe(operation.cause()))));
   }
 
-  private static LogLine describeChoice(NodeId node, List<Loss> losses) {
+  private static LogLine describeChoice(NodeId node, OperationRecord operation) {
+    if (operation.hasProblem(OperationProblem.Kind.SITE_PROMOTED)) {
+      return warning(
+          node + " is chosen as the next primary; it may lack the last commits of the other site");
+    }
+    List<Loss> losses = operation.losses();
     return losses.isEmpty()
         ? info(node + " is chosen as the next primary; it holds every acknowledged commit")
         : warning(

@@ -46,7 +46,9 @@ final class WriteGapMeter {
       serving = confirmed.get().epoch();
       servedAt = Optional.empty();
     }
-    if (view.isPrimaryUp()) {
+    if (view.state().isStandbyCluster()) {
+      servedAt = Optional.empty(); // the writes go on at the other site
+    } else if (view.isPrimaryUp()) {
       servedAt = findLastSignOfLife(view);
     }
     return gap;

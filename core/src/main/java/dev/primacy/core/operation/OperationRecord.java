@@ -136,6 +136,10 @@ public record OperationRecord(
     return with(choice, succeeded ? Outcome.CONFIRMED : Outcome.ABORTED, at, all, problem);
   }
 
+  public boolean hasProblem(OperationProblem.Kind kind) {
+    return problem.filter(found -> found.kind() == kind).isPresent();
+  }
+
   public OperationRecord abort(long at, OperationProblem found) {
     return with(choice, Outcome.ABORTED, at, phaseTimes, Optional.of(found));
   }

@@ -33,4 +33,8 @@ public record Switchover(NodeId from, NodeId to, String requestedBy, OptionalLon
   public boolean isForShutdown() {
     return requestedBy.equals(BY_SHUTDOWN + from);
   }
+
+  public boolean isToOtherSite() {
+    return successor.isPresent();
+  }
 }

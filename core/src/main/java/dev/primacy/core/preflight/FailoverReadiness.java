@@ -207,8 +207,8 @@ public record FailoverReadiness(
     return candidates.stream().anyMatch(c -> view.state().nodes().mayBePromoted(c.node()));
   }
 
-  private static Optional<Obstacle> findObstacle(
-      ClusterView view, PrimaryEpoch primaryEpoch, NodeId id) {
+  /** Returns an obstacle that does not depend on the primary. */
+  public static Optional<Obstacle> findNodeObstacle(ClusterView view, NodeId id) {
     Node node = view.state().nodes().find(id).orElseThrow();
     Optional<AgentReport> report = view.findFreshReport(id);
     if (view.state().pauses().isNodePaused(id)) {
@@ -223,6 +223,15 @@ public record FailoverReadiness(
     }
     if (!view.state().nodes().mayBePromoted(id)) {
       return Optional.of(Obstacle.PROMOTION_FORBIDDEN);
+    }
+    return Optional.empty();
+  }
+
+  private static Optional<Obstacle> findObstacle(
+      ClusterView view, PrimaryEpoch primaryEpoch, NodeId id) {
+    Optional<Obstacle> ofNode = findNodeObstacle(view, id);
+    if (ofNode.isPresent()) {
+      return ofNode;
     }
     if (findWalsender(view, id).isEmpty()
         && !view.isCascading(id)

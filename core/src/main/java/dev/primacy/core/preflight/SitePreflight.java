@@ -12,11 +12,15 @@ import dev.primacy.core.node.ObservedSource;
 import dev.primacy.core.operation.Handover;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
+import dev.primacy.core.wal.Timeline;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -145,6 +149,59 @@ public record SitePreflight(ClusterView view) {
                 new ReplicatedCommand.FollowSource(listForks(listSourcePrimaries().getFirst()))));
   }
 
+  /** Returns where the history of this site's last primary leaves that of the source. */
+  public Optional<Position> findOwnFork(Lineage source) {
+    Lineage own = view.state().primaryEpochs().getLast().writtenLineage();
+    return source.withIdsOf(own).findDivergenceFrom(own);
+  }
+
+  /**
+   * Whether this site has replaced the source. Its promotion took a number above those of the
+   * source's next failovers.
+   */
+  public boolean hasReplaced(Lineage source) {
+    Lineage own = view.state().primaryEpochs().getLast().writtenLineage();
+    return findOwnFork(source)
+        .filter(fork -> findNumberAfter(own, fork) > findNumberAfter(source, fork))
+        .isPresent();
+  }
+
+  private static int findNumberAfter(Lineage history, Position fork) {
+    return Stream.concat(
+            history.branches().stream().map(Position::timeline), Stream.of(history.current()))
+        .mapToInt(Timeline::number)
+        .filter(number -> number > fork.timeline().number())
+        .findFirst()
+        .orElse(0);
+  }
+
+  /** Whether the next primary could commit at once, with those standbys that meet the condition. */
+  public boolean hasStandbysToCommit(Predicate<NodeId> isReady) {
+    ClusterState state = view.state();
+    NodeId next = findNextPrimary().orElseThrow();
+    long ready =
+        listCandidates().stream()
+            .filter(isReady)
+            .filter(id -> view.canAcknowledgeFor(next, id) && !view.isDelayed(id))
+            .count();
+    return ready >= state.policy().required()
+        || (state.asyncFallbackDelay().isPresent() && ready == state.nodes().size() - 1);
+  }
+
+  /** Returns the ID of the site to which this one hands the writes over, or has done so. */
+  public OptionalLong findSuccessor() {
+    Operation operation = view.state().operation();
+    if (operation instanceof Operation.PreparingSwitchover preparing) {
+      return preparing.request().successor();
+    }
+    if (operation instanceof Operation.StoppingPrimary stopping) {
+      return stopping.request().successor();
+    }
+    return findFollowing().flatMap(Operation.Following::handover).stream()
+        .mapToLong(Handover::successor)
+        .findFirst();
+  }
+
   /** Returns why the source has no primary that this site could follow. */
   public Optional<Obstacle> findSourceObstacle() {
     List<ObservedSource.Server> primaries = listSourcePrimaries();
@@ -271,13 +328,13 @@ public record SitePreflight(ClusterView view) {
     return listSourceServers().filter(ObservedSource.Server::primary).toList();
   }
 
-  private Stream<ObservedSource.Server> listSourceServers() {
+  public Stream<ObservedSource.Server> listSourceServers() {
     return listSources()
         .flatMap(source -> source.servers().stream())
         .filter(server -> view.state().source().hosts().contains(server.address()));
   }
 
-  private Stream<ObservedSource> listSources() {
+  public Stream<ObservedSource> listSources() {
     return listReports().flatMap(r -> r.facts().source().stream());
   }
 

@@ -11,6 +11,7 @@ import static dev.primacy.manager.diagnostics.DiagnosticCode.ZONE_LOSS_HARMLESS;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.NodeStatus;
+import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.PoolerStatus;
 import dev.primacy.api.v1.StatusResponse;
 import java.util.ArrayList;
@@ -33,7 +34,7 @@ final class ClusterDiagnostics {
     PauseDiagnostics.addTo(found, cluster, nowMillis);
     if (ObservedClusterDiagnostics.isObserved(cluster)) {
       ObservedClusterDiagnostics.addTo(found, cluster);
-    } else {
+    } else if (cluster.getPhase() != Phase.PHASE_FOLLOWING) {
       PrimaryDiagnostics.addTo(found, cluster, hasLeader);
     }
     if (hasLeader) {

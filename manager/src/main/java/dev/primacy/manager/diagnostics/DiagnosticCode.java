@@ -116,6 +116,28 @@ public enum DiagnosticCode {
   /** The cluster would survive the loss of a zone. */
   ZONE_LOSS_HARMLESS(SEVERITY_OK),
 
+  // A second site.
+  /** No host of a standby cluster's source answers. */
+  SOURCE_UNREACHABLE(SEVERITY_PROBLEM),
+  /** A server of the other site has another version, or its login or certificate fails. */
+  SOURCE_REFUSES(SEVERITY_PROBLEM),
+  /** A server of the other site has another system identifier. */
+  SOURCE_FOREIGN(SEVERITY_PROBLEM),
+  /** Only standbys answer at the source. Perhaps the sites follow each other. */
+  SOURCE_WITHOUT_PRIMARY(SEVERITY_PROBLEM),
+  /** Several servers of the source take writes. */
+  SOURCE_SEVERAL_PRIMARIES(SEVERITY_PROBLEM),
+  /** The source would count this site as a synchronous standby. */
+  SOURCE_COUNTS_ANY_STANDBY(SEVERITY_PROBLEM),
+  /** A node has WAL that the source lacks, and only an operator may give it up. */
+  SOURCE_DIVERGED(SEVERITY_PROBLEM),
+  /** This site is no standby cluster, and the other site takes writes too. */
+  BOTH_SITES_WRITABLE(SEVERITY_PROBLEM),
+  /** A standby cluster could not be promoted, or could not commit afterwards. */
+  SITE_NOT_READY(SEVERITY_PROBLEM),
+  /** A standby cluster could be promoted, with the stated loss. */
+  SITE_READY(SEVERITY_OK),
+
   // Backups and poolers.
   /** The last verification of a backup has failed. */
   BACKUP_VERIFY_FAILED(SEVERITY_PROBLEM),

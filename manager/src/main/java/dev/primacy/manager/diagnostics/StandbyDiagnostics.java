@@ -9,6 +9,7 @@ import static dev.primacy.manager.diagnostics.DiagnosticCode.UNEXPECTED_PRIMARY;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.NodeStatus;
+import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.ReplayPace;
 import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.TakeoverObstacle;
@@ -67,6 +68,12 @@ record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
   }
 
   private Diagnostic explainSecondPrimary() {
+    if (cluster.getPhase() == Phase.PHASE_FOLLOWING) {
+      return UNEXPECTED_PRIMARY.createFor(
+          node.getName(),
+          node.getName() + " runs as a primary, although this is a standby cluster",
+          "keep applications away from it; its agent stops it, unless it is paused");
+    }
     return UNEXPECTED_PRIMARY.createFor(
         node.getName(),
         "%s cannot take over: it runs as a primary, although the managers chose %s"
@@ -132,7 +139,7 @@ record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
 
   private Diagnostic explainMissingStream() {
     return buildDiagnostic(
-        "it does not receive WAL from " + cluster.getPrimary(),
+        "it does not receive WAL from " + describeUpstream(),
         node.getReplayBacklogBytes() > 0 && WriteGapDiagnostics.findReplay(node).isPresent()
             ? "it connects only when it has replayed its WAL"
             : SEE_LOG);
@@ -155,12 +162,25 @@ record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
                 + Amounts.formatMillis(pace.getDelayMillis())));
   }
 
+  private String describeUpstream() {
+    if (cluster.getPhase() != Phase.PHASE_FOLLOWING) {
+      return cluster.getPrimary();
+    }
+    return cluster.getSite().getStandbyLeader().equals(node.getName())
+        ? "the source"
+        : "the standby leader";
+  }
+
   private String formatState() {
     return node.getState().replace('_', ' ');
   }
 
   private Diagnostic buildDiagnostic(String cause, String remedy) {
     return STANDBY_NOT_READY.createFor(
-        node.getName(), node.getName() + " cannot take over: " + cause, remedy);
+        node.getName(),
+        node.getName()
+            + (cluster.getPhase() == Phase.PHASE_FOLLOWING ? ": " : " cannot take over: ")
+            + cause,
+        remedy);
   }
 }

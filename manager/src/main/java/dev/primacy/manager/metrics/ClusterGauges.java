@@ -26,6 +26,7 @@ import static dev.primacy.metrics.ManagerMetric.PAUSE_START;
 import dev.primacy.api.v1.BackupStatus;
 import dev.primacy.api.v1.Pause;
 import dev.primacy.api.v1.ServerDetails;
+import dev.primacy.api.v1.SourceLag;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ClusterTopology;
 import dev.primacy.core.decision.DisplayedNode;
@@ -36,14 +37,18 @@ import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.operation.OperationRecord;
+import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.preflight.FailoverReadiness;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.StalledCommits;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
 import dev.primacy.metrics.GaugeReadings;
+import dev.primacy.metrics.ManagerMetric;
 import dev.primacy.wire.ApiEnums;
 import dev.primacy.wire.PauseMapper;
+import dev.primacy.wire.SiteStatusMapper;
 import dev.primacy.wire.VerificationResults;
 import dev.primacy.wire.WriteGapEstimate;
 import java.util.List;
@@ -72,6 +77,10 @@ final class ClusterGauges {
     page.set(CLUSTER_VERDICT, true, cluster, ApiEnums.toMetricLabel(verdict));
     if (state.isObserved()) {
       addObserved(page, view);
+      return;
+    }
+    if (state.isStandbyCluster()) {
+      addStandbyCluster(page, view, details);
       return;
     }
     Optional<StalledCommits> commitWait = StalledCommits.of(view);
@@ -124,6 +133,27 @@ final class ClusterGauges {
                         .isPresent()))) {
       page.set(CLUSTER_PRIMARY_UP, isUp, view.state().id().name());
     }
+  }
+
+  private static void addStandbyCluster(
+      GaugeReadings page, ClusterView view, Map<NodeId, ServerDetails> details) {
+    String cluster = view.state().id().name();
+    SiteStatusMapper site = new SiteStatusMapper(view, details);
+    SourceLag loss = site.computePromotionLoss();
+    if (loss.hasBytes()) {
+      page.set(ManagerMetric.SITE_LOSS_BYTES, loss.getBytes(), cluster);
+    }
+    page.set(
+        ManagerMetric.SITE_LOSS_SECONDS,
+        loss.hasMillis() ? loss.getMillis() / MILLIS : Double.POSITIVE_INFINITY,
+        cluster);
+    for (NodeId id : view.state().nodes().ids()) {
+      site.findReplayLag(id)
+          .ifPresent(
+              bytes -> page.set(ManagerMetric.NODE_LAG_BYTES, bytes, cluster, id.name(), "replay"));
+    }
+    addLastConfirmed(page, view.state());
+    addPauses(page, view.state());
   }
 
   private static void addBackup(GaugeReadings page, BackupStatus backup, String cluster) {
@@ -183,6 +213,13 @@ final class ClusterGauges {
   }
 
   private static String toKindLabel(OperationRecord record) {
+    if (record.planned().filter(Switchover::isToOtherSite).isPresent()
+        || record.hasProblem(OperationProblem.Kind.SITE_SWITCHOVER)) {
+      return "site_switchover";
+    }
+    if (record.hasProblem(OperationProblem.Kind.SITE_PROMOTED)) {
+      return "site_promotion";
+    }
     if (record.planned().isPresent()) {
       return "switchover";
     }

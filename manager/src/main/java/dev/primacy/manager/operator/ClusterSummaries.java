@@ -25,7 +25,7 @@ public final class ClusterSummaries {
 
   private static final Comparator<ClusterSummary> URGENT_FIRST =
       Comparator.comparing((ClusterSummary each) -> each.getProblems() == 0)
-          .thenComparing(ClusterSummary::getTakesWrites)
+          .thenComparing(each -> each.getTakesWrites() || each.getPhase() == Phase.PHASE_FOLLOWING)
           .thenComparing(ClusterSummary::getName);
 
   private ClusterSummaries() {}
@@ -69,7 +69,8 @@ public final class ClusterSummaries {
   }
 
   private static Optional<Boolean> takesWrites(ClusterStatus cluster) {
-    if (COMMITS_WAIT.isIn(cluster.getDiagnosticsList())
+    if (cluster.getPhase() == Phase.PHASE_FOLLOWING
+        || COMMITS_WAIT.isIn(cluster.getDiagnosticsList())
         || NO_PRIMARY.isIn(cluster.getDiagnosticsList())) {
       return Optional.of(false);
     }

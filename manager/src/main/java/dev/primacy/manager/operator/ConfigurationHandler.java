@@ -9,12 +9,15 @@ import dev.primacy.core.cluster.ClusterConfiguration;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.cluster.SourceSettings;
 import dev.primacy.core.document.ConfigurationDiff;
 import dev.primacy.core.document.ConfigurationDocument;
 import dev.primacy.core.document.ConfigurationEdit;
+import dev.primacy.core.document.ConfigurationKeys;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.preflight.PolicyChangePreflight;
+import dev.primacy.core.preflight.SitePreflight;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.manager.agents.AgentStreams;
 import dev.primacy.manager.control.ReplicatedClusters;
@@ -83,6 +86,7 @@ final class ConfigurationHandler {
     if (next.equals(current)) {
       return answer.setSummary("nothing to change").build();
     }
+    requireSourceToStay(view, next.postgres().source());
     requireWritesToContinue(view, next.policy());
     ChecksByNodes checks = ChecksByNodes.of(view, next, agents);
     if (!checks.problems().isEmpty()) {
@@ -91,6 +95,11 @@ final class ConfigurationHandler {
     answer.addAllNotes(checks.notes());
     if (state.isObserved()) {
       answer.addNotes("the cluster is only observed, so this applies from its adoption on");
+    }
+    if (state.hasHadPrimary()
+        && !state.source().isConfigured()
+        && next.postgres().source().isConfigured()) {
+      answer.addNotes("this cluster goes on taking writes; its source only names the other site");
     }
     var diff = new ConfigurationDiff(current, next);
     answer
@@ -120,6 +129,34 @@ final class ConfigurationHandler {
       throw buildRefusal(Refusal.Reason.BAD_MESSAGE, problems);
     }
     return answer.addAllProblems(problems).setSummary("the change has mistakes").build();
+  }
+
+  private static void requireSourceToStay(ClusterView view, SourceSettings next) {
+    if (!next.isConfigured()
+        && (view.state().isStandbyCluster()
+            || new SitePreflight(view).findSuccessor().isPresent())) {
+      throw buildRefusal(
+          Refusal.Reason.NOT_READY,
+          List.of(
+              "%1$s follows another site, or is about to, and so needs its source; to let it take writes: primacy site promote %1$s"
+                  .formatted(view.state().id())));
+    }
+  }
+
+  /**
+   * Sets {@code source.hosts}, or only checks them. Either way, it refuses hosts that the agents
+   * reject.
+   */
+  void setSourceHosts(String cluster, List<String> hosts, boolean dryRun) {
+    var request = ChangeConfigurationRequest.newBuilder().setCluster(cluster).setDryRun(dryRun);
+    request
+        .addSettingsBuilder()
+        .setKey(ConfigurationKeys.SOURCE_HOSTS)
+        .addValues(String.join(",", hosts));
+    List<String> problems = change(request.build()).getProblemsList();
+    if (!problems.isEmpty()) {
+      throw buildRefusal(Refusal.Reason.BAD_MESSAGE, problems);
+    }
   }
 
   private void requireWritesToContinue(ClusterView view, Policy next) {

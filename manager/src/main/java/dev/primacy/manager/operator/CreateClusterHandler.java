@@ -48,6 +48,7 @@ record CreateClusterHandler(ReplicatedClusters clusters, AgentStreams agents) {
     return CreateClusterResponse.newBuilder()
         .setCluster(id.name())
         .setRevision(applied.index())
+        .setStandbyCluster(first.postgres().source().isConfigured())
         .setPolicy(ValueMapper.write(first.policy()))
         .setSummary("created" + (changes.isEmpty() ? "" : ": " + changes))
         .build();

@@ -100,6 +100,12 @@ public record RequestRoutes(
     var configuration = new ConfigurationHandler(clusters, agents);
     router.add(getGetConfigurationMethod(), configuration::get);
     router.add(getChangeConfigurationMethod(), configuration::change);
+    var move = new SiteMoveHandler(clusters, agents, poolers, configuration);
+    router.add(OperatorServiceGrpc.getGetSiteMethod(), move::get);
+    router.add(OperatorServiceGrpc.getHandOverSiteMethod(), move::handOver);
+    var role = new SiteRoleHandler(clusters, agents, configuration);
+    router.add(OperatorServiceGrpc.getPromoteSiteMethod(), role::promote);
+    router.add(OperatorServiceGrpc.getFollowSiteMethod(), role::follow);
     router.add(getAdoptMethod(), new AdoptHandler(clusters, agents)::handle);
     router.add(getReleaseMethod(), new ReleaseHandler(clusters)::handle);
     router.add(getDeleteClusterMethod(), deletion::handle);

@@ -25,6 +25,7 @@ import dev.primacy.manager.control.ControlLoop.Snapshot;
 import dev.primacy.manager.control.ReplicatedClusters;
 import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.diagnostics.InspectedProblems;
+import dev.primacy.manager.diagnostics.SiteDiagnostics;
 import dev.primacy.manager.fences.FenceFindings;
 import dev.primacy.manager.fences.FenceTests;
 import dev.primacy.manager.group.ManagerStatusMapper;
@@ -113,6 +114,7 @@ public record StatusQueries(
           ClusterStatusMapper.write(snapshot.view(), snapshot.waiting(), agents.details(id))
               .toBuilder()
               .addAllPoolers(poolers.listStatuses(id))
+              .addAllDiagnostics(new SiteDiagnostics(snapshot.view()).find(agents.details(id)))
               .addAllDiagnostics(
                   FenceFindings.deriveFromSettings(snapshot.view(), agents.details(id)))
               .addAllDiagnostics(agents.listRefusedAgents(snapshot.view().state()));

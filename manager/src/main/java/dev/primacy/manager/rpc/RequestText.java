@@ -7,12 +7,14 @@ import dev.primacy.api.v1.ChangeConfigurationRequest;
 import dev.primacy.api.v1.ConfigurationSetting;
 import dev.primacy.api.v1.DeleteClusterResponse;
 import dev.primacy.api.v1.PauseResponse;
+import dev.primacy.api.v1.PromoteSiteRequest;
 import dev.primacy.api.v1.RecoverClusterResponse;
 import dev.primacy.api.v1.ReleaseResponse;
 import dev.primacy.api.v1.RemoveManagerResponse;
 import dev.primacy.api.v1.RemoveNodeResponse;
 import dev.primacy.api.v1.RestartServerResponse;
 import dev.primacy.api.v1.ResumeResponse;
+import dev.primacy.api.v1.SiteChangeResponse;
 import dev.primacy.core.units.Units;
 import java.time.Duration;
 import java.util.List;
@@ -29,6 +31,9 @@ final class RequestText {
           Map.entry("create-cluster", "cluster create"),
           Map.entry("delete-cluster", "cluster delete"),
           Map.entry("restart-server", "restart"),
+          Map.entry("hand-over-site", "site switchover"),
+          Map.entry("promote-site", "site promote"),
+          Map.entry("follow-site", "site follow"),
           Map.entry("reinit-node", "reinit"),
           Map.entry("verify-backup", "backup verify"),
           Map.entry("cancel-verification", "backup verify --cancel"),
@@ -45,6 +50,9 @@ final class RequestText {
   static String formatRequest(Message request) {
     if (request instanceof ChangeConfigurationRequest change) {
       return formatChange(change);
+    }
+    if (request instanceof PromoteSiteRequest promotion && promotion.hasHandover()) {
+      return "site switchover";
     }
     String name =
         request
@@ -79,7 +87,14 @@ final class RequestText {
             ? items.stream().map(String::valueOf).collect(Collectors.joining(","))
             : value.toString();
     return switch (field) {
-      case "cluster", "requested_by", "own_certificate", "incarnation", "id" -> "";
+      case "cluster",
+          "requested_by",
+          "own_certificate",
+          "incarnation",
+          "id",
+          "successor",
+          "source_hosts" ->
+          "";
       case "manager", "certificate" -> " " + text;
       case "node" -> (command.matches("reinit|remove-node") ? " " : " --node ") + text;
       case "address" -> (command.equals("managers add") ? " " : " --at ") + text;
@@ -101,6 +116,7 @@ final class RequestText {
               .toLowerCase(Locale.ROOT);
       case ReleaseResponse release -> release.getChanged() ? "released" : "nothing to do";
       case PauseResponse _ -> "paused";
+      case SiteChangeResponse site -> site.getChanged() ? "begun" : "nothing to do";
       case ResumeResponse resume when resume.getRefused() -> "refused: the pause goes on";
       case ResumeResponse resume when resume.getResumed() -> "resumed";
       case ResumeResponse resume ->

@@ -144,7 +144,9 @@ public final class VirtualIp {
   /** If the managers vanish in the middle of a failover, this node may have been promoted since. */
   private boolean rulesOutThisNode(KnownTopology known) {
     boolean isSettled =
-        known.age().isPresent() && known.topology().phase() == Topology.Phase.STEADY;
+        known.age().isPresent()
+            && (known.topology().phase() == Topology.Phase.STEADY
+                || known.topology().phase() == Topology.Phase.FOLLOWING);
     return !isPrimary(known.topology()) && (isSettled || known.isYoungerThan(MANAGERS_ARE_SILENT));
   }
 

@@ -1,0 +1,247 @@
+package dev.primacy.cli.cluster;
+
+import static dev.primacy.manager.diagnostics.DiagnosticCode.SOURCE_DIVERGED;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.SOURCE_FOREIGN;
+
+import dev.primacy.api.v1.GetSiteResponse;
+import dev.primacy.api.v1.HandOverSiteRequest;
+import dev.primacy.api.v1.Phase;
+import dev.primacy.api.v1.PromoteSiteRequest;
+import dev.primacy.api.v1.SiteChangeResponse;
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.cli.command.RemoteOptions;
+import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
+import dev.primacy.cli.command.Seconds;
+import dev.primacy.cli.terminal.EnumText;
+import dev.primacy.core.units.Amounts;
+import dev.primacy.operatorclient.CommandFailure;
+import dev.primacy.operatorclient.Exit;
+import dev.primacy.operatorclient.ManagerClient;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/**
+ * The {@code site switchover} command. It keeps no state: it reads both sites, and does the steps
+ * that are left.
+ */
+@Command(
+    name = "switchover",
+    mixinStandardHelpOptions = true,
+    description = {
+      "Moves the writes to the standby cluster, and lets the old site follow it. No commit is lost.",
+      "If the command is interrupted, repeat it: until then, neither site may take writes."
+    })
+final class SiteSwitchoverCommand implements Runnable {
+  @Mixin private final ClusterParameter cluster = new ClusterParameter();
+  @Mixin private final SiteCommand.Consent consent = new SiteCommand.Consent();
+
+  @Option(
+      names = "--from",
+      required = true,
+      paramLabel = "FILE",
+      description = "The client file of the site that takes the writes now.")
+  private Path fromFile = Path.of("");
+
+  @Option(
+      names = "--to",
+      required = true,
+      paramLabel = "FILE",
+      description = "The client file of its standby cluster.")
+  private Path toFile = Path.of("");
+
+  @Option(
+      names = "--lose-slots",
+      description = "Go on although logical failover slots stay behind.")
+  private boolean loseSlots;
+
+  @Option(
+      names = "--timeout",
+      paramLabel = "TIME",
+      converter = Seconds.class,
+      defaultValue = "5min",
+      description = "How long to wait at each step. Default: ${DEFAULT-VALUE}.")
+  private int timeout;
+
+  private final CommandContext context;
+  private OptionalLong lastSeenWritable = OptionalLong.empty();
+
+  SiteSwitchoverCommand(CommandContext context) {
+    this.context = context;
+  }
+
+  @Override
+  public void run() {
+    try (ManagerClient ofFrom = RemoteOptions.connectTo(fromFile, timeout, context);
+        ManagerClient ofTo = RemoteOptions.connectTo(toFile, timeout, context)) {
+      move(
+          new SiteClient(ofFrom, cluster, timeout, context),
+          new SiteClient(ofTo, cluster, timeout, context));
+    }
+  }
+
+  private void move(SiteClient from, SiteClient to) {
+    from.requireOtherSiteOfSameDatabase(to);
+    requireRoles(from, to);
+    if (!to.isStandbyCluster() || from.handsOverTo(to)) {
+      context.printMessage(
+          to.isStandbyCluster()
+              ? "this move has begun already, and only its remaining steps are left"
+              : "the writes have moved already");
+      if (consent.dryRun) {
+        return;
+      }
+    } else if (!begin(from, to)) {
+      return;
+    }
+    if (to.isStandbyCluster()) {
+      carryHandover(from, to);
+    }
+    to.awaitPrimary();
+    context
+        .out()
+        .println(
+            "the site of %s takes the writes, on %s%s"
+                .formatted(toFile, to.status().getPrimary(), describePause()));
+    from.awaitStreaming();
+    context
+        .out()
+        .println(
+            "the site of %s follows it, with the standby leader %s"
+                .formatted(fromFile, from.status().getSite().getStandbyLeader()));
+  }
+
+  private void requireRoles(SiteClient from, SiteClient to) {
+    if (to.handsOverTo(from)) {
+      throw SiteClient.refuse(
+          "a move in the other direction is half done; complete it first: primacy site switchover %s --from %s --to %s"
+              .formatted(to.cluster(), toFile, fromFile));
+    }
+    if (!from.isStandbyCluster() && !to.isStandbyCluster()) {
+      throw SiteClient.refuse(
+          "neither site is a standby cluster, so both may take writes. To see what the old one would give up: primacy site follow %s -c %s --source %s --dry-run"
+              .formatted(from.cluster(), fromFile, toFile));
+    }
+    if (from.isStandbyCluster() && to.isStandbyCluster() && !from.handsOverTo(to)) {
+      throw SiteClient.refuse(
+          "both sites are standby clusters, and neither has handed the writes over to the other. If they follow each other, promote one: "
+              + formatPromotion(to, toFile));
+    }
+  }
+
+  private static String formatPromotion(SiteClient site, Path file) {
+    return "primacy site promote %s -c %s".formatted(site.cluster(), file);
+  }
+
+  /** Returns false after a dry run. */
+  private boolean begin(SiteClient from, SiteClient to) {
+    awaitReady(from, to);
+    GetSiteResponse target = to.fetch(true);
+    var request =
+        HandOverSiteRequest.newBuilder()
+            .setCluster(from.cluster())
+            .addAllSourceHosts(target.getAddressesList())
+            .setLoseSlots(loseSlots)
+            .setRequestedBy(SiteClient.USER);
+    if (target.hasNextPrimary()) {
+      request.setNextPrimary(target.getNextPrimary());
+    }
+    SiteChangeResponse plan =
+        from.send(
+            o -> o.handOverSite(request.setSuccessor(target.getId()).setDryRun(true).build()));
+    if (!consent.ask(
+        context,
+        plan.getConsequencesList(),
+        "Move the writes from %s to %s? They stop for some seconds, and open transactions are cancelled."
+            .formatted(fromFile, toFile))) {
+      return false;
+    }
+    awaitReady(from, to); // the question may have been open for long
+    context.printMessage(
+        "the move begins; if this command is interrupted, repeat it, or else writes stay stopped");
+    var _ =
+        from.send(
+            o -> o.handOverSite(request.setSuccessor(to.last().getId()).setDryRun(false).build()));
+    lastSeenWritable = OptionalLong.of(System.nanoTime());
+    return true;
+  }
+
+  private void awaitReady(SiteClient from, SiteClient to) {
+    if (to.status().getSite().getSourceHostsCount() == 0) {
+      throw SiteClient.refuse(
+          "the archive lacks the last WAL, so the standby cluster must stream: primacy config set %s -c %s source.hosts=%s"
+              .formatted(to.cluster(), toFile, String.join(",", from.last().getAddressesList())));
+    }
+    to.await(site -> {
+      from.await(_ -> Optional.empty());
+      requireRoles(from, to);
+      return findObstacle(from, site)
+          .map(why ->
+              "the move has not begun, because the site of %s is not ready: %s"
+                  .formatted(toFile, why));
+    });
+  }
+
+  private Optional<String> findObstacle(SiteClient from, GetSiteResponse target) {
+    if (!target.hasId()) {
+      throw SiteClient.refuse("another command has moved the writes meanwhile");
+    }
+    if (Stream.of(SOURCE_DIVERGED, SOURCE_FOREIGN)
+        .anyMatch(code -> code.isIn(target.getStatus().getDiagnosticsList()))) {
+      throw SiteClient.refuse("at the site of %s, %s".formatted(toFile, target.getMoveObstacle()));
+    }
+    if (!target.getMoveObstacle().isEmpty()) {
+      return Optional.of(target.getMoveObstacle());
+    }
+    return Optional.of("its source is not the primary of " + fromFile)
+        .filter(_ ->
+            target.getLineage().getCurrent().getNumber()
+                != from.last().getLineage().getCurrent().getNumber());
+  }
+
+  private void carryHandover(SiteClient from, SiteClient to) {
+    try {
+      from.awaitClosely(site -> {
+        if (site.getStatus().getPhase() == Phase.PHASE_PREPARING_SWITCHOVER) {
+          lastSeenWritable = OptionalLong.of(System.nanoTime());
+        }
+        return Optional.of(
+                "the old site has not handed the writes over yet (%s)"
+                    .formatted(EnumText.describe(site.getStatus().getPhase())))
+            .filter(_ -> from.handsOverTo(to) && !site.hasHandover());
+      });
+      if (from.handsOverTo(to)) {
+        var request =
+            PromoteSiteRequest.newBuilder()
+                .setCluster(to.cluster())
+                .setHandover(from.last().getHandover())
+                .setRequestedBy(SiteClient.USER)
+                .build();
+        var _ = to.send(o -> o.promoteSite(request));
+        return;
+      }
+    } catch (CommandFailure e) {
+      throw new CommandFailure(
+          Exit.STILL_RUNNING,
+          "%s\nThe move is half done, and writes may stay stopped until you repeat the command. If the new site is lost: %s"
+              .formatted(e.getMessage(), formatPromotion(from, fromFile)));
+    }
+    throw new CommandFailure(
+        Exit.FAILED,
+        "the move was given up, and the writes stay at the old site; to see why: primacy history %s -c %s"
+            .formatted(from.cluster(), fromFile));
+  }
+
+  private String describePause() {
+    return lastSeenWritable.isEmpty()
+        ? ""
+        : "; they stopped for about "
+            + Amounts.formatMillis(
+                Duration.ofNanos(System.nanoTime() - lastSeenWritable.getAsLong()).toMillis());
+  }
+}

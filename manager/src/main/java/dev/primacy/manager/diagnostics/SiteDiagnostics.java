@@ -1,0 +1,186 @@
+package dev.primacy.manager.diagnostics;
+
+import static dev.primacy.manager.diagnostics.DiagnosticCode.BOTH_SITES_WRITABLE;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.SITE_NOT_READY;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.SITE_READY;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.SOURCE_COUNTS_ANY_STANDBY;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.SOURCE_DIVERGED;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.SOURCE_FOREIGN;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.SOURCE_REFUSES;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.SOURCE_SEVERAL_PRIMARIES;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.SOURCE_UNREACHABLE;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.SOURCE_WITHOUT_PRIMARY;
+
+import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.api.v1.ServerDetails;
+import dev.primacy.api.v1.SourceLag;
+import dev.primacy.core.decision.StandbyCluster;
+import dev.primacy.core.events.LogLine;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.ObservedSource;
+import dev.primacy.core.preflight.SitePreflight;
+import dev.primacy.core.units.Amounts;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.wire.SiteStatusMapper;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Finds what is wrong between a cluster and the other site. */
+public final class SiteDiagnostics {
+  private final ClusterView view;
+  private final SitePreflight preflight;
+  private final String cluster;
+
+  public SiteDiagnostics(ClusterView view) {
+    this.view = view;
+    this.preflight = new SitePreflight(view);
+    this.cluster = view.state().id().name();
+  }
+
+  public List<Diagnostic> find(Map<NodeId, ServerDetails> details) {
+    if (!view.state().source().isConfigured() || view.state().isObserved()) {
+      return List.of();
+    }
+    List<Diagnostic> found = new ArrayList<>(findUnusableServers());
+    findSecondWriter().ifPresent(found::addFirst);
+    StandbyCluster.of(view)
+        .ifPresent(site -> {
+          if (found.isEmpty()) {
+            findMissingPrimary().ifPresent(found::add);
+          }
+          findCountingPrimary().ifPresent(found::add);
+          site.listStandbys().forEach(id -> findDivergence(site, id).ifPresent(found::add));
+          if (!view.state().isPaused()) {
+            found.add(assessPromotion(new SiteStatusMapper(view, details).computePromotionLoss()));
+          }
+        });
+    return found;
+  }
+
+  /** Finds the servers of the other site that answer, but that this site could never follow. */
+  public List<Diagnostic> findUnusableServers() {
+    Stream<Diagnostic> refusals =
+        preflight
+            .listSources()
+            .flatMap(source -> source.refusals().stream())
+            .map(refusal ->
+                SOURCE_REFUSES.create(
+                    "this site cannot follow %s: %s".formatted(refusal.address(), refusal.reason()),
+                    "if that is the wrong host: " + formatSetHosts()));
+    Stream<Diagnostic> foreign =
+        preflight
+            .listSourceServers()
+            .filter(server -> !hasSameDatabase(server))
+            .map(server ->
+                SOURCE_FOREIGN.create(
+                    "this site cannot follow %s, which holds another database: its system identifier is %s, not %s"
+                        .formatted(
+                            server.address(),
+                            Long.toUnsignedString(server.systemId()),
+                            Long.toUnsignedString(view.state().systemId().orElseThrow())),
+                    "name the right hosts: " + formatSetHosts()));
+    return Stream.concat(foreign, refusals).distinct().toList();
+  }
+
+  private boolean hasSameDatabase(ObservedSource.Server server) {
+    return view.state().systemId().orElse(server.systemId()) == server.systemId();
+  }
+
+  public Optional<Diagnostic> findSecondWriter() {
+    return preflight.listSourcePrimaries().stream()
+        .filter(server -> view.state().hasHadPrimary() && hasSameDatabase(server))
+        .findFirst()
+        .map(server ->
+            BOTH_SITES_WRITABLE.create(
+                "the other site takes writes too, on %s, so the commits of one site will be lost"
+                    .formatted(server.address()),
+                "keep applications away from %s site, which was replaced, and type for it: primacy site follow %s"
+                    .formatted(
+                        preflight.hasReplaced(server.lineage()) ? "that" : "this", cluster)));
+  }
+
+  /** Says why the source's hosts do not have exactly one primary. */
+  public Optional<Diagnostic> findMissingPrimary() {
+    List<String> hosts = view.state().source().hosts();
+    List<String> primaries =
+        preflight.listSourcePrimaries().stream()
+            .map(ObservedSource.Server::address)
+            .distinct()
+            .toList();
+    if (hosts.isEmpty() || primaries.size() == 1) {
+      return Optional.empty();
+    }
+    if (primaries.size() > 1) {
+      return Optional.of(
+          SOURCE_SEVERAL_PRIMARIES.create(
+              "the source has several primaries, %s, so this site cannot tell which to follow"
+                  .formatted(LogLine.joinWithAnd(primaries)),
+              "stop the wrong one, or leave it out: " + formatSetHosts()));
+    }
+    String promote =
+        view.state().isStandbyCluster()
+            ? "; to take the writes here, see: primacy site promote %s --dry-run".formatted(cluster)
+            : "";
+    return Optional.of(
+        preflight.listSourceServers().findAny().isEmpty()
+            ? SOURCE_UNREACHABLE.create(
+                "no host of the source answers (%s)".formatted(String.join(", ", hosts)),
+                "check these servers and the network" + promote)
+            : SOURCE_WITHOUT_PRIMARY.create(
+                "only standbys answer at the source: it is failing over, source.hosts lacks its primary, or the sites follow each other",
+                "if primacy site switchover was interrupted, repeat it" + promote));
+  }
+
+  public Optional<Diagnostic> findCountingPrimary() {
+    return preflight.listSourcePrimaries().stream()
+        .filter(ObservedSource.Server::countsAnyStandby)
+        .findFirst()
+        .map(server ->
+            SOURCE_COUNTS_ANY_STANDBY.create(
+                "this site does not follow %s, which would count it as a synchronous standby"
+                    .formatted(server.address()),
+                "let synchronous_standby_names there name only its own standbys, without *"));
+  }
+
+  private Optional<Diagnostic> findDivergence(StandbyCluster site, NodeId id) {
+    return site.findFork(id)
+        .filter(_ -> !site.mayRewind(id))
+        .map(fork ->
+            SOURCE_DIVERGED.createFor(
+                id.name(),
+                "%s does not follow the source, which lacks its WAL after %s".formatted(id, fork),
+                "if the source has the right data, give that WAL up: primacy site follow "
+                    + cluster));
+  }
+
+  private Diagnostic assessPromotion(SourceLag loss) {
+    if (preflight.findPromotionObstacle().isPresent()) {
+      return SITE_NOT_READY.create(
+          "this site cannot be promoted, because no node that may become primary runs with the source's data",
+          "wait for the first copy, or repair the nodes");
+    }
+    return preflight.hasStandbysToCommit(_ -> true)
+        ? SITE_READY.create(describeLoss(loss), "")
+        : SITE_NOT_READY.create(
+            describeLoss(loss) + ", and its commits would wait for a missing standby",
+            "start or add one, or lower synchronous.standbys");
+  }
+
+  public static String describeLoss(SourceLag loss) {
+    return "a promotion would lose %s, and %s"
+        .formatted(
+            loss.hasBytes()
+                ? Amounts.formatBytes(loss.getBytes()) + " of the source's known WAL"
+                : "an unknown amount of WAL",
+            loss.hasMillis()
+                ? "at most the commits of the last " + Amounts.formatMillis(loss.getMillis())
+                : "the commits of an unknown time");
+  }
+
+  private String formatSetHosts() {
+    return "primacy config set %s source.hosts=HOST,HOST".formatted(cluster);
+  }
+}

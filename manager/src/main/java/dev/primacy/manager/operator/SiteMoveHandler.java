@@ -1,0 +1,280 @@
+package dev.primacy.manager.operator;
+
+import dev.primacy.api.Refusal;
+import dev.primacy.api.Refusal.Reason;
+import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.api.v1.GetSiteRequest;
+import dev.primacy.api.v1.GetSiteResponse;
+import dev.primacy.api.v1.HandOverSiteRequest;
+import dev.primacy.api.v1.ServerActivity;
+import dev.primacy.api.v1.ServerDetails;
+import dev.primacy.api.v1.ServerFinding;
+import dev.primacy.api.v1.ServerFindingKind;
+import dev.primacy.api.v1.SiteChangeResponse;
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.decision.DisplayedNode;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.operation.Switchover;
+import dev.primacy.core.preflight.FailoverReadiness;
+import dev.primacy.core.preflight.SitePreflight;
+import dev.primacy.core.preflight.SwitchoverPreflight;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.manager.agents.AgentStreams;
+import dev.primacy.manager.agents.PoolerStreams;
+import dev.primacy.manager.control.ReplicatedClusters;
+import dev.primacy.manager.diagnostics.Diagnostics;
+import dev.primacy.manager.diagnostics.SiteDiagnostics;
+import dev.primacy.manager.operator.PreflightWarnings.Inspected;
+import dev.primacy.wire.ClusterStatusMapper;
+import dev.primacy.wire.SiteMapper;
+import dev.primacy.wire.SiteStatusMapper;
+import dev.primacy.wire.ValueMapper;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * Handles the first half of a planned move: it checks each site, and lets the writable one stop its
+ * primary.
+ */
+record SiteMoveHandler(
+    ReplicatedClusters clusters,
+    AgentStreams agents,
+    PoolerStreams poolers,
+    ConfigurationHandler configuration) {
+  // The nodes of both sites may have the same names.
+  private static final NodeId NEXT_PRIMARY = new NodeId("other-site");
+
+  GetSiteResponse get(GetSiteRequest request) {
+    ClusterView view = clusters.requireManagedView(request.getCluster());
+    ClusterState state = view.state();
+    SitePreflight preflight = new SitePreflight(view);
+    Map<NodeId, ServerDetails> details = agents.details(state.id());
+    var site =
+        GetSiteResponse.newBuilder()
+            .setLastTimeline(state.lastTimeline())
+            .setStatus(
+                ClusterStatusMapper.write(view, Optional.empty(), details).toBuilder()
+                    .addAllDiagnostics(new SiteDiagnostics(view).find(details)));
+    state
+        .nodes()
+        .byId()
+        .values()
+        .forEach(node -> site.addAddresses(node.settings().replicationAddress()));
+    state
+        .lastConfirmedEpoch()
+        .map(PrimaryEpoch::writtenLineage)
+        .map(ValueMapper::write)
+        .ifPresent(site::setLineage);
+    if (state.operation() instanceof Operation.Following following) {
+      site.setId(following.id());
+      preflight.findHandover().map(SiteMapper::write).ifPresent(site::setHandover);
+      preflight
+          .listSourcePrimaries()
+          .forEach(primary -> site.setLineage(ValueMapper.write(primary.lineage())));
+      findMoveObstacle(view, site.getStatus()).ifPresent(site::setMoveObstacle);
+      preflight
+          .findNextPrimary()
+          .filter(_ -> request.getInspect())
+          .flatMap(node -> inspect(state, node))
+          // This site needs no copy of the slot that it keeps at the other one.
+          .ifPresent(found ->
+              site.setNextPrimary(found.toBuilder().addReplicationSlots(state.source().slot())));
+    }
+    return site.build();
+  }
+
+  private Optional<ServerActivity> inspect(ClusterState state, NodeId node) {
+    return agents.inspections().queryNodes(state.id(), List.of(node)).getFirst();
+  }
+
+  private Optional<String> findMoveObstacle(ClusterView view, ClusterStatus status) {
+    if (view.state().isPaused()) {
+      return Optional.of("it is paused; first: primacy resume " + status.getName());
+    }
+    Optional<String> problem =
+        status.getDiagnosticsList().stream()
+            .filter(Diagnostics::isProblem)
+            .findFirst()
+            .map(Diagnostics::describe);
+    if (problem.isPresent()) {
+      return problem;
+    }
+    SitePreflight preflight = new SitePreflight(view);
+    var lags = new SiteStatusMapper(view, agents.details(view.state().id()));
+    Predicate<NodeId> keepsUp =
+        id ->
+            DisplayedNode.of(view, id).state() == DisplayedNode.State.STREAMING
+                && lags.findReplayLag(id)
+                    .filter(bytes -> bytes <= FailoverReadiness.USUAL_LAG_BYTES)
+                    .isPresent();
+    return view.state().standbyLeader().filter(keepsUp).isPresent()
+            && preflight.findNextPrimary().filter(keepsUp).isPresent()
+            && preflight.hasStandbysToCommit(keepsUp)
+        ? Optional.empty()
+        : Optional.of("too few of its nodes stream and have caught up");
+  }
+
+  SiteChangeResponse handOver(HandOverSiteRequest request) {
+    ClusterView view = clusters.requireManagedView(request.getCluster());
+    ClusterState state = view.state();
+    if (new SitePreflight(view).findSuccessor().equals(OptionalLong.of(request.getSuccessor()))) {
+      return SiteChangeResponse.getDefaultInstance();
+    }
+    NodeId primary = requireReadyToStop(view);
+    requireNoLostSlots(view, primary, request);
+    if (state.source().hosts().isEmpty()) {
+      configuration.setSourceHosts(
+          request.getCluster(), request.getSourceHostsList(), request.getDryRun());
+      if (!request.getDryRun()) {
+        throw new ReplicatedClusters.ChangedMeanwhileException();
+      }
+    } else {
+      requireWayBack(view);
+    }
+    var command =
+        new ReplicatedCommand.PrepareSwitchover(
+            new Switchover(
+                primary,
+                primary,
+                request.getRequestedBy(),
+                OptionalLong.of(request.getSuccessor())));
+    var answer = SiteChangeResponse.newBuilder().setChanged(true);
+    if (request.getDryRun()) {
+      return answer.addAllConsequences(describeConsequences(view, primary, request)).build();
+    }
+    clusters.applyCommand(state, command);
+    clusters.awaitNewerThan(state);
+    return answer.build();
+  }
+
+  /**
+   * Makes the checks of a restart, because the primary must come back if the move fails. Returns
+   * the primary.
+   */
+  private NodeId requireReadyToStop(ClusterView view) {
+    ClusterState state = view.state();
+    ReplicatedClusters.requireNoPause(state);
+    if (!(state.operation() instanceof Operation.Steady)) {
+      throw refuse(
+          Reason.TOO_EARLY,
+          "the site to move from has no steady primary; to see why: primacy status");
+    }
+    NodeId primary = ReplicatedClusters.requirePrimary(state);
+    for (SwitchoverPreflight.Finding finding : SwitchoverPreflight.check(view, primary)) {
+      if (!finding.passed()) {
+        throw refuse(
+            SwitchoverPreflight.needsOperator(view, primary, finding.check())
+                ? Reason.NOT_READY
+                : Reason.TOO_EARLY,
+            finding.found());
+      }
+    }
+    for (Diagnostic warning : poolers.listSwitchoverWarnings(state.id())) {
+      if (Diagnostics.isProblem(warning)) {
+        throw refuse(Reason.TOO_EARLY, Diagnostics.describe(warning));
+      }
+    }
+    if (view.runningPrimary()
+        .orElseThrow()
+        .findWalsenders(ObservedServer.Upstream.STANDBY_LEADER)
+        .noneMatch(ObservedServer.Walsender::streaming)) {
+      throw refuse(
+          Reason.TOO_EARLY,
+          "no standby cluster streams from %s; check source.hosts at the other site"
+              .formatted(primary));
+    }
+    return primary;
+  }
+
+  private static List<String> listFailoverSlots(ClusterView view, NodeId primary) {
+    return view.findFreshReport(primary).orElseThrow().facts().failoverSlots();
+  }
+
+  private static void requireNoLostSlots(
+      ClusterView view, NodeId primary, HandOverSiteRequest request) {
+    List<String> slots = listFailoverSlots(view, primary);
+    if (!slots.isEmpty() && !request.getLoseSlots()) {
+      throw refuse(
+          Reason.NOT_READY,
+          "nothing was done: " + describeLostSlots(slots) + "; to accept that, add --lose-slots");
+    }
+  }
+
+  private static String describeLostSlots(List<String> slots) {
+    return "logical slots do not move to the other site (%s), so their consumers must begin anew there"
+        .formatted(String.join(", ", slots));
+  }
+
+  /** After the move, this site must be able to follow the other one. */
+  private static void requireWayBack(ClusterView view) {
+    SiteDiagnostics diagnostics = new SiteDiagnostics(view);
+    Optional<Diagnostic> problem =
+        diagnostics.findUnusableServers().stream().findFirst().or(diagnostics::findSecondWriter);
+    if (problem.isPresent()) {
+      throw refuse(Reason.TOO_EARLY, Diagnostics.describe(problem.get()));
+    }
+    if (new SitePreflight(view).listSourceServers().findAny().isEmpty()) {
+      throw refuse(
+          Reason.TOO_EARLY,
+          "the site to move from has not reached its source.hosts (%s), which it must follow afterwards"
+              .formatted(String.join(", ", view.state().source().hosts())));
+    }
+  }
+
+  private List<String> describeConsequences(
+      ClusterView view, NodeId primary, HandOverSiteRequest request) {
+    ClusterState state = view.state();
+    List<String> lines = new ArrayList<>();
+    List<String> hosts = state.source().hosts();
+    String theirs = String.join(",", request.getSourceHostsList());
+    if (hosts.isEmpty()) {
+      lines.add("the old site gets source.hosts=" + theirs);
+    } else if (!hosts.containsAll(request.getSourceHostsList())) {
+      lines.add(
+          "the old site will follow its source.hosts %s, but the other site's nodes call themselves %s"
+              .formatted(String.join(",", hosts), theirs));
+    }
+    List<String> slots =
+        Stream.concat(
+                listFailoverSlots(view, primary).stream(),
+                agents
+                    .details(state.id())
+                    .getOrDefault(primary, ServerDetails.getDefaultInstance())
+                    .getFindingsList()
+                    .stream()
+                    .filter(f ->
+                        f.getKind() == ServerFindingKind.SERVER_FINDING_KIND_LOGICAL_SLOT_AT_RISK)
+                    .map(ServerFinding::getName))
+            .distinct()
+            .toList();
+    if (!slots.isEmpty()) {
+      lines.add(describeLostSlots(slots));
+    }
+    if (!poolers.listStatuses(state.id()).isEmpty()) {
+      lines.add("the adapters of the old site's poolers do not lead to the other site");
+    }
+    PreflightWarnings.collectForSwitchover(
+            new Inspected(primary, inspect(state, primary)),
+            new Inspected(
+                NEXT_PRIMARY,
+                Optional.of(request.getNextPrimary()).filter(_ -> request.hasNextPrimary())))
+        .forEach(warning ->
+            lines.add(
+                Diagnostics.describe(warning).replace(NEXT_PRIMARY.name(), "the other site")));
+    return lines;
+  }
+
+  private static RuntimeException refuse(Reason reason, String message) {
+    return Refusal.of(reason, message).toException();
+  }
+}

@@ -1,0 +1,280 @@
+package dev.primacy.manager.operator;
+
+import dev.primacy.api.Refusal;
+import dev.primacy.api.Refusal.Reason;
+import dev.primacy.api.v1.FollowSiteRequest;
+import dev.primacy.api.v1.PromoteSiteRequest;
+import dev.primacy.api.v1.SiteChangeResponse;
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.node.ObservedSource;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.preflight.SitePreflight;
+import dev.primacy.core.preflight.SitePreflight.Obstacle;
+import dev.primacy.core.preflight.SitePreflight.Result;
+import dev.primacy.core.units.Amounts;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
+import dev.primacy.manager.agents.AgentStreams;
+import dev.primacy.manager.control.ReplicatedClusters;
+import dev.primacy.manager.diagnostics.Diagnostics;
+import dev.primacy.manager.diagnostics.SiteDiagnostics;
+import dev.primacy.os.Deadline;
+import dev.primacy.wire.SiteMapper;
+import dev.primacy.wire.SiteStatusMapper;
+import dev.primacy.wire.ValueMapper;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+
+/** Handles the requests that promote a standby cluster, or make a cluster follow the other site. */
+record SiteRoleHandler(
+    ReplicatedClusters clusters, AgentStreams agents, ConfigurationHandler configuration) {
+  // Writes have stopped, and a command repeats an early request only after a second.
+  private static final Duration WAIT_FOR_WAL = Duration.ofSeconds(3);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
+
+  SiteChangeResponse promote(PromoteSiteRequest request) {
+    ClusterView view =
+        request.hasHandover()
+            ? awaitLastWal(request)
+            : clusters.requireManagedView(request.getCluster());
+    if (view.state().hasHadPrimary()) {
+      if (new SitePreflight(view).findSuccessor().isPresent()) {
+        throw refuse(
+            Reason.NOT_READY,
+            "this site is just handing the writes over; to complete that, repeat: primacy site switchover");
+      }
+      return SiteChangeResponse.getDefaultInstance();
+    }
+    ReplicatedCommand command = requirePassed(view, check(view, request));
+    return request.getDryRun() ? toDryRun(describePromotion(view)) : apply(view.state(), command);
+  }
+
+  private static Result check(ClusterView view, PromoteSiteRequest request) {
+    SitePreflight preflight = new SitePreflight(view);
+    return request.hasHandover()
+        ? preflight.checkTakeover(SiteMapper.read(request.getHandover()))
+        : preflight.checkPromotion(request.getForce());
+  }
+
+  private ClusterView awaitLastWal(PromoteSiteRequest request) {
+    Deadline deadline = Deadline.after(WAIT_FOR_WAL);
+    while (true) {
+      ClusterView view = clusters.requireManagedView(request.getCluster());
+      if (deadline.hasPassed()
+          || !check(view, request).equals(new Result.Refused(Obstacle.LACKS_WAL))) {
+        return view;
+      }
+      LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+    }
+  }
+
+  private List<String> describePromotion(ClusterView view) {
+    SitePreflight preflight = new SitePreflight(view);
+    List<String> lines = new ArrayList<>();
+    lines.add(
+        SiteDiagnostics.describeLoss(
+            new SiteStatusMapper(view, agents.details(view.state().id())).computePromotionLoss()));
+    lines.add(
+        "Primacy cannot fence the other site. If it still runs, or comes back, both sites take writes: keep applications away from it");
+    if (!preflight.listSourcePrimaries().isEmpty()) {
+      lines.add(
+          preflight.listSourcePrimaries().getFirst().address()
+              + " takes writes now, and goes on doing so");
+    } else if (preflight.listSourceServers().findAny().isPresent()) {
+      lines.add(
+          "standbys of the other site still answer, so it may get a new primary at any moment");
+    }
+    if (preflight.findSuccessor().isPresent()) {
+      lines.add(
+          "this site has handed the writes over, so the other one may take them; if that move was only interrupted, repeat instead: primacy site switchover");
+    }
+    if (!preflight.hasStandbysToCommit(_ -> true)) {
+      lines.add(
+          "too few standbys run here, so commits will wait; start one, or lower synchronous.standbys first");
+    }
+    return lines;
+  }
+
+  SiteChangeResponse follow(FollowSiteRequest request) {
+    ClusterView view = clusters.requireManagedView(request.getCluster());
+    ClusterState state = view.state();
+    ReplicatedClusters.requireNoPause(state);
+    if (state.source().hosts().isEmpty()) {
+      return nameSource(view, request);
+    }
+    SitePreflight preflight = new SitePreflight(view);
+    Result result = preflight.checkFollowing();
+    if (result.equals(new Result.Refused(Obstacle.SOURCE_REFUSES))) {
+      throw refuse(Reason.NOT_READY, describeSource(view));
+    }
+    ReplicatedCommand command = requirePassed(view, result);
+    ObservedSource.Server source = preflight.listSourcePrimaries().getFirst();
+    if (source.countsAnyStandby()) {
+      throw refuse(Reason.NOT_READY, describeSource(view));
+    }
+    if (request.hasLineage()
+        && request.getLineage().getCurrent().getNumber() != source.lineage().current().number()) {
+      throw refuse(
+          Reason.NOT_READY,
+          "source.hosts leads to %s, which is not on the timeline of the site that --source names; correct one of them"
+              .formatted(source.address()));
+    }
+    requireRightSite(view, source.lineage(), request);
+    if (state.operation() instanceof Operation.Following following
+        && command.equals(new ReplicatedCommand.FollowSource(following.acceptedForks()))) {
+      return SiteChangeResponse.getDefaultInstance();
+    }
+    return request.getDryRun()
+        ? toDryRun(describeFollowing(view, source.lineage()))
+        : apply(state, command);
+  }
+
+  /**
+   * Sets {@code source.hosts}, and lets the request begin again. A dry run relies on what the other
+   * site's managers say.
+   */
+  private SiteChangeResponse nameSource(ClusterView view, FollowSiteRequest request) {
+    if (request.getSourceHostsCount() == 0 || !request.hasLineage()) {
+      throw refuse(
+          Reason.NOT_READY,
+          "source.hosts is not set; set it, or give the client file of the writable site: --source FILE");
+    }
+    Lineage source = ValueMapper.read(request.getLineage());
+    requireRightSite(view, source, request);
+    configuration.setSourceHosts(
+        request.getCluster(), request.getSourceHostsList(), request.getDryRun());
+    if (!request.getDryRun()) {
+      throw new ReplicatedClusters.ChangedMeanwhileException();
+    }
+    return toDryRun(describeFollowing(view, source));
+  }
+
+  private static void requireRightSite(
+      ClusterView view, Lineage source, FollowSiteRequest request) {
+    if (!view.state().hasHadPrimary()) {
+      return;
+    }
+    SitePreflight preflight = new SitePreflight(view);
+    if (preflight.findOwnFork(source).isEmpty()) {
+      throw refuse(
+          Reason.NOT_READY,
+          "the source writes on this site's own timeline, so it is this site itself, or a copy that was never promoted; name the other site");
+    }
+    if (preflight.hasReplaced(source) && !request.getForce()) {
+      throw refuse(
+          Reason.NOT_READY,
+          "this site was promoted to replace the other one, so it probably has the commits to keep; run the command for the other site. To give up all that was written here since, add --force");
+    }
+  }
+
+  private static List<String> describeFollowing(ClusterView view, Lineage source) {
+    List<String> lines = new ArrayList<>();
+    view.state()
+        .primary()
+        .ifPresent(node ->
+            lines.add(
+                "the primary %s is stopped, and this site takes no more writes".formatted(node)));
+    view.state()
+        .nodes()
+        .ids()
+        .forEach(id ->
+            lines.add(
+                id
+                    + " gives up "
+                    + view.runningStandby(id)
+                        .map(s -> describeOwnWal(source, s.lineage(), s.end()))
+                        .or(() ->
+                            view.runningPrimary()
+                                .filter(_ -> view.state().primary().equals(Optional.of(id)))
+                                .map(p -> describeOwnWal(source, p.lineage(), p.walEnd())))
+                        .orElse("an unknown amount of WAL, because it does not answer")));
+    lines.add(
+        "the commits in that WAL are lost; each node keeps its files in *.primacy-quarantine, beside its data directory");
+    return lines;
+  }
+
+  private static String describeOwnWal(Lineage source, Lineage own, Position end) {
+    Lsn fork = source.withIdsOf(own).findLastSharedPosition(own, end).lsn();
+    return "%s of WAL, after %s".formatted(Amounts.formatBytes(end.lsn().bytesSince(fork)), fork);
+  }
+
+  private static SiteChangeResponse toDryRun(List<String> consequences) {
+    return SiteChangeResponse.newBuilder()
+        .setChanged(true)
+        .addAllConsequences(consequences)
+        .build();
+  }
+
+  private SiteChangeResponse apply(ClusterState state, ReplicatedCommand command) {
+    clusters.applyCommand(state, command);
+    clusters.awaitNewerThan(state);
+    return SiteChangeResponse.newBuilder().setChanged(true).build();
+  }
+
+  private static ReplicatedCommand requirePassed(ClusterView view, Result result) {
+    return switch (result) {
+      case Result.Passed(var command) -> command;
+      case Result.Refused(var obstacle) -> throw explain(view, obstacle);
+    };
+  }
+
+  private static RuntimeException explain(ClusterView view, Obstacle obstacle) {
+    String cluster = view.state().id().name();
+    return switch (obstacle) {
+      case PAUSED ->
+          refuse(Reason.NOT_READY, "%1$s is paused; first: primacy resume %1$s".formatted(cluster));
+      case NOT_MANAGED, NOT_A_STANDBY_CLUSTER ->
+          refuse(Reason.NOT_READY, cluster + " has no data yet; to see why: primacy status");
+      case NO_CANDIDATE ->
+          refuse(
+              Reason.TOO_EARLY,
+              "no node that may become primary runs with the source's data; to see why: primacy status");
+      case SOURCE_NOT_ASKED ->
+          refuse(Reason.TOO_EARLY, "no agent has asked the source's hosts yet");
+      case SOURCE_TAKES_WRITES ->
+          refuse(
+              Reason.NOT_READY,
+              "the source still takes writes, on %s. To move them without loss: primacy site switchover; to have two writable sites: primacy site promote %s --force"
+                  .formatted(
+                      new SitePreflight(view).listSourcePrimaries().getFirst().address(), cluster));
+      case SOURCE_REFUSES ->
+          refuse(
+              Reason.NOT_READY,
+              "a server of the source runs, and may take writes; stop it, or add --force. Its role is unknown, because "
+                  + describeSource(view));
+      case HANDOVER_NOT_VALID ->
+          refuse(
+              Reason.NOT_READY,
+              "the writes were not handed over to this site; see primacy status at both sites");
+      case LACKS_WAL ->
+          refuse(
+              Reason.TOO_EARLY,
+              "no running node here holds the last WAL of the stopped primary yet; if its host is lost, give that WAL up: primacy site promote %s --force"
+                  .formatted(cluster));
+      case SOURCE_HAS_NO_PRIMARY, SOURCE_HAS_SEVERAL_PRIMARIES ->
+          refuse(Reason.TOO_EARLY, describeSource(view));
+      case OTHER_SYSTEM_ID -> refuse(Reason.NOT_READY, describeSource(view));
+    };
+  }
+
+  private static String describeSource(ClusterView view) {
+    SiteDiagnostics diagnostics = new SiteDiagnostics(view);
+    return Diagnostics.describe(
+        diagnostics.findUnusableServers().stream()
+            .findFirst()
+            .or(diagnostics::findMissingPrimary)
+            .or(diagnostics::findCountingPrimary)
+            .orElseThrow());
+  }
+
+  private static RuntimeException refuse(Reason reason, String message) {
+    return Refusal.of(reason, (reason == Reason.TOO_EARLY ? "" : "nothing was done: ") + message)
+        .toException();
+  }
+}
