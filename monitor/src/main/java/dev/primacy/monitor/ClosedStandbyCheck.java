@@ -160,7 +160,12 @@ final class ClosedStandbyCheck {
   private Optional<Upstream> readUpstream(Postmaster running) throws IOException {
     AutoConf file = instance.directory().readAutoConf();
     Optional<Upstream> named =
-        file.getValue(OwnedSettings.PRIMARY_CONNINFO).flatMap(ConnInfo::parseUpstream);
+        file.getValue(OwnedSettings.PRIMARY_CONNINFO)
+            .flatMap(ConnInfo::parseUpstream)
+            .or(() ->
+                file.getValue(OwnedSettings.RESTORE_COMMAND)
+                    .filter(command -> !command.isBlank())
+                    .map(_ -> Upstream.ARCHIVE));
     long changed = Files.getLastModifiedTime(instance.directory().autoConfFile()).toMillis() / 1000;
     return named.isEmpty() && changed > running.startSeconds() ? Optional.of(UNKNOWN) : named;
   }

@@ -16,6 +16,7 @@ import dev.primacy.postgres.EpochMarkerTable;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.WalOriginals;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.AutoConf;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.StandbyNote;
@@ -35,6 +36,7 @@ import dev.primacy.postgres.wal.HistoryFiles;
 import dev.primacy.postgres.wal.TwinTimelines;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -203,6 +205,10 @@ public final class LocalFactsCollector implements AutoCloseable {
     }
     switch (facts.server()) {
       case ObservedServer.Standby standby -> {
+        if (standby.upstream().filter(ObservedServer.Upstream::isOfStandbyCluster).isPresent()
+            && Files.exists(AgentFile.OTHER_SITE.pathIn(directory.path()))) {
+          new StandbyNote(directory).write(standby.end().timeline());
+        }
         return twins.correctHistory(
             standby.end().timeline().number(), new WalOriginals(instance)::saveCopy);
       }

@@ -146,6 +146,10 @@ public final class EpochMarkerTable implements AutoCloseable {
       return replayed;
     }
     try {
+      if (isUnread() && !OwnDatabase.exists(instance.session())) {
+        notBefore = Deadline.after(RETRY); // the server would log each refused login
+        return replayed;
+      }
       SuperuserSession session = instance.markerSession();
       if (OwnDatabase.explainIfUntrusted(session.connection()).isEmpty()) {
         replayed = session.queryOne(NEWEST, row -> new Epoch(row.getLong(1)));

@@ -296,6 +296,12 @@ public final class NodeStatusMapper {
                   .filter(_ -> primary.lineage().contains(standby.end()))
               : DisplayedNode.Lag.of(state, node, primary);
       found.ifPresent(lag -> standing.setWriteLagBytes(lag.write()));
+    } else if (state.isStandbyCluster()
+        && ofPrimary.isPresent()
+        && ofPrimary.get().server() instanceof ObservedServer.Standby leader
+        && own.server() instanceof ObservedServer.Standby follower
+        && leader.lineage().contains(follower.end())) {
+      standing.setWriteLagBytes(Math.max(0, leader.end().lsn().bytesSince(follower.end().lsn())));
     }
     state
         .lastConfirmedEpoch()

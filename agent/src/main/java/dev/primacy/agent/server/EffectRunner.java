@@ -226,7 +226,8 @@ final class EffectRunner {
               });
       case Detach _ -> new StandbyDetacher(instance, observations).detach(deadline);
       // It keeps its copies of the slots, which it needs as the next primary.
-      case Attach step when step.upstream().isForCatchUp() ->
+      // The source has no slot with the name of this node, or one of its own node of that name.
+      case Attach step when step.upstream().isForCatchUp() || step.upstream().isOtherSite() ->
           new StandbyAttacher(instance, parts.ipAddress, Optional.empty())
               .attach(step, observations, deadline);
       case Attach step ->

@@ -2,6 +2,7 @@ package dev.primacy.agent.server;
 
 import dev.primacy.agent.adoption.AdoptionWriteGap;
 import dev.primacy.agent.adoption.ServerAdoption;
+import dev.primacy.agent.replication.source.SourceWatch;
 import dev.primacy.agent.server.lifecycle.ReplayUnblocker;
 import dev.primacy.agent.server.lifecycle.ServerLogRotation;
 import dev.primacy.agent.server.lifecycle.ServerStopper;
@@ -55,6 +56,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   private final ReceivedConfiguration configuration;
   private final UnmanagedServerObserver observer;
   private final ServerLogRotation serverLog;
+  private final SourceWatch source;
   private final ReplayUnblocker replayUnblocker;
   private final Supplier<ServerParts> newParts;
   private volatile ServerParts parts;
@@ -98,6 +100,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     gate = instance.gate();
     configuration = new ReceivedConfiguration(instance);
     observer = new UnmanagedServerObserver(instance.config());
+    source = new SourceWatch(instance);
     serverLog = new ServerLogRotation(config.serverLog());
     replayUnblocker = new ReplayUnblocker(instance, acknowledges);
     newParts = () -> new ServerParts(instance, observeSoon, committed, names);
@@ -147,21 +150,22 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
 
   @Override
   public LocalFacts observe() {
-    return goal.managesServer() ? observeThen(this::addEffectResults) : observeUnmanaged();
+    return source.addTo(
+        goal.managesServer() ? observeThen(this::addEffectResults) : observeUnmanaged(), goal);
   }
 
   @Override
   public LocalFacts observeAndMaintain() {
     serverLog.rotateIfNeeded(gate); // a released server still writes there
     if (goal.managesServer()) {
-      return observeThen(this::maintain);
+      return source.addTo(observeThen(this::maintain), goal);
     }
     LocalFacts facts = observeUnmanaged();
     // Before the managers accept the agent, these may be the wrong disks.
     if (goal.isObserving()) {
       gate.runUnchecked(ChangeKind.STATE_DIRECTORY, () -> observer.rememberDisks(facts));
     }
-    return facts;
+    return source.addTo(facts, goal);
   }
 
   /**
@@ -243,9 +247,10 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
 
   /** Returns the display-only part of a report. May be called from any thread. */
   public ServerDetails details() {
-    return gate.findUnfinishedChange()
-        .map(kind -> details.toBuilder().setUnfinishedChange(kind.description()).build())
-        .orElse(details);
+    ServerDetails.Builder all = details.toBuilder();
+    gate.findUnfinishedChange().ifPresent(kind -> all.setUnfinishedChange(kind.description()));
+    source.lag().ifPresent(all::setSourceLag);
+    return all.build();
   }
 
   @Override
@@ -336,7 +341,10 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
 
   /** Finds out whether this node could use a configuration. May be called from any thread. */
   public ConfigurationChecked checkConfiguration(ClusterConfiguration proposed) {
-    return new ConfigurationCheck(instance).check(proposed);
+    return source
+        .findProblem(proposed)
+        .map(problem -> ConfigurationChecked.newBuilder().addProblems(problem).build())
+        .orElseGet(() -> new ConfigurationCheck(instance).check(proposed));
   }
 
   /** Reloads the server, and waits for the result. Another thread must observe meanwhile. */
@@ -413,6 +421,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   @Override
   public void close() {
     configuration.close();
+    source.close();
     observer.close();
     parts.close();
   }

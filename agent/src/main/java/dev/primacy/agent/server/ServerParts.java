@@ -72,7 +72,7 @@ final class ServerParts implements AutoCloseable {
     archiver = new ArchiverWatch(instance);
     logicalSlots = new LogicalSlotWatch(instance);
     ipAddress = new UpstreamIpAddress(instance, names);
-    cloneSlots = new CloneSlots(instance.config());
+    cloneSlots = new CloneSlots(instance::config);
     rebuilder =
         new StandbyRebuilder(
             instance, observations, cloneSlots, done -> copying.record(done, System.nanoTime()));

@@ -10,6 +10,7 @@ import dev.primacy.agent.server.lifecycle.IncompleteWalRecordRemover;
 import dev.primacy.agent.server.lifecycle.ReplayUnblocker;
 import dev.primacy.agent.server.lifecycle.ServerStopper;
 import dev.primacy.agent.server.lifecycle.ShutdownSupervisor;
+import dev.primacy.agent.server.lifecycle.SourceArchive;
 import dev.primacy.agent.server.lifecycle.UpstreamLogin;
 import dev.primacy.agent.server.settings.DurabilityRuleLoader;
 import dev.primacy.agent.server.settings.OwnedSettingsWatch;
@@ -117,16 +118,26 @@ final class ServerUpkeep {
         goal.suspendsApplyDelay()
             || (goal instanceof Goal.Rebuild && replayUnblocker.acknowledges());
     parts.cloneSlots.releaseIfDue(standby.end().lsn(), gate);
-    if (goal instanceof Goal.BeStandby && standby.receiving()) {
+    if ((goal instanceof Goal.BeStandby || goal.followsOtherSite()) && standby.receiving()) {
       parts.rebuilder.deleteRemainsIfDue();
     }
     gate.run(SETTINGS, () -> settings.revertChanges(standby));
     gate.run(SETTINGS, () -> new ApplyDelay(instance).setSuspended(standby.delayed() && catchesUp));
     gate.run(REPLICATION, () -> replayUnblocker.unblockIfNeeded(standby));
     gate.run(SETTINGS, parts.ipAddress::refreshIfDue);
+    if (goal instanceof Goal.FollowSource && standby.upstream().isPresent()) {
+      gate.run(SETTINGS, () -> new SourceArchive(instance).refresh(standby.upstream().get()));
+    } else if (standby.isDetached()
+        && !standby.settled()
+        && instance.config().source().isConfigured()) {
+      gate.run(REPLICATION, new SourceArchive(instance)::terminateCommand);
+    }
     gate.run(REPLICATION, () -> new IncompleteWalRecordRemover(instance).removeIfNeeded(standby));
     Optional<String> refusal =
-        gate.call(SETTINGS, () -> login.testIfDue(standby.upstream())).orElse(Optional.empty());
+        gate.call(
+                SETTINGS,
+                () -> login.testIfDue(standby.upstream().filter(upstream -> !upstream.isSource())))
+            .orElse(Optional.empty());
     loadOrReviewHostSettings(facts);
     return refusal;
   }

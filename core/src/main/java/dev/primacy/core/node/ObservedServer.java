@@ -264,6 +264,15 @@ public sealed interface ObservedServer {
       return isStandby() && applicationName.endsWith(WITHOUT_GRANT);
     }
 
+    /** Whether a managed node with this upstream is the standby leader. */
+    public boolean isOtherSite() {
+      return isSource() || equals(ARCHIVE);
+    }
+
+    public boolean isOfStandbyCluster() {
+      return isOtherSite() || isStandbyLeader();
+    }
+
     public boolean isForCatchUp() {
       return applicationName.equals(CATCH_UP);
     }

@@ -393,7 +393,8 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
 
   private Optional<AgentReport> findPrimaryReport(ClusterState state) {
     return state
-        .primary()
+        .standbyLeader()
+        .or(state::primary)
         .map(node -> findNewestStream(new Key(state.id(), node)))
         .flatMap(AgentStream::findFreshReport);
   }

@@ -42,13 +42,13 @@ public final class ConfigurationFiles {
    * @param directory the data directory, or a copy that will take its place
    */
   ConfigurationFiles(LocalServerSettings config, Path directory) {
+    this(config, directory, config.isConfigFileInDataDir());
+  }
+
+  ConfigurationFiles(LocalServerSettings config, Path directory, boolean hasMainFile) {
     this.config = config;
     this.directory = directory;
-    read(
-        config.isConfigFileInDataDir()
-            ? config.dataDir().resolve("postgresql.conf")
-            : config.configFile(),
-        0);
+    read(hasMainFile ? config.dataDir().resolve("postgresql.conf") : config.configFile(), 0);
     read(config.directory().autoConfFile(), 0);
   }
 

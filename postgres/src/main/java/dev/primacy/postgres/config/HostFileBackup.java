@@ -127,6 +127,9 @@ public final class HostFileBackup {
           .forEach(rules::add);
     }
     all.addAll(rules);
+    if (config.source().isConfigured()) {
+      all.add(AgentFile.ADOPTED.pathIn(config)); // a copy of the other site would not bring it
+    }
     return filterExisting(directory, all.stream());
   }
 

@@ -25,6 +25,27 @@ public record InheritedFiles(LocalServerSettings config) {
           "data_directory|(hba|ident|external_pid|promote_trigger)_file|port|primary_.*|restore_command"
               + "|recovery_(target.*|min_apply_delay)|synchron(ous_standby_names|ized_standby_slots)");
 
+  private static final Pattern OF_ONE_SITE =
+      Pattern.compile(
+          "ssl(_.*(file|dir|command))?|archive_(mode|command|library|cleanup_command)|recovery_end_command|listen_addresses|unix_socket_.*|log_directory|cluster_name|sync_replication_slots");
+
+  /**
+   * Merges the settings in the copy of a source without Primacy into one file, without those that
+   * name its paths, addresses or archive.
+   */
+  public void rewriteForeignSettings(Path copy) throws IOException {
+    SortedMap<String, String> settings =
+        new ConfigurationFiles(config, copy, true).readOperatorSettings();
+    settings.keySet().removeIf(OF_ONE_SERVER.asMatchPredicate().or(OF_ONE_SITE.asMatchPredicate()));
+    settings.put(
+        "wal_log_hints",
+        "on"); // the data may have no checksums, and pg_rewind needs one of the two
+    DurableFiles.write(copy.resolve("postgresql.conf"), HostOwnedFiles.formatSettings(settings));
+    if (Files.notExists(copy.resolve("pg_ident.conf"))) {
+      DurableFiles.write(copy.resolve("pg_ident.conf"), "");
+    }
+  }
+
   /** Updates the copies. */
   void save(ConfigurationFiles files) throws IOException {
     SortedMap<String, String> settings = files.readOperatorSettings();

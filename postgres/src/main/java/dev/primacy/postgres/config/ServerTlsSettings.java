@@ -135,7 +135,11 @@ public final class ServerTlsSettings {
     boolean required = config.tlsDirectory().isRequired();
     boolean encrypted = required || config.tlsDirectory().isEncrypted();
     List<String> rules = new ArrayList<>();
-    for (String database : List.of("replication", OwnDatabase.NAME)) {
+    List<String> databases = new ArrayList<>(List.of("replication", OwnDatabase.NAME));
+    if (config.source().isConfigured()) {
+      databases.add(OwnDatabase.SUBSTITUTE);
+    }
+    for (String database : databases) {
       rules.add(
           "%s %s \"%s\" all scram-sha-256"
               .formatted(encrypted ? "hostssl" : "host", database, config.replication().user()));

@@ -12,6 +12,7 @@ import static dev.primacy.postgres.datadir.AgentFile.Place.DATA;
 import static dev.primacy.postgres.datadir.AgentFile.Place.STATE;
 
 import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.wal.HistoryFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.Function;
@@ -164,6 +165,11 @@ public enum AgentFile {
       "pg_wal/primacy.unarchived",
       new Fates(REPLACED, REPLACED, KEPT, KEPT),
       "Segments that wait for the archive. They may be the only copies."),
+  OTHER_SITE(
+      DATA,
+      "pg_wal/" + HistoryFiles.OF_OTHER_SITE,
+      new Fates(WRITTEN, WRITTEN, KEPT, KEPT),
+      "Says that new timelines come from another site, so that all nodes give them the same ID."),
   FOREIGN_SLOTS(
       DATA,
       "pg_replslot/primacy.slots",

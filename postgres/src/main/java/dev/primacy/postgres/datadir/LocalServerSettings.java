@@ -3,13 +3,16 @@ package dev.primacy.postgres.datadir;
 import dev.primacy.core.cluster.ClusterConfiguration;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.PostgresConfiguration;
+import dev.primacy.core.cluster.SourceSettings;
 import dev.primacy.core.id.Address;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
@@ -178,6 +181,26 @@ public record LocalServerSettings(
 
   public TlsDirectory tlsDirectory() {
     return new TlsDirectory(AgentFile.TLS.pathIn(stateDir));
+  }
+
+  public SourceSettings source() {
+    return cluster.postgres().source();
+  }
+
+  /** Whether that server belongs to the other site. */
+  public boolean isOfSource(Address server) {
+    return source().hosts().contains(server.toString());
+  }
+
+  /**
+   * Returns libpq's TLS options for that server. No commit waits for the other site, so its servers
+   * get none of the exceptions that nodes get.
+   */
+  public SortedMap<String, String> buildLibpqOptions(Address server) throws IOException {
+    TlsDirectory directory = tlsDirectory();
+    return isOfSource(server) && directory.verifiesSource()
+        ? directory.buildVerifyingOptions()
+        : directory.buildLibpqOptions(server);
   }
 
   public List<String> listenHosts() {

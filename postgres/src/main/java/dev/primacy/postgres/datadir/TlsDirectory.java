@@ -62,6 +62,21 @@ public record TlsDirectory(Path path) {
     }
   }
 
+  boolean verifiesSource() throws IOException {
+    return isRequired() || Files.exists(path.resolve("offered"));
+  }
+
+  /**
+   * Notes whether this server has TLS. It then verifies the other site, even before its own nodes.
+   */
+  public void setOffered(boolean offered) throws IOException {
+    if (offered) {
+      DurableFiles.writeIfChanged(path.resolve("offered"), "");
+    } else {
+      DurableFiles.delete(path.resolve("offered"));
+    }
+  }
+
   private Path decisionFile() {
     return path.resolve("replication");
   }

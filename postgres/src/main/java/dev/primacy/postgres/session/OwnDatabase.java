@@ -15,6 +15,9 @@ public final class OwnDatabase {
 
   public static final String NAME = "primacy";
 
+  /** Where the replication role logs in while the data come from a source without Primacy. */
+  public static final String SUBSTITUTE = "postgres";
+
   // Reads only catalogs that every role may read. What passes can be changed only by a superuser,
   // so no other role can use the time between this check and the next statement.
   private static final String FLAW =
@@ -56,6 +59,18 @@ public final class OwnDatabase {
       """;
 
   private OwnDatabase() {}
+
+  /**
+   * Whether the server has the database. A copy of a source without Primacy gets it at its
+   * promotion.
+   */
+  public static boolean exists(SuperuserSession session) throws SQLException {
+    return !session.query("select from pg_database where datname = 'primacy'", _ -> true).isEmpty();
+  }
+
+  public static boolean isDatabaseOf(Connection connection) throws SQLException {
+    return NAME.equals(connection.getCatalog());
+  }
 
   /**
    * Says why the database must not be used, and what to do; empty if it may be used.

@@ -63,7 +63,6 @@ public final class SessionOptions {
     variables.put("PGPASSFILE", config.passFile().toString());
     variables.put("PGOPTIONS", forReplicationRole(config));
     config
-        .tlsDirectory()
         .buildLibpqOptions(server)
         .forEach((key, value) ->
             variables.put("PG" + key.replace("_", "").toUpperCase(Locale.ROOT), value));

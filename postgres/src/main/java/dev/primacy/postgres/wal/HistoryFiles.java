@@ -47,6 +47,10 @@ import java.util.regex.Pattern;
 public record HistoryFiles(Path wal) {
 
   private static final int FIRST = Timeline.FIRST.number();
+
+  /** While this file exists, a timeline without an ID is known by its ancestry. */
+  public static final String OF_OTHER_SITE = "timelines-of-other-site";
+
   public static final String NEUTRAL = "1\t0/0\tnumber not used\n";
   private static final Pattern STANDS_FOR_LINE =
       Pattern.compile(
@@ -198,6 +202,41 @@ public record HistoryFiles(Path wal) {
     }
   }
 
+  /**
+   * Says whether new timelines come from another site. A node that is cloned from there lacks their
+   * first records, so no node may derive an ID from those.
+   */
+  public void setOfOtherSite(boolean follows) throws IOException {
+    Path note = wal.resolve(OF_OTHER_SITE);
+    if (follows) {
+      DurableFiles.writeIfChanged(note, "");
+    } else if (Files.exists(note)) {
+      saveObservedIds();
+      DurableFiles.delete(note);
+    }
+  }
+
+  /** Reads another server's history file. A timeline without an ID gets the ID 0. */
+  public static Lineage parseLineage(int timeline, String text) throws IOException {
+    SortedMap<Integer, Long> ids = HistoryFileTimelineIds.parse(text);
+    List<Position> branches = new ArrayList<>();
+    for (String entry : parseEntries(text)) {
+      String[] words = entry.split("\\s+", 3);
+      int number = Integer.parseInt(words[0]);
+      branches.add(
+          new Position(new Timeline(number, ids.getOrDefault(number, 0L)), Lsn.parse(words[1])));
+    }
+    branches.removeIf(branch -> branch.lsn().equals(Lsn.ZERO));
+    try {
+      if (timeline == FIRST || !branches.isEmpty()) {
+        return new Lineage(branches, new Timeline(timeline, ids.getOrDefault(timeline, 0L)));
+      }
+    } catch (IllegalArgumentException e) {
+      // Its timelines are out of order.
+    }
+    throw new IOException("its file %s is missing or damaged".formatted(fileName(timeline)));
+  }
+
   private void save(int timeline, Parsed parsed, SortedMap<Integer, Long> ids) throws IOException {
     if (!ids.equals(parsed.ids())) {
       DurableFiles.write(
@@ -233,7 +272,7 @@ public record HistoryFiles(Path wal) {
   private Optional<Long> findIdOfManualPromotion(int number, Fork parent) throws IOException {
     Optional<Long> written =
         Optional.ofNullable(HistoryFileTimelineIds.parse(readText(number)).get(number));
-    return written.isPresent()
+    return written.isPresent() || Files.exists(wal.resolve(OF_OTHER_SITE))
         ? written
         : new Segments(wal).readRecordAfter(number, parent.lsn()).map(HistoryFiles::hash);
   }

@@ -14,6 +14,8 @@ import dev.primacy.os.FailureText;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.gate.ChangeKind;
 import dev.primacy.postgres.session.KeptSession;
+import dev.primacy.postgres.session.OwnDatabase;
+import dev.primacy.postgres.session.ServerState;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -41,6 +43,7 @@ public final class BacklogKeeper implements AutoCloseable {
   private final BacklogEditor editor;
   private final StandbyBacklog asStandby;
   private final PrimaryBacklog asPrimary;
+  private final LeaderBacklog asLeader;
   private final KeptSession session;
   private final BackgroundTask rounds = BackgroundTask.create("backlog");
   private volatile List<String> nodes = List.of();
@@ -48,13 +51,15 @@ public final class BacklogKeeper implements AutoCloseable {
   private Optional<Situation> last = Optional.empty();
 
   /** The work in the background begins anew when any of this changes. */
-  private record Situation(long incarnation, boolean primary, Optional<Address> upstream) {}
+  private record Situation(
+      long incarnation, boolean primary, Optional<Address> upstream, boolean leads) {}
 
   public BacklogKeeper(LocalInstance instance, WalArchive archive) {
     this.instance = instance;
     this.store = new BacklogStore(instance.directory());
     this.editor = new BacklogEditor(instance, store);
     this.asStandby = new StandbyBacklog(instance, store);
+    this.asLeader = new LeaderBacklog(instance, store);
     this.asPrimary = new PrimaryBacklog(instance, store, archive);
     this.session = new KeptSession(instance.config(), Optional.empty());
   }
@@ -84,7 +89,9 @@ public final class BacklogKeeper implements AutoCloseable {
     }
     if (facts.server() instanceof ObservedServer.Primary primary) {
       startRound(
-          new Situation(incarnation, true, Optional.empty()), primary.lineage(), primary.flushed());
+          new Situation(incarnation, true, Optional.empty(), false),
+          primary.lineage(),
+          primary.flushed());
     } else if (facts.server() instanceof ObservedServer.Standby standby) {
       Optional<Address> upstream =
           standby
@@ -92,7 +99,13 @@ public final class BacklogKeeper implements AutoCloseable {
               .filter(_ -> standby.receiving())
               .flatMap(u -> Address.parse(u.primaryAddress()));
       startRound(
-          new Situation(incarnation, false, upstream), standby.lineage(), standby.end().lsn());
+          new Situation(
+              incarnation,
+              false,
+              upstream,
+              standby.upstream().filter(ObservedServer.Upstream::isOtherSite).isPresent()),
+          standby.lineage(),
+          standby.end().lsn());
     }
   }
 
@@ -112,8 +125,18 @@ public final class BacklogKeeper implements AutoCloseable {
       SuperuserSession open = session.getOrOpen(now.incarnation(), FOR_ANSWER);
       ArchiveState state = ArchiveState.read(open);
       SegmentChain chain = new SegmentChain(lineage, state.segmentBytes());
+      View view = new View(generation, chain, chain.toSegmentNumber(end));
+      // A source without Primacy does not tell what it has archived.
+      boolean isUnknown =
+          !now.primary()
+              && state.mode().equals("on")
+              && instance.config().source().isConfigured()
+              && !OwnDatabase.exists(open);
+      OptionalLong ofPrimary = isUnknown ? OptionalLong.empty() : update(now, view, state);
       OptionalLong oldest =
-          update(now, new View(generation, chain, chain.toSegmentNumber(end)), state);
+          now.leads() && mayArchive(now.incarnation())
+              ? OptionalLong.of(asLeader.advance(view, now.incarnation(), ServerState.read(open)))
+              : ofPrimary;
       if (oldest.isPresent()) {
         instance
             .gate()

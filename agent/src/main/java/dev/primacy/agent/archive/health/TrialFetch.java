@@ -115,7 +115,10 @@ final class TrialFetch {
   }
 
   private void runRound(ObservedServer server) throws SQLException, IOException {
-    if (!restoreCommand().equals(testedCommand)) {
+    boolean followsOtherSite =
+        server instanceof ObservedServer.Standby follower
+            && follower.upstream().filter(ObservedServer.Upstream::isOfStandbyCluster).isPresent();
+    if (followsOtherSite || !restoreCommand().equals(testedCommand)) {
       testedCommand = restoreCommand();
       fetched = Optional.empty();
       unproven.clear();
@@ -144,9 +147,13 @@ final class TrialFetch {
         return Optional.of(queryLastArchived(session.connection()));
       }
     }
+    // The other site may have an archive of its own.
     Optional<Address> upstream =
         server instanceof ObservedServer.Standby standby
-            ? standby.followedUpstream().flatMap(u -> Address.parse(u.primaryAddress()))
+            ? standby
+                .followedUpstream()
+                .filter(u -> !u.isOfStandbyCluster())
+                .flatMap(u -> Address.parse(u.primaryAddress()))
             : Optional.empty();
     if (upstream.isEmpty()) {
       return Optional.empty();

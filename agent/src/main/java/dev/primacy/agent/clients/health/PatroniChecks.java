@@ -38,18 +38,20 @@ record PatroniChecks(
       query.put(parts[0], parts.length == 2 ? parts[1] : "");
     }
     return switch (request.getPath().replaceAll("^/|/$", "")) {
-      case "", "primary", "master", "leader", "read-write" -> isPrimary();
+      case "", "primary", "master", "read-write" -> isPrimary();
+      case "leader" -> isStandbyLeader() || isPrimary();
+      case "standby-leader", "standby_leader" -> isStandbyLeader();
       case "replica" -> isReplica(query);
-      case "read-only" -> isReplica(query) || isPrimary();
+      case "read-only" -> isReplica(query) || isStandbyLeader() || isPrimary();
       case "sync", "synchronous", "quorum" -> isReplica(query) && isSynchronous(true);
       case "async", "asynchronous" -> isReplica(query) && isSynchronous(false);
       case "read-only-sync", "read-only-synchronous", "read-only-quorum" ->
-          (isReplica(query) && isSynchronous(true)) || isPrimary();
+          (isReplica(query) && isSynchronous(true)) || isStandbyLeader() || isPrimary();
       case "health" ->
           report.server() instanceof ObservedServer.Primary
               || report.server() instanceof ObservedServer.Standby;
       case "liveness" -> true;
-      case "readiness" -> isReady(query) || isPrimary();
+      case "readiness" -> isReady(query) || isStandbyLeader() || isPrimary();
       default -> false;
     };
   }
@@ -66,6 +68,23 @@ record PatroniChecks(
             || servesByRealRole()
             || isPausedWith(Goal.Paused.Serving.WRITES))
         && isCurrent.test(report.memory().accepted().epoch());
+  }
+
+  private boolean isStandbyLeader() {
+    return report.server() instanceof ObservedServer.Standby standby
+        && (report.memory().goal() instanceof Goal.FollowSource
+            || ((servesByRealRole() || isPausedWith(Goal.Paused.Serving.READS))
+                && standby.upstream().filter(this::isOfOtherSite).isPresent()));
+  }
+
+  /**
+   * An observed server has another tool's application name, and any of them may read an archive.
+   */
+  private boolean isOfOtherSite(ObservedServer.Upstream upstream) {
+    return (servesByRealRole() ? upstream.isSource() : upstream.isOtherSite())
+        || report.facts().source().stream()
+            .flatMap(source -> source.servers().stream())
+            .anyMatch(server -> server.address().equals(upstream.address()));
   }
 
   private boolean servesByRealRole() {
@@ -92,6 +111,7 @@ record PatroniChecks(
     return (report.memory().goal() instanceof Goal.BeStandby
             || report.memory().goal() instanceof Goal.Detached
             || report.memory().goal() instanceof Goal.CatchUp
+            || report.memory().goal() instanceof Goal.FollowStandbyLeader
             || servesByRealRole()
             || isPausedWith(Goal.Paused.Serving.READS))
         && report.settings().reads();
@@ -100,6 +120,7 @@ record PatroniChecks(
   private boolean isReplica(Map<String, String> query) {
     return report.server() instanceof ObservedServer.Standby standby
         && mayServeReads()
+        && !isStandbyLeader()
         && query.entrySet().stream()
             .allMatch(filter -> matchesFilter(standby, filter.getKey(), filter.getValue()));
   }

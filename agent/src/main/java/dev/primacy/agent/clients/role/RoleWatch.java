@@ -34,6 +34,7 @@ public final class RoleWatch implements AutoCloseable {
   private enum Role {
     UNKNOWN,
     PRIMARY,
+    STANDBY_LEADER,
     STANDBY,
     STOPPED;
 
@@ -134,7 +135,10 @@ public final class RoleWatch implements AutoCloseable {
               // A paused agent writes no new marker after a restart by hand.
               && (primary.marker().equals(now.promisedEpoch()) || now.memory().isPaused()) ->
           Role.PRIMARY;
-      case ObservedServer.Standby standby when !standby.isDetached() -> Role.STANDBY;
+      case ObservedServer.Standby standby when !standby.isDetached() ->
+          standby.upstream().filter(ObservedServer.Upstream::isOtherSite).isPresent()
+              ? Role.STANDBY_LEADER
+              : Role.STANDBY;
       // Each server starts without an upstream, also one whose data have diverged.
       case ObservedServer.Standby _ -> role == Role.PRIMARY ? Role.STOPPED : role;
       case ObservedServer.Down _, ObservedServer.Absent _ -> Role.STOPPED;

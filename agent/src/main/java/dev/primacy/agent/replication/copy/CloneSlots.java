@@ -14,12 +14,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * The replication slots that this node's clones and rewinds have on their sources. Such a slot
@@ -36,13 +36,13 @@ public final class CloneSlots {
   private static final String UNDEFINED_OBJECT = "42704";
   private static final List<String> EXISTS_OR_NONE_FREE = List.of("42710", "53400", "55000");
 
-  private final LocalServerSettings config;
+  private final Supplier<LocalServerSettings> config;
   private final Path slotsFile;
   private final BackgroundTask releases = BackgroundTask.create("clone-slots");
 
-  public CloneSlots(LocalServerSettings config) {
+  public CloneSlots(Supplier<LocalServerSettings> config) {
     this.config = config;
-    this.slotsFile = AgentFile.CLONE_SLOTS.pathIn(config);
+    this.slotsFile = AgentFile.CLONE_SLOTS.pathIn(config.get());
   }
 
   /**
@@ -53,12 +53,14 @@ public final class CloneSlots {
    */
   public synchronized List<String> create(Address source) throws IOException, SQLException {
     String name = generateSlotName(source);
-    try (Connection connection = new CopySource(config, source).connectForReplication();
+    try (Connection connection = new CopySource(config.get(), source).connectForReplication();
         Statement statement = connection.createStatement()) {
       // Under a limit of a few segments, the backup's own checkpoint would invalidate the slot.
-      if (Queries.queryAll(connection, "SHOW max_slot_wal_keep_size", row -> row.getString(1))
-          .getFirst()
-          .matches("0|\\d\\d?MB")) {
+      // Patroni would drop it during that checkpoint.
+      if (new CopySource(config.get(), source).isForeign()
+          || Queries.queryAll(connection, "SHOW max_slot_wal_keep_size", row -> row.getString(1))
+              .getFirst()
+              .matches("0|\\d\\d?MB")) {
         return List.of("--create-slot", "--slot=" + name);
       }
       statement.execute("CREATE_REPLICATION_SLOT " + name + " PHYSICAL RESERVE_WAL");
@@ -68,7 +70,7 @@ public final class CloneSlots {
 
   /** Lets the source of a rewind keep its WAL, from its last checkpoint on. */
   public synchronized void reserve(Address source) throws IOException, SQLException {
-    try (Connection connection = new CopySource(config, source).connectForReplication();
+    try (Connection connection = new CopySource(config.get(), source).connectForReplication();
         Statement statement = connection.createStatement()) {
       Optional<String> earlier =
           DurableFiles.read(slotsFile)
@@ -136,22 +138,17 @@ public final class CloneSlots {
     if (source.isEmpty() || words.length < 2) {
       return true; // the file was damaged
     }
-    try (Connection connection = new CopySource(config, source.get()).connectForReplication();
+    try (Connection connection =
+            new CopySource(config.get(), source.get()).connectForReplication();
         Statement statement = connection.createStatement()) {
-      if (end.isPresent() && queryWalEnd(statement).bytesSince(end.get()) > CAUGHT_UP_BYTES) {
+      if (end.isPresent()
+          && CopySource.identifySystem(connection).end().bytesSince(end.get()) > CAUGHT_UP_BYTES) {
         return false;
       }
       statement.execute("DROP_REPLICATION_SLOT " + words[1]);
       return true;
     } catch (SQLException e) {
       return UNDEFINED_OBJECT.equals(e.getSQLState()); // otherwise it is tried again
-    }
-  }
-
-  private static Lsn queryWalEnd(Statement statement) throws SQLException {
-    try (ResultSet row = statement.executeQuery("IDENTIFY_SYSTEM")) {
-      row.next();
-      return Lsn.parse(row.getString("xlogpos"));
     }
   }
 }

@@ -7,12 +7,14 @@ import dev.primacy.postgres.config.EditedFiles;
 import dev.primacy.postgres.config.HostFileBackup;
 import dev.primacy.postgres.config.HostOwnedFiles;
 import dev.primacy.postgres.config.InheritedFiles;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.StandbyNote;
 import dev.primacy.postgres.disk.DataFiles;
 import java.io.IOException;
 import java.sql.SQLException;
+import java.util.Optional;
 
 /**
  * A data directory that was copied from another node, completely or in part. It still has the other
@@ -24,11 +26,14 @@ public record CopiedDataDirectory(DataDirectory directory) {
    * Turns the copy into data of this host: detached, and with the sentinel as durability rule. The
    * token is written last.
    */
-  public void adopt(LocalServerSettings config, Address source, long token)
+  public void adopt(LocalServerSettings config, Optional<Address> source, long token)
       throws SQLException, IOException {
     directory.sync(); // the copying programs do not: they would sync file by file
     directory.putStandbySignal();
     EditedFiles edited = new HostFileBackup(config).restoreInto(directory.path());
+    if (config.source().isConfigured()) {
+      adaptToThisSite(config, edited);
+    }
     DurableFiles.write(
         directory.autoConfFile(),
         InheritedFiles.chooseAlterSystemSettings(directory, edited)
@@ -36,8 +41,19 @@ public record CopiedDataDirectory(DataDirectory directory) {
             .format());
     new StandbyNote(directory).write();
     new HostOwnedFiles(config).writeInto(directory.path(), edited);
-    new CopySource(config, source).fetchHistory(directory.historyFiles());
+    if (source.isPresent()) {
+      new CopySource(config, source.get()).fetchHistory(directory.historyFiles());
+    }
     DataFiles.keepGroupAccess(config.dataDir(), directory);
     directory.writeToken(token);
+  }
+
+  private void adaptToThisSite(LocalServerSettings config, EditedFiles edited) throws IOException {
+    directory.historyFiles().setOfOtherSite(true);
+    // It may be as old as the backup, or name a token that this site also uses.
+    DurableFiles.delete(AgentFile.BACKLOG.pathIn(directory.path()));
+    if (directory.readToken().isEmpty() && edited.configFile().isEmpty()) {
+      new InheritedFiles(config).rewriteForeignSettings(directory.path());
+    }
   }
 }

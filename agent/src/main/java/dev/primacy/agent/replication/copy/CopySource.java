@@ -3,6 +3,7 @@ package dev.primacy.agent.replication.copy;
 import dev.primacy.agent.server.tls.ServerNames;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.node.ObservedServer.Upstream;
+import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
@@ -28,6 +29,7 @@ import java.sql.DriverManager;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.SQLTransientException;
 import java.sql.Statement;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -38,6 +40,7 @@ import java.util.Properties;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import org.postgresql.PGConnection;
 
 /**
  * Another node, from which this one reads data, WAL or slots. Primacy connects to it with the
@@ -50,6 +53,15 @@ public final class CopySource {
   public static final String CLONE_LABEL = "primacy clone";
 
   private static final String UNDEFINED_FILE = "58P01";
+  private static final String NOT_PERMITTED = "42501";
+  // The database is missing, or pg_hba.conf or a missing right keeps the role out of it.
+  private static final List<String> NO_DATABASE = List.of("3D000", "28000", NOT_PERMITTED);
+  private static final String MAY_READ_FILES =
+      """
+      select bool_and(has_function_privilege(name, 'execute')) from unnest(array[
+        'pg_ls_dir(text, boolean, boolean)', 'pg_stat_file(text, boolean)', 'pg_read_binary_file(text)',
+        'pg_read_binary_file(text, bigint, bigint, boolean)']) name
+      """;
   private static final int PIECE = 256 * 1024;
   private static final int CONNECT_SECONDS = 5;
   private static final int ANSWER_SECONDS = 10;
@@ -99,12 +111,16 @@ public final class CopySource {
   }
 
   /** Returns the connection string for {@code pg_rewind}. */
-  public String conninfo() {
+  public String conninfo() throws SQLException, IOException {
     Map<String, String> parameters = new LinkedHashMap<>();
     parameters.put("host", address.host());
     parameters.put("port", Integer.toString(address.port()));
     parameters.put("user", config.replication().user());
-    parameters.put("dbname", OwnDatabase.NAME);
+    parameters.put(
+        "dbname",
+        config.source().isConfigured()
+            ? query("select current_database()", row -> row.getString(1)).getFirst()
+            : OwnDatabase.NAME);
     // A slow source is waited for. These end the wait for a host that is gone.
     parameters.put("keepalives_idle", "30");
     parameters.put("keepalives_interval", "30");
@@ -119,7 +135,9 @@ public final class CopySource {
    */
   public EffectOutcome runCheckpoint(Deadline deadline) throws SQLException, IOException {
     try (Connection connection = connect()) {
-      Optional<String> distrust = OwnDatabase.explainIfUntrusted(connection);
+      boolean isOwn = OwnDatabase.isDatabaseOf(connection);
+      Optional<String> distrust =
+          isOwn ? OwnDatabase.explainIfUntrusted(connection) : Optional.empty();
       if (distrust.isPresent()) {
         return EffectOutcome.failed(distrust.get());
       }
@@ -131,8 +149,18 @@ public final class CopySource {
           return EffectOutcome.DONE; // another one would only remove WAL
         }
       }
+      if (!isOwn
+          && Queries.queryAll(
+                  connection, "select where pg_has_role('pg_checkpoint', 'usage')", _ -> true)
+              .isEmpty()) {
+        throw new SQLTransientException(
+            "the rewind waits for the first checkpoint of %s since its promotion; to shorten that, run there: checkpoint"
+                .formatted(address));
+      }
       connection.setNetworkTimeout(Runnable::run, 0);
-      if (LongStatement.run(() -> statement.execute("select primacy.checkpoint()"), deadline)) {
+      if (LongStatement.run(
+          () -> statement.execute(isOwn ? "select primacy.checkpoint()" : "checkpoint"),
+          deadline)) {
         return EffectOutcome.DONE;
       }
       connection.abort(Runnable::run); // the only way to end the wait of the other thread
@@ -143,25 +171,57 @@ public final class CopySource {
 
   /** Returns whether the source's WAL reaches back to this position. */
   public boolean hasWalFrom(Lsn start) throws SQLException, IOException {
-    String query =
-        """
-        select from pg_ls_dir('pg_wal', true, false) name where length(name) = 24
-        and substr(name, 9) = substr(pg_walfile_name('%s'), 9)
-        """
-            .formatted(new Lsn(start.value() + 1));
-    return !query(query, _ -> true).isEmpty();
+    // A standby refuses pg_walfile_name.
+    long bytes =
+        query("select pg_size_bytes(current_setting('wal_segment_size'))", row -> row.getLong(1))
+            .getFirst();
+    String ending = WalFileNames.formatSegmentName(0, start.value() / bytes, bytes).substring(8);
+    return !query(
+            "select from pg_ls_dir('pg_wal', true, false) name where substr(name, 9) = '%s'"
+                .formatted(ending),
+            _ -> true)
+        .isEmpty();
+  }
+
+  /**
+   * Whether the role has the rights of a rewind. A source without Primacy, and its copies, may not
+   * grant them.
+   */
+  public boolean mayReadFiles() throws SQLException, IOException {
+    return !config.source().isConfigured()
+        || queryIfAdmitted(MAY_READ_FILES, row -> row.getBoolean(1)).contains(true);
+  }
+
+  /** Whether it is a server of the other site that does not run under Primacy. */
+  boolean isForeign() throws SQLException, IOException {
+    return config.isOfSource(address)
+        && !queryIfAdmitted("select current_database()", row -> row.getString(1))
+            .contains(OwnDatabase.NAME);
+  }
+
+  /** Returns no rows if a standby cluster may only replicate. */
+  private <T> List<T> queryIfAdmitted(String sql, SuperuserSession.Reader<T> reader)
+      throws SQLException, IOException {
+    try {
+      return query(sql, reader);
+    } catch (SQLException e) {
+      if (!isKeptOutBySource(e)) {
+        throw e;
+      }
+      return List.of();
+    }
+  }
+
+  private boolean isKeptOutBySource(SQLException refusal) {
+    return config.source().isConfigured()
+        && NO_DATABASE.contains(String.valueOf(refusal.getSQLState()));
   }
 
   /** Returns the directories of the tablespaces outside the data directory, by OID. */
   public SortedMap<Long, Path> readTablespaces() throws SQLException, IOException {
     SortedMap<Long, Path> locations = new TreeMap<>();
-    try (Connection connection = connect();
-        Statement statement = connection.createStatement();
-        ResultSet rows = statement.executeQuery(TABLESPACES)) {
-      while (rows.next()) {
-        locations.put(rows.getLong(1), Path.of(rows.getString(2)));
-      }
-    }
+    queryIfAdmitted(TABLESPACES, row -> Map.entry(row.getLong(1), Path.of(row.getString(2))))
+        .forEach(one -> locations.put(one.getKey(), one.getValue()));
     return locations;
   }
 
@@ -217,14 +277,32 @@ public final class CopySource {
   public record Identity(long systemId, int timeline, Lsn end) {}
 
   public Identity identifySystem() throws SQLException, IOException {
-    try (Connection connection = connectForReplication();
-        Statement statement = connection.createStatement();
+    try (Connection connection = connectForReplication()) {
+      return identifySystem(connection);
+    }
+  }
+
+  public static Identity identifySystem(Connection connection) throws SQLException {
+    try (Statement statement = connection.createStatement();
         ResultSet row = statement.executeQuery("IDENTIFY_SYSTEM")) {
       row.next();
       return new Identity(
           Long.parseUnsignedLong(row.getString("systemid")),
           Integer.parseInt(row.getString("timeline")),
           Lsn.parse(row.getString("xlogpos")));
+    }
+  }
+
+  /** Whether the server was a primary at its last answer on this connection. */
+  public static boolean isPrimary(Connection connection) throws SQLException {
+    return "off".equals(connection.unwrap(PGConnection.class).getParameterStatus("in_hot_standby"));
+  }
+
+  /** See {@link HistoryFiles#parseLineage}. */
+  public static Lineage readLineage(Connection connection, int timeline)
+      throws SQLException, IOException {
+    try (Statement statement = connection.createStatement()) {
+      return HistoryFiles.parseLineage(timeline, fetchHistoryFile(statement, timeline).orElse(""));
     }
   }
 
@@ -327,6 +405,26 @@ public final class CopySource {
     return connect("", Map.of("replication", "true", "preferQueryMode", "simple"));
   }
 
+  /**
+   * Opens a replication connection with short time limits, to any version. The server ends it soon
+   * if this host vanishes, because it takes a place of {@code max_wal_senders}.
+   */
+  public Connection connectToWatch() throws SQLException, IOException {
+    return connect(
+        "",
+        Map.of(
+            "replication",
+            "true",
+            "preferQueryMode",
+            "simple",
+            "connectTimeout",
+            "3",
+            "socketTimeout",
+            "3",
+            "options",
+            "-c tcp_keepalives_idle=5 -c tcp_keepalives_interval=2 -c tcp_keepalives_count=3 -c tcp_user_timeout=11000"));
+  }
+
   /** Like {@link #connect()}, but takes a place of {@code max_wal_senders}. Close it soon. */
   public Connection connectAsWalsender() throws SQLException, IOException {
     return connect(
@@ -334,18 +432,25 @@ public final class CopySource {
   }
 
   public Connection connect() throws SQLException, IOException {
-    return connect(OwnDatabase.NAME, Map.of("tcpKeepAlive", "true"));
+    Map<String, String> options = Map.of("tcpKeepAlive", "true");
+    try {
+      return connect(OwnDatabase.NAME, options);
+    } catch (SQLException e) {
+      if (!isKeptOutBySource(e)) {
+        throw e;
+      }
+      return connect(OwnDatabase.SUBSTITUTE, options);
+    }
   }
 
   private Connection connect(String database, Map<String, String> options)
       throws SQLException, IOException {
     Properties properties = new Properties();
-    options.forEach(properties::setProperty);
+
     properties.setProperty("user", config.replication().user());
     properties.setProperty(
         "password", HostOwnedFiles.readPassword(config.replication().passwordFile()));
     config
-        .tlsDirectory()
         .buildLibpqOptions(address)
         .forEach((key, value) -> properties.setProperty(DRIVER_KEYS.getOrDefault(key, key), value));
     properties.remove("sslcert"); // unlike libpq, the driver fails if that file is missing
@@ -355,7 +460,10 @@ public final class CopySource {
     properties.setProperty("connectTimeout", Integer.toString(CONNECT_SECONDS));
     properties.setProperty("socketTimeout", Integer.toString(ANSWER_SECONDS));
 
-    properties.setProperty("options", SessionOptions.forReplicationRole(config));
+    if (!options.containsKey("options")) {
+      properties.setProperty("options", SessionOptions.forReplicationRole(config));
+    }
+    options.forEach(properties::setProperty);
     return DriverManager.getConnection("jdbc:postgresql://" + address + "/" + database, properties);
   }
 }

@@ -21,6 +21,7 @@ import dev.primacy.postgres.gate.ChangeGate;
 import dev.primacy.postgres.gate.ChangeKind;
 import dev.primacy.postgres.session.ConnInfo;
 import dev.primacy.postgres.session.KeptSession;
+import dev.primacy.postgres.session.OwnDatabase;
 import dev.primacy.postgres.session.ServerState;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
@@ -155,6 +156,9 @@ public final class LogicalSlotWatch implements AutoCloseable {
         ConnInfo.parseUpstream(state.settings().primaryConninfo())
             .filter(u ->
                 state.inRecovery() && Address.parse(u.address()).isPresent() && !u.isForCatchUp());
+    if (upstream.filter(Upstream::isOfStandbyCluster).isPresent() && !OwnDatabase.exists(session)) {
+      upstream = Optional.empty(); // the sync worker could not log in to a source without Primacy
+    }
     Source source =
         upstream.map(u -> u.isStandby() ? Source.STANDBY : Source.PRIMARY).orElse(Source.NONE);
     // What does not depend on the primary must not wait for its answer.
@@ -172,7 +176,16 @@ public final class LogicalSlotWatch implements AutoCloseable {
       List<String> ready = LogicalSlot.listReady(seen.slots());
       lacking = ofPrimary.stream().filter(name -> !ready.contains(name)).toList();
       Optional<List<String>> wanted = Optional.of(ofPrimary).filter(_ -> state.isStreaming());
-      publish(LogicalSlotFindings.checkStandby(session, slots, wanted, source == Source.STANDBY));
+      // In a standby cluster, only the leader can have copies.
+      boolean followsLeader = upstream.filter(Upstream::isStandbyLeader).isPresent();
+      publish(
+          LogicalSlotFindings.checkStandby(session, slots, wanted, source == Source.STANDBY)
+              .stream()
+              .filter(one ->
+                  !followsLeader
+                      || one.getKind()
+                          != ServerFindingKind.SERVER_FINDING_KIND_LOGICAL_SLOT_NOT_COPIED)
+              .toList());
     } else {
       recordLosses(slots);
       publish(LogicalSlotFindings.checkPrimary(session, support, slots));

@@ -43,6 +43,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -62,7 +63,8 @@ final class DataDirectoryCloner {
 
   private final LocalInstance instance;
   private final CloneSlots slots;
-  private final Address source;
+  private final Optional<Address> source; // empty in a standby cluster that has only an archive
+
   private final long token;
   private final Consumer<Copying> progress;
   // Names the directories that get tablespaces, until the copy itself links to them.
@@ -71,7 +73,7 @@ final class DataDirectoryCloner {
   DataDirectoryCloner(
       LocalInstance instance,
       CloneSlots slots,
-      Address source,
+      Optional<Address> source,
       long token,
       Consumer<Copying> progress) {
     this.instance = instance;
@@ -117,7 +119,17 @@ final class DataDirectoryCloner {
   private EffectOutcome replay(DataDirectory data, Deadline deadline)
       throws SQLException, IOException {
     return retryWhileSourceStalls(
-        () -> new ArchiveReplay(instance, slots, source, data, progress, deadline).run(), deadline);
+        () ->
+            source.isPresent() && new CopySource(instance.config(), source.get()).mayReadFiles()
+                ? new ArchiveReplay(instance, slots, source.get(), data, progress, deadline).run()
+                : new BackupReplay(instance, data, progress, deadline).run(source, slots),
+        deadline);
+  }
+
+  private Address requireSource() throws IOException {
+    return source.orElseThrow(() ->
+        new IOException(
+            "no server can be copied, because source.hosts is not set; set it, or a clone.command that restores a backup"));
   }
 
   /**
@@ -129,9 +141,11 @@ final class DataDirectoryCloner {
   EffectOutcome restoreBackup(String command, boolean mayOverwrite, Deadline deadline)
       throws SQLException, IOException {
     LocalServerSettings config = instance.config();
-    CopySource primary = new CopySource(config, source);
-    CopySource.Identity identity = primary.identifySystem();
-    SortedMap<Long, Path> tablespaces = primary.readTablespaces();
+    Optional<CopySource> primary = source.map(address -> new CopySource(config, address));
+    Optional<CopySource.Identity> identity =
+        primary.isEmpty() ? Optional.empty() : Optional.of(primary.get().identifySystem());
+    SortedMap<Long, Path> tablespaces =
+        primary.isEmpty() ? new TreeMap<>() : primary.get().readTablespaces();
     DataDirectory draft = new DataDirectory(instance.replacementPaths().cloneDirectory());
     RestoreDirectory directory = new RestoreDirectory(config, draft);
     boolean delta = DELTA.matcher(command).find();
@@ -175,7 +189,7 @@ final class DataDirectoryCloner {
       return EffectOutcome.DONE;
     }
     var _ =
-        new CopySource(instance.config(), source)
+        new CopySource(instance.config(), requireSource())
             .identifySystem(); // throws if nothing can be copied
     new HostFileBackup(instance.config()).save();
     EffectOutcome moved =
@@ -198,7 +212,7 @@ final class DataDirectoryCloner {
     ReplacementPaths paths = instance.replacementPaths();
     DataDirectory draft = new DataDirectory(paths.cloneDirectory());
     DurableFiles.createPrivateDirectories(draft.walDirectory());
-    CopySource primary = new CopySource(instance.config(), source);
+    CopySource primary = new CopySource(instance.config(), requireSource());
     CopySource.Identity identity = primary.identifySystem();
     primary.fetchHistory(draft.historyFiles(), identity.timeline());
     return prepareSwap(new DataDirectory.Contents.Data(identity.systemId()), deadline)
@@ -222,9 +236,9 @@ final class DataDirectoryCloner {
   /** Makes the copy from another standby. The primary keeps the WAL that is written meanwhile. */
   EffectOutcome copyFromStandby(Address standby, Deadline deadline)
       throws SQLException, IOException {
-    CopySource primary = new CopySource(instance.config(), source);
+    CopySource primary = new CopySource(instance.config(), requireSource());
     CopySource.Identity wanted = primary.identifySystem();
-    slots.reserve(source);
+    slots.reserve(requireSource());
     AtomicReference<Deadline> stalled = new AtomicReference<>(Deadline.after(stallTimeout()));
     Consumer<Copying> named =
         done -> {
@@ -236,7 +250,7 @@ final class DataDirectoryCloner {
       return EffectOutcome.doneIf(
               found.systemId() == wanted.systemId()
                   && found.timeline() == wanted.timeline()
-                  && primary.hasWalFrom(found.end()),
+                  && (!primary.mayReadFiles() || primary.hasWalFrom(found.end())),
               "it does not follow the primary")
           .then(() ->
               copy(
@@ -255,7 +269,7 @@ final class DataDirectoryCloner {
 
   /** Makes the copy from the primary. Does not touch the present data. */
   EffectOutcome copyFromPrimary(Deadline deadline) throws SQLException, IOException {
-    return copy(source, progress, deadline, deadline);
+    return copy(requireSource(), progress, deadline, deadline);
   }
 
   private EffectOutcome copy(
@@ -355,8 +369,8 @@ final class DataDirectoryCloner {
       command.add("--tablespace-mapping=" + escapePath(tablespace) + "=" + escapePath(here));
     }
     DurableFiles.write(tablespaceNote, note.toString());
-    if (from.equals(source)) {
-      command.addAll(slots.create(source));
+    if (from.equals(requireSource())) {
+      command.addAll(slots.create(from));
     }
     config
         .cluster()

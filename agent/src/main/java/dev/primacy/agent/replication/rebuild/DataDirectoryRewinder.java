@@ -84,6 +84,7 @@ final class DataDirectoryRewinder {
   // The half rewound data of an earlier attempt.
   private Optional<DataDirectory> interrupted = Optional.empty();
   private boolean impossible;
+  private String conninfo = "";
 
   // The dry run finds where the histories part, and where recovery begins after the rewind.
   private Lsn fork = Lsn.ZERO;
@@ -154,6 +155,11 @@ final class DataDirectoryRewinder {
               + source
               + ", so the node is cloned");
     }
+    if (!new CopySource(config, source).mayReadFiles()) {
+      return failPermanently(
+          "%s does not let the role %s read its files, so the node is cloned; for the rights of a rewind, see docs/reference/source.md"
+              .formatted(source, config.replication().user()));
+    }
     LostAndFound.makeReadable(targetDirectory());
     return ControlData.of(config, targetDirectory(), deadline).isRewindable()
             && !new UnloggedHints(config).areStillUnlogged()
@@ -179,6 +185,7 @@ final class DataDirectoryRewinder {
     files.refreshPassFile();
     List<String> lines = new ArrayList<>();
     CopySource from = new CopySource(config, source);
+    conninfo = from.conninfo();
     Tablespaces own = new Tablespaces(targetDirectory());
     if (!from.readTablespaces().keySet().equals(own.readLinks().keySet())) {
       // pg_rewind would link a new one to the directory that it has on the source.
@@ -460,7 +467,7 @@ final class DataDirectoryRewinder {
     }
     AgentFile.deleteStale(Fates::atRewind, AgentFile.Place.STATE, config.stateDir());
     AgentFile.deleteStale(Fates::atRewind, AgentFile.Place.DATA, draftDirectory().path());
-    new CopiedDataDirectory(draftDirectory()).adopt(config, source, token);
+    new CopiedDataDirectory(draftDirectory()).adopt(config, Optional.of(source), token);
     if (!hasGap) {
       return EffectOutcome.DONE;
     }
@@ -501,7 +508,7 @@ final class DataDirectoryRewinder {
     List<String> command = new ArrayList<>();
     command.add(config.programPath("pg_rewind").toString());
     command.add("--target-pgdata=" + target.path());
-    command.add("--source-server=" + new CopySource(config, source).conninfo());
+    command.add("--source-server=" + conninfo);
     // Otherwise pg_rewind would start a server itself, perhaps with the wrong configuration file.
     command.add("--no-ensure-shutdown");
     command.addAll(options);

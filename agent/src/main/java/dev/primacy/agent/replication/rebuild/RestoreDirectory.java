@@ -88,7 +88,7 @@ record RestoreDirectory(LocalServerSettings config, DataDirectory draft) {
   }
 
   /** Checks what the command has left, and removes the traces of the node that was backed up. */
-  EffectOutcome validateAndCleanUp(CopySource.Identity primary) throws IOException {
+  EffectOutcome validateAndCleanUp(Optional<CopySource.Identity> primary) throws IOException {
     if (!(draft.inspectContents() instanceof DataDirectory.Contents.Data(long systemId))) {
       return EffectOutcome.failed("it succeeded, but left no data directory in %d");
     }
@@ -108,7 +108,7 @@ record RestoreDirectory(LocalServerSettings config, DataDirectory draft) {
           "it restored a backup of PostgreSQL %d; take a new backup"
               .formatted(draft.readMajorVersion()));
     }
-    if (systemId != primary.systemId()) {
+    if (primary.filter(one -> one.systemId() != systemId).isPresent()) {
       return EffectOutcome.failed("it restored a backup of another database");
     }
     if (Files.notExists(home.resolve("backup_label")) && !draft.isShutDown()) {
@@ -124,7 +124,8 @@ record RestoreDirectory(LocalServerSettings config, DataDirectory draft) {
     new StandbyNote(draft).delete();
     SeparateWalDisk.relocateRestoredWal(config, draft);
     return EffectOutcome.doneIf(
-        draft.historyFiles().findNewestNumber() <= primary.timeline(),
+        draft.historyFiles().findNewestNumber()
+            <= primary.map(CopySource.Identity::timeline).orElse(Integer.MAX_VALUE),
         "it restored a backup of a timeline that the primary does not have");
   }
 }

@@ -76,7 +76,7 @@ public final class StandbyRebuilder {
 
   public EffectOutcome clone(Clone effect, Deadline deadline) throws IOException, SQLException {
     Optional<Address> source = Address.parse(effect.source());
-    if (source.isEmpty()) {
+    if (source.isEmpty() && !effect.source().isEmpty()) {
       return failForInvalidAddress(effect.source());
     }
     awaitCleanup(deadline);
@@ -84,7 +84,7 @@ public final class StandbyRebuilder {
       return EffectOutcome.DONE;
     }
     DataDirectoryCloner cloner =
-        new DataDirectoryCloner(instance, slots, source.get(), effect.token(), progress);
+        new DataDirectoryCloner(instance, slots, source, effect.token(), progress);
     return prepareClone(cloner)
         .then(() ->
             instance.lock().runWithoutLock(() -> methods.catchUpFromArchive(cloner, deadline))

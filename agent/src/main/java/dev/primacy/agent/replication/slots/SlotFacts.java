@@ -16,7 +16,7 @@ import java.util.Optional;
  * The slots of this node's server at one moment.
  *
  * @param shared the slots of other tools that {@link ForeignSlotsFile} names as kept
- * @param senders the walsenders of other nodes on a primary, oldest first
+ * @param senders the walsenders of other nodes on a primary or standby leader, oldest first
  * @param oldestWal where {@code pg_wal} begins; zero if no slot depends on that
  */
 record SlotFacts(
@@ -95,7 +95,7 @@ record SlotFacts(
     }
 
     List<Sender> senders =
-        server.inRecovery()
+        server.inRecovery() && !config.source().isConfigured()
             ? List.of()
             : Queries.queryAll(
                 session.connection(), SENDERS, SlotFacts::readSender, config.replication().user());

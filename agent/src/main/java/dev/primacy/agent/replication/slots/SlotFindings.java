@@ -19,15 +19,19 @@ import java.util.Optional;
  *
  * @param withoutRoom see {@link SlotPlan#withoutRoom}
  * @param primary the primary's slots, if this server is a standby and could read them
+ * @param leads whether this node is a standby leader, whose slots are the originals
  */
 record SlotFindings(
-    SlotFacts local, List<String> withoutRoom, Optional<UpstreamSlots.Originals> primary) {
+    SlotFacts local,
+    List<String> withoutRoom,
+    Optional<UpstreamSlots.Originals> primary,
+    boolean leads) {
 
   List<ServerFinding> findAll() {
     List<ServerFinding> found = new ArrayList<>();
     for (Slot slot : local.listWithLimits()) {
       if (!slot.synced()) {
-        (local.isCopy(slot)
+        (local.isCopy(slot) && !leads
                 ? primary.flatMap(originals -> checkCopy(slot, originals))
                 : checkOriginal(slot))
             .ifPresent(found::add);

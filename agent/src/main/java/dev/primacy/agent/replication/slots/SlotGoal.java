@@ -13,10 +13,14 @@ import java.util.Set;
  * @param successors see {@link ReplacedSlots}
  * @param postponed given up a moment ago; a slow standby would take a new one and be cut off again
  * @param abandoned unread for so long that they must no longer hold back vacuum
+ * @param leads whether this node is a standby leader
+ * @param ofOtherSite the slot through which another site follows this one, or would after a move
  */
 record SlotGoal(
     String own,
     Optional<List<String>> others,
     Map<String, String> successors,
     Set<String> postponed,
-    Set<String> abandoned) {}
+    Set<String> abandoned,
+    boolean leads,
+    Optional<String> ofOtherSite) {}

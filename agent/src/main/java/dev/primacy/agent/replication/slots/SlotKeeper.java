@@ -3,6 +3,7 @@ package dev.primacy.agent.replication.slots;
 import dev.primacy.agent.replication.slots.UpstreamSlots.Originals;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.SlotWal;
+import dev.primacy.core.cluster.SourceSettings;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.LocalFacts;
@@ -16,6 +17,7 @@ import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.config.SlotLimit;
 import dev.primacy.postgres.gate.ChangeKind;
 import dev.primacy.postgres.session.KeptSession;
+import dev.primacy.postgres.session.OwnDatabase;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -57,7 +59,11 @@ public final class SlotKeeper implements AutoCloseable {
 
   /** The rounds begin anew when any of this changes. */
   private record Situation(
-      long incarnation, boolean primary, Optional<ObservedServer.Upstream> upstream) {}
+      long incarnation, boolean primary, Optional<ObservedServer.Upstream> upstream) {
+    boolean leadsStandbyCluster() {
+      return upstream.filter(ObservedServer.Upstream::isOtherSite).isPresent();
+    }
+  }
 
   private enum OwnSlot {
     UNKNOWN,
@@ -184,6 +190,7 @@ public final class SlotKeeper implements AutoCloseable {
     private final Map<String, Deadline> postponed = new HashMap<>();
     private final Map<String, Deadline> rowsHeldUntil = new HashMap<>();
     private final BackgroundTask task = BackgroundTask.create("slots");
+    private final BackgroundTask atSource = BackgroundTask.create("source-slot");
     private final Deadline receiverStarted = Deadline.after(FOR_RECEIVER);
     private final Deadline settled = Deadline.after(AFTER_CHANGE);
     private final AtomicReference<OwnSlot> own = new AtomicReference<>(OwnSlot.UNKNOWN);
@@ -193,15 +200,18 @@ public final class SlotKeeper implements AutoCloseable {
 
     Rounds(Situation situation) {
       this.situation = situation;
+      // For its followers, the standby leader stands in for the primary.
       this.primary =
           situation
               .upstream()
-              .flatMap(u -> Address.parse(u.primaryAddress()))
-              .map(address -> new UpstreamSlots(instance, address, false));
+              .filter(u -> !u.isOtherSite())
+              .flatMap(u ->
+                  Address.parse(u.primaryAddress())
+                      .map(address -> new UpstreamSlots(instance, address, u.isStandbyLeader())));
       this.cascade =
           situation
               .upstream()
-              .filter(ObservedServer.Upstream::isStandby)
+              .filter(u -> u.isStandby() && !u.isStandbyLeader())
               .flatMap(u -> Address.parse(u.address()))
               .map(address -> new UpstreamSlots(instance, address, true));
       this.ownName =
@@ -229,10 +239,39 @@ public final class SlotKeeper implements AutoCloseable {
       if (waits || settled.hasPassed()) {
         task.start(INTERVAL, () -> runRound(waits, standby.end().lsn()));
       }
+      String name = situation.leadsStandbyCluster() ? instance.config().source().slot() : ownName;
       if (seen == OwnSlot.USABLE) {
-        streaming.use(ownName, standby);
+        streaming.use(name, standby);
       } else if (seen == OwnSlot.UNUSABLE) {
         streaming.stopUsing();
+      }
+      Optional<Address> source =
+          situation
+              .upstream()
+              .filter(ObservedServer.Upstream::isSource)
+              .flatMap(u -> Address.parse(u.address()));
+      if (source.isPresent() && atSource.isDue() && (waits || !streaming.readName().equals(name))) {
+        atSource.start(INTERVAL, () -> prepareSourceSlot(source.get(), waits, standby.end().lsn()));
+      }
+    }
+
+    private void prepareSourceSlot(Address source, boolean waits, Lsn end)
+        throws SQLException, IOException {
+      boolean usable = false;
+      try {
+        usable =
+            instance
+                .gate()
+                .call(
+                    ChangeKind.SLOTS,
+                    () -> !over && new SourceSlot(instance.config(), source).prepare(end))
+                .orElse(false);
+      } catch (SQLException e) {
+        if (!SuperuserSession.isLost(e) && !waits) {
+          throw e;
+        }
+      } finally {
+        recordOwnSlotState(usable, waits);
       }
     }
 
@@ -326,7 +365,7 @@ public final class SlotKeeper implements AutoCloseable {
         if (over || facts.server().inRecovery() == situation.primary()) {
           return;
         }
-        SlotPlan plan = new SlotPlan(facts, originals, updateGoal(facts));
+        SlotPlan plan = new SlotPlan(facts, originals, updateGoal(facts, open));
         SlotEditor editor = SlotEditor.ofLocalServer(instance, open, facts.server().database());
         boolean changed = false;
         try {
@@ -339,7 +378,11 @@ public final class SlotKeeper implements AutoCloseable {
           }
         } finally {
           if (!changed || pass == MOST_PASSES - 1) {
-            publish(facts, new SlotFindings(facts, plan.withoutRoom(), originals).findAll());
+            publish(
+                facts,
+                new SlotFindings(
+                        facts, plan.withoutRoom(), originals, situation.leadsStandbyCluster())
+                    .findAll());
           }
         }
         if (!changed) {
@@ -348,7 +391,8 @@ public final class SlotKeeper implements AutoCloseable {
       }
     }
 
-    private SlotGoal updateGoal(SlotFacts facts) throws IOException {
+    private SlotGoal updateGoal(SlotFacts facts, SuperuserSession open)
+        throws IOException, SQLException {
       postponed.values().removeIf(Deadline::hasPassed);
       Set<String> unread = new HashSet<>();
       facts.slots().stream()
@@ -357,8 +401,20 @@ public final class SlotKeeper implements AutoCloseable {
       rowsHeldUntil.keySet().retainAll(unread);
       unread.removeIf(
           name -> !rowsHeldUntil.computeIfAbsent(name, _ -> Deadline.after(ROWS_HELD)).hasPassed());
-      String name = situation.primary() ? self.map(SlotNames::forNode).orElse("") : ownName;
-      return new SlotGoal(name, others, replaced.read(), postponed.keySet(), unread);
+      boolean leads = situation.leadsStandbyCluster();
+      SourceSettings source = instance.config().source();
+      // Only a site under Primacy follows this one after a move.
+      boolean mayBeFollowed = !leads || (!source.hosts().isEmpty() && OwnDatabase.exists(open));
+      String name =
+          situation.primary() || leads ? self.map(SlotNames::forNode).orElse("") : ownName;
+      return new SlotGoal(
+          name,
+          others,
+          replaced.read(),
+          postponed.keySet(),
+          unread,
+          leads,
+          Optional.of(source.slot()).filter(_ -> mayBeFollowed));
     }
 
     private boolean protectDisk(SlotFacts facts, SlotEditor editor, SuperuserSession open)

@@ -50,10 +50,19 @@ final class SlotPlan {
         drop(slot, "its clone has needed too much WAL, or has ended with its host");
       }
     }
-    if (server.inRecovery()) {
+    if (goal.leads()) {
+      planPrimary();
+      planStandbyLeader();
+    } else if (server.inRecovery()) {
       primary.ifPresent(this::planStandby);
     } else {
       planPrimary();
+      // A lost site must not hold back vacuum here.
+      goal.ofOtherSite()
+          .filter(goal.abandoned()::contains)
+          .flatMap(facts::find)
+          .filter(Slot::isForeign)
+          .ifPresent(slot -> move(slot, slot.position().orElse(Lsn.ZERO)));
     }
   }
 
@@ -131,6 +140,21 @@ final class SlotPlan {
     }
     dropReplaced(
         (_, successor) -> successor.equals(goal.own()) || isStreaming(facts.find(successor)));
+  }
+
+  /**
+   * Keeps the other site's slot ready for a move, and drops what this site's last primary has left.
+   */
+  private void planStandbyLeader() {
+    goal.ofOtherSite().ifPresent(name -> create(name, Optional.of(server.end())));
+    for (Slot slot :
+        facts.slots().stream().filter(one -> one.isForeign() && facts.isCopy(one)).toList()) {
+      if (goal.ofOtherSite().equals(Optional.of(slot.name())) && !slot.lost()) {
+        move(slot, server.end());
+      } else if (slot.lost() || slot.keptBytes() > server.usualBytes()) {
+        drop(slot, "this site has no primary, and no program reads the slot");
+      }
+    }
   }
 
   private void planOwnSlot(Slot slot) {

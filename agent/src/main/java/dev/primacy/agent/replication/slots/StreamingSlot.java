@@ -48,7 +48,7 @@ record StreamingSlot(LocalInstance instance) {
     }
   }
 
-  private String readName() throws IOException {
+  String readName() throws IOException {
     return instance.directory().readAutoConf().getValue(OwnedSettings.PRIMARY_SLOT).orElse("");
   }
 

@@ -5,6 +5,7 @@ import dev.primacy.core.id.Address;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.TaskSupervisor;
 import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.session.OwnDatabase;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -26,8 +27,9 @@ final class UpstreamSlots implements AutoCloseable {
 
   private static final int ANSWER_MILLIS = 3000;
   private static final String SERVER =
-      "select redo_lsn, pg_read_binary_file('%s', 0, 1000000, true), current_setting('archive_mode') <> 'off' from pg_control_checkpoint() where pg_is_in_recovery() = ?"
-          .formatted(ForeignSlotsFile.PATH);
+      "select redo_lsn, %s, current_setting('archive_mode') <> 'off' from pg_control_checkpoint() where pg_is_in_recovery() = ?";
+  private static final String NOTES =
+      "pg_read_binary_file('%s', 0, 1000000, true)".formatted(ForeignSlotsFile.PATH);
 
   /**
    * The primary's slots at one moment.
@@ -93,7 +95,9 @@ final class UpstreamSlots implements AutoCloseable {
   }
 
   private Optional<Originals> read(Connection open) throws SQLException {
-    try (PreparedStatement server = open.prepareStatement(SERVER);
+    try (PreparedStatement server =
+            open.prepareStatement(
+                SERVER.formatted(OwnDatabase.isDatabaseOf(open) ? NOTES : "null"));
         PreparedStatement slots = open.prepareStatement(Slot.ALL)) {
       open.setNetworkTimeout(Runnable::run, ANSWER_MILLIS);
       server.setBoolean(1, isStandby);

@@ -2,6 +2,7 @@ package dev.primacy.agent.server.lifecycle;
 
 import dev.primacy.core.id.Address;
 import dev.primacy.core.node.LocalEffect.Attach;
+import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
 import dev.primacy.monitor.IncarnationObservations;
@@ -10,6 +11,7 @@ import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.SettingsWriter;
+import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.StandbyNote;
 import dev.primacy.postgres.datadir.WalEndAtFollow;
@@ -50,7 +52,12 @@ public final class StandbyAttacher {
       Attach effect, IncarnationObservations observations, Deadline deadline)
       throws SQLException, IOException {
     Optional<Address> upstream = Address.parse(effect.upstream().address());
-    if (upstream.isEmpty()) {
+    if (effect.upstream().equals(ObservedServer.Upstream.ARCHIVE)) {
+      if (new SourceArchive(instance).buildSettings(effect.upstream()).isEmpty()) {
+        return EffectOutcome.failed(
+            "this node does not use a configuration with source.archive yet");
+      }
+    } else if (upstream.isEmpty()) {
       return EffectOutcome.failed(
           "'" + effect.upstream().address() + "' is not an address of the form host:port");
     }
@@ -59,7 +66,7 @@ public final class StandbyAttacher {
     if (running.isPresent() && closedEnd.isPresent()) {
       List<Path> files = findUnreachedHistoryFiles(effect, closedEnd);
       return files.isEmpty()
-          ? attachWithoutSession(effect, upstream.get(), running.get(), closedEnd.get())
+          ? attachWithoutSession(effect, upstream, running.get(), closedEnd.get())
           : new InterruptedPromotion(instance).stopAndDeleteHistoryFiles(files, deadline);
     }
     ServerState state = instance.readState();
@@ -88,17 +95,24 @@ public final class StandbyAttacher {
     if (!files.isEmpty()) {
       return new InterruptedPromotion(instance).stopAndDeleteHistoryFiles(files, deadline);
     }
-    instance.directory().writeToken(effect.token());
-    new StandbyNote(instance.directory()).write(effect.lineage().current());
+    writeNotes(effect);
     Optional<Position> held =
         WalEndFinder.findEndUpTo(instance.directory(), state.replayed(), state);
     if (held.isPresent()) {
       new WalEndAtFollow(instance.directory()).record(held.get());
     }
     SortedMap<String, String> settings =
-        buildSettings(ipAddress.addTo(buildConninfo(effect, upstream.get()), upstream.get()));
+        buildSettings(
+            effect,
+            upstream.isEmpty()
+                ? ""
+                : ipAddress.addTo(buildConninfo(effect, upstream.get()), upstream.get()).format());
     slot.ifPresent(name -> settings.put(OwnedSettings.PRIMARY_SLOT, name));
-    if (!state.settings().primaryConninfo().equals(settings.get(OwnedSettings.PRIMARY_CONNINFO))) {
+    if (upstream.isEmpty()
+        || !state
+            .settings()
+            .primaryConninfo()
+            .equals(settings.get(OwnedSettings.PRIMARY_CONNINFO))) {
       observations.forgetWalEnd();
     }
     return new SettingsWriter(instance).writeAndReload(settings, deadline);
@@ -114,25 +128,49 @@ public final class StandbyAttacher {
 
   /** Attaches a standby that accepts no sessions before it has heard from its primary. */
   private EffectOutcome attachWithoutSession(
-      Attach effect, Address upstream, Postmaster postmaster, Position end) throws IOException {
-    instance.directory().writeToken(effect.token());
-    new StandbyNote(instance.directory()).write(effect.lineage().current());
+      Attach effect, Optional<Address> upstream, Postmaster postmaster, Position end)
+      throws IOException {
+    writeNotes(effect);
     new WalEndAtFollow(instance.directory()).record(end);
-    new SettingsWriter(instance).write(buildSettings(buildConninfo(effect, upstream)));
+    new SettingsWriter(instance)
+        .write(
+            buildSettings(
+                effect, upstream.isEmpty() ? "" : buildConninfo(effect, upstream.get()).format()));
     return EffectOutcome.doneIf(SettingsWriter.reload(postmaster), "the server has exited");
   }
 
-  private SortedMap<String, String> buildSettings(ConnInfo conninfo) throws IOException {
+  private void writeNotes(Attach effect) throws IOException {
+    DataDirectory directory = instance.directory();
+    boolean followsOtherSite = effect.upstream().isOfStandbyCluster();
+    directory.writeToken(effect.token());
+    if (!effect.upstream().isForCatchUp()) {
+      directory.historyFiles().setOfOtherSite(followsOtherSite);
+    }
+    // The other site's timeline may have no ID yet. It is noted when the server reaches it.
+    new StandbyNote(directory)
+        .write(
+            followsOtherSite
+                ? directory.historyFiles().readNewestLineage().current()
+                : effect.lineage().current());
+  }
+
+  private SortedMap<String, String> buildSettings(Attach effect, String conninfo)
+      throws IOException {
     SortedMap<String, String> settings =
         OwnedSettings.buildDetachedSettings(
             instance.config(), instance.directory().readMajorVersion());
-    settings.put(OwnedSettings.PRIMARY_CONNINFO, conninfo.format());
+    settings.put(OwnedSettings.PRIMARY_CONNINFO, conninfo);
+    settings.putAll(new SourceArchive(instance).buildSettings(effect.upstream()));
     return settings;
   }
 
   private ConnInfo buildConninfo(Attach effect, Address upstream) throws IOException {
     ConnInfo conninfo =
         buildConninfo(instance.config(), upstream, effect.upstream().applicationName());
+    if (effect.upstream().isSource()) {
+      // The walsender of a lost leader must free the slot, whatever the source's own limit is.
+      return conninfo.with("options", "-c wal_sender_timeout=60s");
+    }
     return effect.upstream().primary().map(conninfo::asCascadeOf).orElse(conninfo);
   }
 
@@ -146,7 +184,7 @@ public final class StandbyAttacher {
     options.put("dbname", OwnDatabase.NAME); // only the slot sync worker uses it
     options.put("passfile", config.passFile().toString());
     options.put("application_name", applicationName);
-    options.putAll(config.tlsDirectory().buildLibpqOptions(upstream));
+    options.putAll(config.buildLibpqOptions(upstream));
 
     return new ConnInfo(options);
   }

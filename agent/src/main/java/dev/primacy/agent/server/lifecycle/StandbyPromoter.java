@@ -144,6 +144,7 @@ public final class StandbyPromoter {
     if (own >= wanted.number()) {
       return EffectOutcome.failed("the server is already on timeline " + own);
     }
+    history.setOfOtherSite(false);
     new StandbyNote(instance.directory()).delete();
     history.prepareForPromotion(written, wanted, effect.skipped());
     return EffectOutcome.DONE;

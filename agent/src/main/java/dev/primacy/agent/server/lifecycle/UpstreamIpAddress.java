@@ -73,7 +73,7 @@ public final class UpstreamIpAddress {
     ConnInfo written = ConnInfo.parse(text);
     ConnInfo wanted =
         addHostAddress(written, upstream.get(), names.getCachedAndRefresh(upstream.get()))
-            .withAll(instance.config().tlsDirectory().buildLibpqOptions(upstream.get()));
+            .withAll(instance.config().buildLibpqOptions(upstream.get()));
     if (!wanted.equals(written)
         && ((verifiesCertificate(wanted) && !verifiesCertificate(written))
             || !instance.readState().isStreaming())) {

@@ -13,6 +13,7 @@ import dev.primacy.os.DurableFiles;
 import dev.primacy.os.FailureText;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.config.ConfigurationFiles;
 import dev.primacy.postgres.config.ServerTlsSettings;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
@@ -99,6 +100,12 @@ public final class TlsWatch implements AutoCloseable {
     } else if (!directory.isDecided()) {
       directory.setRequired(!hasRunWithoutTls(config));
     }
+    directory.setOffered(
+        mode == PostgresTls.Mode.AUTO
+            && !directory.isRequired()
+            && ConfigurationFiles.readEffectiveValues(config)
+                .getOrDefault("ssl", "")
+                .matches("(?i)on|1|[ty].*"));
     return ServerTlsSettings.of(config)
         .map(tls -> CertificateInstaller.install(config, tls))
         .orElse(List.of());
@@ -118,7 +125,10 @@ public final class TlsWatch implements AutoCloseable {
   public void checkIfDue(ObservedServer server) {
     Optional<Address> unreached =
         server instanceof ObservedServer.Standby standby && !standby.receiving()
-            ? standby.upstream().flatMap(upstream -> Address.parse(upstream.address()))
+            ? standby
+                .upstream()
+                .filter(upstream -> !upstream.isSource())
+                .flatMap(upstream -> Address.parse(upstream.address()))
             : Optional.empty();
     if (unreached.isEmpty()) {
       withoutStream = Deadline.after(SHORT_INTERVAL);

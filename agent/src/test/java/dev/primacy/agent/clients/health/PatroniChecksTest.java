@@ -9,6 +9,7 @@ import dev.primacy.core.given.StandbyBuilder;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.wal.Lineage;
 import java.net.URI;
 import java.util.List;
 import java.util.Optional;
@@ -97,6 +98,31 @@ final class PatroniChecksTest {
 
     assertThat(new PatroniChecks(report, Optional.empty(), _ -> true).passes(request))
         .isEqualTo(passes);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "/, false, false",
+    "/primary, false, false",
+    "/leader, true, false",
+    "/standby-leader, true, false",
+    "/replica, false, true",
+    "/read-only, true, true"
+  })
+  void aStandbyCluster(URI request, boolean onLeader, boolean onFollower) {
+    assertThat(
+            List.of(
+                new Goal.FollowSource(List.of(), true),
+                new Goal.FollowStandbyLeader("a:5432", Lineage.FIRST)))
+        .map(goal ->
+            ClusterBuilder.aCluster()
+                .withPrimary("a")
+                .withStandby("b")
+                .memory("b", m -> m.goal(goal))
+                .observationsByNode()
+                .report("b"))
+        .map(report -> new PatroniChecks(report, Optional.empty(), _ -> true).passes(request))
+        .containsExactly(onLeader, onFollower);
   }
 
   private static AgentReport standby() {

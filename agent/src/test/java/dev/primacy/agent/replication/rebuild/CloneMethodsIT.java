@@ -74,11 +74,13 @@ class CloneMethodsIT extends ArchivingFixture {
   void refusesWhatIsNoBackupOfThisDatabase() throws Exception {
     TestServer b = cluster.detached("b");
     RestoreDirectory left = new RestoreDirectory(cluster.server("c").config, b.config.directory());
-    CopySource.Identity primary = new CopySource(b.config, a.config.listen()).identifySystem();
+    var primary = Optional.of(new CopySource(b.config, a.config.listen()).identifySystem());
     assertThat(left.validateAndCleanUp(primary).toString()).contains("must not start PostgreSQL");
     b.does(new Stop());
     assertThat(left.validateAndCleanUp(primary).toString()).contains("without a backup_label");
-    assertThat(left.validateAndCleanUp(new CopySource.Identity(1, 1, Lsn.ZERO)).toString())
+    assertThat(
+            left.validateAndCleanUp(Optional.of(new CopySource.Identity(1, 1, Lsn.ZERO)))
+                .toString())
         .contains("another database");
     Path tablespace = cluster.root().resolve("tablespace");
     Files.createDirectories(tablespace.resolve("PG_15_1"));

@@ -23,6 +23,7 @@ import dev.primacy.postgres.process.RunningProcesses;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -99,10 +100,11 @@ class EffectCancellationIT extends RejoinFixture {
     LocalInstance instance = new LocalInstance(a.config);
     Address source = Address.parse(b.address()).orElseThrow();
     DataDirectoryRewinder rewinding =
-        new DataDirectoryRewinder(instance, new CloneSlots(instance.config()), source, 41, _ -> {});
+        new DataDirectoryRewinder(instance, new CloneSlots(instance::config), source, 41, _ -> {});
     assertThat(rewinding.moveAside(OVER)).isInstanceOf(EffectOutcome.Failed.class);
     DataDirectoryCloner cloning =
-        new DataDirectoryCloner(instance, new CloneSlots(a.config), source, 41, _ -> {});
+        new DataDirectoryCloner(
+            instance, new CloneSlots(() -> a.config), Optional.of(source), 41, _ -> {});
     Deadline inTime = Deadline.after(TestServer.PATIENCE);
     assertThat(cloning.copyFromPrimary(inTime)).isEqualTo(EffectOutcome.DONE);
     assertThat(cloning.swapCopyIntoPlace(OVER)).isInstanceOf(EffectOutcome.Failed.class);

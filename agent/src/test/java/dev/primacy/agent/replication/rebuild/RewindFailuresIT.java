@@ -146,7 +146,7 @@ class RewindFailuresIT extends RejoinFixture {
     LocalInstance instance = new LocalInstance(a.config);
     Address source = Address.parse(b.address()).orElseThrow();
     DataDirectoryRewinder rewinding =
-        new DataDirectoryRewinder(instance, new CloneSlots(instance.config()), source, 41, _ -> {});
+        new DataDirectoryRewinder(instance, new CloneSlots(instance::config), source, 41, _ -> {});
     Deadline inTime = Deadline.after(TestServer.PATIENCE);
     a.does(new StartDetached());
     assertThat(rewinding.moveAside(inTime)).isInstanceOf(EffectOutcome.Failed.class);

@@ -266,7 +266,7 @@ class SlotKeeperIT {
 
   @Test
   void aCloneKeepsItsWalBeforeItsBackupBegins() throws Exception {
-    List<String> options = new CloneSlots(b.config).create(a.config.listen());
+    List<String> options = new CloneSlots(() -> b.config).create(a.config.listen());
     assertThat(slot(a, options.getLast().replace("--slot=", ""), "restart_lsn")).isNotEmpty();
   }
 

@@ -48,9 +48,15 @@ class SlotPlanTest {
           successor not in use | _b@90 old@80 | adopted | -
           successor in use | _b@90:active old@80 | adopted | Drop old
           replaced slot is gone | _b@90:active | adopted | ForgetReplaced old
+          long absent site | _b site@90:rows | abandoned | Reset site 90
+          new standby leader | _a@90 | leads | Drop _a, Create _b, Create site 100
+          leader of a source without Primacy | _b | leads plain | -
+          leader at a demoted site | _b site@40 barman@60 | leads | Advance site 100
+          leader with slots that stand still | _b barman@40 mine@40 | leads plain | Drop barman
           """)
   void plansAPrimary(String name, String slots, String given, String changes) {
-    SlotPlan plan = new SlotPlan(facts(false, slots, given), Optional.empty(), goal(given));
+    SlotPlan plan =
+        new SlotPlan(facts(given.contains("leads"), slots, given), Optional.empty(), goal(given));
     assertThat(format(plan.changes())).isEqualTo(changes);
   }
 
@@ -86,7 +92,7 @@ class SlotPlanTest {
     Optional<Originals> primary = Optional.of(originals(originals, given));
     SlotPlan plan = new SlotPlan(facts, primary, goal(given));
     assertThat(format(plan.changes())).isEqualTo(changes);
-    assertThat(new SlotFindings(facts, plan.withoutRoom(), primary).findAll())
+    assertThat(new SlotFindings(facts, plan.withoutRoom(), primary, false).findAll())
         .map(found -> found.getKind().name().replace("SERVER_FINDING_KIND_", ""))
         .isEqualTo(split(findings));
   }
@@ -145,7 +151,7 @@ class SlotPlanTest {
     var server =
         new SlotFacts.ServerValues(
             isStandby, new Lsn(100), "postgres", given.contains("archives"), 5, 1, 50, 50, 80);
-    return new SlotFacts(server, parse(slots), List.of("barman"), senders, new Lsn(40));
+    return new SlotFacts(server, parse(slots), List.of("barman", "site"), senders, new Lsn(40));
   }
 
   private static Originals originals(String slots, String given) {
@@ -160,7 +166,9 @@ class SlotPlanTest {
         given.contains("unnamed") ? Optional.empty() : Optional.of(List.of(b)),
         given.contains("adopted") ? Map.of("old", b) : Map.of(),
         given.contains("postponed") ? Set.of(b) : Set.of(),
-        given.contains("abandoned") ? Set.of(b) : Set.of());
+        given.contains("abandoned") ? Set.of(b, "site") : Set.of(),
+        given.contains("leads"),
+        Optional.of("site").filter(_ -> !given.contains("plain")));
   }
 
   private static List<Slot> parse(String slots) {

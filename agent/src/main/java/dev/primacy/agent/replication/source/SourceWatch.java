@@ -1,0 +1,197 @@
+package dev.primacy.agent.replication.source;
+
+import dev.primacy.api.v1.SourceLag;
+import dev.primacy.core.cluster.ClusterConfiguration;
+import dev.primacy.core.cluster.SourceSettings;
+import dev.primacy.core.node.LocalFacts;
+import dev.primacy.core.node.ObservedServer.Standby;
+import dev.primacy.core.node.ObservedSource;
+import dev.primacy.core.order.Goal;
+import dev.primacy.os.BackgroundTask;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.TaskSupervisor;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Asks each host of the other site about once a second, in a task of its own. It only reads, so it
+ * works in every mode of the agent.
+ */
+public final class SourceWatch implements AutoCloseable {
+  private static final Duration INTERVAL = Duration.ofSeconds(1);
+  private static final Duration AFTER_REFUSAL = Duration.ofSeconds(3);
+  private static final Duration FOR_ANSWER = Duration.ofSeconds(2);
+  // A new agent is slow, and a silent source would let a promotion pass.
+  private static final Duration FOR_FIRST_ANSWER = Duration.ofSeconds(10);
+
+  private final LocalInstance instance;
+  private final Map<String, Poller> pollers = new TreeMap<>();
+  private SourceLagMeter meter;
+  private boolean follows;
+  private volatile boolean leads;
+  private volatile OptionalLong systemId = OptionalLong.empty();
+  private volatile Optional<Standby> follower = Optional.empty();
+  private volatile Optional<SourceLag> lag = Optional.empty();
+
+  public SourceWatch(LocalInstance instance) {
+    this.instance = instance;
+    this.meter = new SourceLagMeter(instance);
+  }
+
+  /** Begins the questions that are due, and adds the last answers to the facts. It never waits. */
+  public synchronized LocalFacts addTo(LocalFacts facts, Goal goal) {
+    recordRole(facts, goal);
+    SourceSettings settings = instance.config().source();
+    retainPollers(settings.hosts());
+    List<SourceHost.Found> found = new ArrayList<>();
+    List<ObservedSource.Refusal> refusals = new ArrayList<>();
+    boolean isComplete = !settings.hosts().isEmpty();
+    for (String host : settings.hosts()) {
+      switch (pollers.computeIfAbsent(host, Poller::new).poll()) {
+        case SourceHost.Found one -> found.add(one);
+        case SourceHost.Refused one -> refusals.add(new ObservedSource.Refusal(host, one.reason()));
+        case SourceHost.Silent _ -> {}
+        case null -> isComplete = false;
+      }
+    }
+    meter.record(
+        found.stream()
+            .filter(one -> follows && systemId.equals(OptionalLong.of(one.server().systemId())))
+            .toList());
+    lag = follower.map(meter::measure);
+    return isComplete
+        ? facts.withSource(
+            Optional.of(
+                new ObservedSource(
+                    found.stream().map(SourceHost.Found::server).toList(), refusals)))
+        : facts;
+  }
+
+  /** Most goals, such as a pause or a rebuild, do not tell the role of the site. */
+  private void recordRole(LocalFacts facts, Goal goal) {
+    Optional<Standby> standby =
+        facts.server() instanceof Standby running ? Optional.of(running) : Optional.empty();
+    if (goal.followsOtherSite()
+        || standby
+            .flatMap(Standby::upstream)
+            .filter(upstream -> upstream.isSource() || upstream.isStandbyLeader())
+            .isPresent()) {
+      follows = true;
+    } else if (follows && (goal.asPrimary().isPresent() || goal instanceof Goal.BeStandby)) {
+      follows = false;
+      meter = new SourceLagMeter(instance);
+    }
+    leads = goal instanceof Goal.FollowSource;
+    systemId = facts.systemId();
+    follower = standby.filter(_ -> follows);
+  }
+
+  /** Returns what this node lacked at the last observation; empty outside a standby cluster. */
+  public Optional<SourceLag> lag() {
+    return lag;
+  }
+
+  /** Asks the hosts that a configuration adds, and says why this node could never follow them. */
+  public Optional<String> findProblem(ClusterConfiguration proposed) {
+    LocalServerSettings wanted = instance.hostSettings().withClusterConfiguration(proposed);
+    List<CompletableFuture<Optional<String>>> checks =
+        wanted.source().hosts().stream()
+            .filter(host -> !instance.config().source().hosts().contains(host))
+            .map(host ->
+                TaskSupervisor.supplyAsync(
+                        "source-check",
+                        () ->
+                            checkHost(host, wanted)
+                                .map(why ->
+                                    "source.hosts: %s cannot be the source, because %s"
+                                        .formatted(host, why)))
+                    .completeOnTimeout(
+                        Optional.empty(),
+                        FOR_ANSWER.plus(INTERVAL).toMillis(),
+                        TimeUnit.MILLISECONDS))
+            .toList();
+    return checks.stream().flatMap(check -> check.join().stream()).findFirst();
+  }
+
+  private Optional<String> checkHost(String address, LocalServerSettings config) {
+    try (SourceHost host = new SourceHost(address)) {
+      return switch (host.ask(config)) {
+        case SourceHost.Refused refused when refused.hasOtherVersion() ->
+            Optional.of(refused.reason());
+        case SourceHost.Found found when found.server().primary() -> compareWith(found.server());
+        default -> Optional.empty();
+      };
+    }
+  }
+
+  private Optional<String> compareWith(ObservedSource.Server primary) {
+    long own = systemId.orElse(primary.systemId());
+    if (own != primary.systemId()) {
+      return Optional.of(
+          "it has another database (system identifier %s, not %s); correct the host, or create a new standby cluster for it"
+              .formatted(Long.toUnsignedString(primary.systemId()), Long.toUnsignedString(own)));
+    }
+    return follower
+        .flatMap(primary::findFork)
+        .map(
+            "its history lacks this site's WAL after %s; correct the host, or see docs/reference/source.md to give up that WAL"
+                ::formatted);
+  }
+
+  private void retainPollers(List<String> hosts) {
+    pollers.forEach((host, poller) -> {
+      if (!hosts.contains(host)) {
+        poller.close();
+      }
+    });
+    pollers.keySet().retainAll(hosts);
+  }
+
+  @Override
+  public synchronized void close() {
+    retainPollers(List.of());
+  }
+
+  /** The questions to one host. */
+  private final class Poller {
+    private final SourceHost host;
+    private final BackgroundTask task = BackgroundTask.create("source-watch");
+    private volatile SourceHost.@Nullable Answer answer;
+    private volatile Optional<Deadline> pending = Optional.empty();
+
+    Poller(String address) {
+      host = new SourceHost(address);
+    }
+
+    /** Returns null until the first question has ended. */
+    SourceHost.@Nullable Answer poll() {
+      task.start(answer instanceof SourceHost.Refused ? AFTER_REFUSAL : INTERVAL, this::ask);
+      return pending.filter(Deadline::hasPassed).isPresent() ? new SourceHost.Silent() : answer;
+    }
+
+    private void ask() {
+      pending = Optional.of(Deadline.after(answer == null ? FOR_FIRST_ANSWER : FOR_ANSWER));
+      answer = host.ask(instance.config());
+      pending = Optional.empty();
+      // A primary needs its max_wal_senders for the standbys that its commits wait for.
+      if (!(answer instanceof SourceHost.Found found) || (found.server().primary() && !leads)) {
+        host.close();
+      }
+    }
+
+    void close() {
+      task.enqueue(host::close);
+      task.shutDown();
+    }
+  }
+}

@@ -1,0 +1,70 @@
+package dev.primacy.agent.server.lifecycle;
+
+import dev.primacy.core.node.ObservedServer.Upstream;
+import dev.primacy.os.Deadline;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.OwnedSettings;
+import dev.primacy.postgres.SettingsWriter;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.process.EffectOutcome;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.util.Map;
+import java.util.Set;
+
+/** Gives the standby leader its {@code restore_command}, while {@code source.archive} is set. */
+public record SourceArchive(LocalInstance instance) {
+  private static final String RETRY_INTERVAL = "wal_retrieve_retry_interval";
+
+  /** Returns the settings that differ from those of a detached standby. */
+  Map<String, String> buildSettings(Upstream upstream) {
+    LocalServerSettings config = instance.config();
+    return config
+        .cluster()
+        .postgres()
+        .backup()
+        .restoreCommand()
+        .filter(_ -> upstream.isOtherSite() && config.source().archive())
+        // PostgreSQL exits if the command is killed, or ends as ssh does without a connection.
+        .map(command ->
+            "PGBACKREST_PG1_PATH=%s sh -c %s || exit 1"
+                .formatted(
+                    quote(config.dataDir().toString().replace("%", "%%")), quote(command.strip())))
+        .map(command -> Map.of(OwnedSettings.RESTORE_COMMAND, command, RETRY_INTERVAL, "1s"))
+        .orElse(Map.of());
+  }
+
+  private static String quote(String text) {
+    return "'" + text.replace("'", "'\"'\"'") + "'";
+  }
+
+  /** Applies a changed configuration. The node's goal must be to follow the source. */
+  public void refresh(Upstream upstream) throws IOException, SQLException {
+    Map<String, String> wanted =
+        OwnedSettings.buildDetachedSettings(instance.config(), Integer.MAX_VALUE);
+    wanted.keySet().retainAll(Set.of(OwnedSettings.RESTORE_COMMAND, RETRY_INTERVAL));
+    wanted.putAll(buildSettings(upstream));
+    if (!instance.directory().readAutoConf().settings().entrySet().containsAll(wanted.entrySet())) {
+      EffectOutcome _ =
+          new SettingsWriter(instance)
+              .writeAndReload(wanted, Deadline.after(instance.config().times().observation()));
+    }
+  }
+
+  /**
+   * Terminates the last command of a detached standby. If the archive was lost with the other site,
+   * a promotion would wait for it.
+   */
+  public void terminateCommand() throws IOException, SQLException {
+    instance
+        .session()
+        .query(
+            "select pid from pg_stat_get_activity(null) where backend_type = 'startup'",
+            row -> row.getInt(1))
+        .stream()
+        .flatMap(pid -> ProcessHandle.of(pid).stream())
+        .flatMap(ProcessHandle::children)
+        .flatMap(ProcessHandle::descendants)
+        .forEach(ProcessHandle::destroyForcibly);
+  }
+}
