@@ -143,9 +143,23 @@ public record StandbyCluster(ClusterView view, Following following) {
   /** Sorts the better leaders first. */
   private Comparator<NodeId> compareFitness() {
     return Comparator.comparing((NodeId id) -> findSourcePrimary(id).isEmpty())
-        .thenComparing(id -> findFork(id).isPresent())
+        .thenComparing(id -> findFork(id).isPresent() || isOffNewestHistory(id))
         .thenComparing(view::isDelayed)
         .thenComparing(id -> !view.state().nodes().mayBePromoted(id));
+  }
+
+  /** Without a primary at the source, such a leader could not fetch the WAL of a handover. */
+  private boolean isOffNewestHistory(NodeId id) {
+    Standby standby = findStandby(id).orElseThrow();
+    return view.findFreshReport(id)
+        .flatMap(r -> r.facts().source())
+        .filter(source -> source.listPrimaries().isEmpty())
+        .flatMap(source ->
+            source.servers().stream()
+                .max(Comparator.comparing(server -> server.lineage().current())))
+        .filter(newest -> !newest.lineage().current().isBelow(standby.end().timeline()))
+        .flatMap(newest -> newest.findFork(standby))
+        .isPresent();
   }
 
   private boolean shouldReplace(NodeId leader, NodeId best) {

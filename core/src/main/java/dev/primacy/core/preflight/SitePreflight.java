@@ -89,6 +89,9 @@ public record SitePreflight(ClusterView view) {
             handover.lineage().current().isBelow(server.lineage().current()) && server.primary())) {
       return new Result.Refused(Obstacle.SOURCE_TAKES_WRITES);
     }
+    if (isTakenBack(handover)) {
+      return new Result.Refused(Obstacle.HANDOVER_NOT_VALID);
+    }
     return listStandbys()
         .filter(s ->
             s.end()
@@ -98,6 +101,17 @@ public record SitePreflight(ClusterView view) {
         .findFirst()
         .map(holder -> promote(holder, handover.epoch().number(), handover.lastTimeline(), true))
         .orElse(new Result.Refused(Obstacle.LACKS_WAL));
+  }
+
+  /** A move that was taken back leaves this site its ID, and a stalled node may still end there. */
+  private boolean isTakenBack(Handover handover) {
+    return Stream.concat(
+            listStandbys().map(Standby::lineage),
+            listSourceServers().map(ObservedSource.Server::lineage))
+        .anyMatch(seen ->
+            seen.withIdsOf(handover.lineage())
+                .branches()
+                .contains(new Position(handover.lineage().current(), handover.end())));
   }
 
   /** Checks a promotion without a handover. {@code force} allows it beside a source that runs. */

@@ -81,8 +81,10 @@ public record RecoveryPlan(
   public static Optional<RecoveryPlan> of(Collection<ClusterRecoverySource> sources) {
     return sources.stream()
         .max(AGE)
-        .filter(
-            newest -> newest.record().isObserved() || !newest.record().primaryEpochs().isEmpty())
+        .filter(newest ->
+            newest.record().isObserved()
+                || newest.record().isStandbyCluster()
+                || !newest.record().primaryEpochs().isEmpty())
         .map(newest -> of(newest, sources));
   }
 
@@ -143,6 +145,9 @@ public record RecoveryPlan(
                   r -> r.memory().isObserving() && r.server() instanceof ObservedServer.Primary)
           ? Optional.empty()
           : Optional.of(Doubt.PRIMARY_MISSING);
+    }
+    if (record.isStandbyCluster()) {
+      return Optional.of(Doubt.PRIMARY_MISSING); // a promotion needs no particular node
     }
     PrimaryEpoch last = record.primaryEpochs().getLast();
     ClusterRecoverySource primary = heard.get(last.primary());

@@ -81,6 +81,18 @@ final class StandbyClusterTest {
   }
 
   @Test
+  void aDivergedLeaderIsReplacedAlsoWhileTheSourceHasNoPrimary() {
+    ClusterBuilder site =
+        withSource(aStandbyCluster(), "x standby 1:90 2")
+            .candidate("c", "1:80")
+            .given(view -> view.operationMillis(60_000));
+    assertThat(decide(site))
+        .isEqualTo(
+            new Decision.Commit(
+                new ReplicatedCommand.ChooseStandbyLeader(node("c"), FactsBuilder.SYSTEM_ID)));
+  }
+
+  @Test
   void stopsAFormerPrimaryThatDoesNotAnswer() {
     Goal asPrimary = NodeGoals.computeGoal(aWritableSite().view(), node("a")).orElseThrow();
     ClusterBuilder site =

@@ -66,6 +66,12 @@ final class SitePreflightTest {
   }
 
   @Test
+  void aHandoverIsVoidOnceTheWalGoesOnBehindIt() {
+    site.sees("b", aStandby().at("12:150").lineage("1:100 12").build());
+    assertRefused(check(site).checkTakeover(handover), Obstacle.HANDOVER_NOT_VALID);
+  }
+
+  @Test
   void aHandoverLeavesItsSiteOnlyAfterTheAgentsHaveSavedIt() {
     ClusterBuilder old = aStoppedSite().apply(new ReplicatedCommand.HandOver(lsn(100)));
     assertThat(check(old.promised("b c")).findHandover()).isEmpty();

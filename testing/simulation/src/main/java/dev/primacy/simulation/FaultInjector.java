@@ -315,7 +315,7 @@ final class FaultInjector {
     boolean founded =
         !(state.operation() instanceof Operation.Created
             || state.operation() instanceof Operation.Bootstrapping);
-    if (founded) {
+    if (founded && !state.isStandbyCluster()) {
       EpochCause cause =
           new EpochCause(state.primaryEpochs().getLast().primary(), Verdict.SUSPECTED, List.of());
       world

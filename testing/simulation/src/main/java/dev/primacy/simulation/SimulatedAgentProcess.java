@@ -11,6 +11,8 @@ import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.LongRunningEffects;
 import dev.primacy.core.node.NodeController;
 import dev.primacy.core.node.NodeControllerResult;
+import dev.primacy.core.node.ObservedSource;
+import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.core.order.Lease;
 import dev.primacy.core.order.NodeToAsk;
 import dev.primacy.core.time.MonoTime;
@@ -46,6 +48,7 @@ final class SimulatedAgentProcess {
   private boolean hasObserved;
   private long writtenAt;
   private LocalFacts seen;
+  private Optional<ObservedSource> source = Optional.empty();
   private Optional<LocalEffect> effect = Optional.empty();
   private boolean givenUp;
   private Optional<MonoTime> wakeAt = Optional.empty();
@@ -83,6 +86,26 @@ final class SimulatedAgentProcess {
   void start() {
     agent.leaseFile(agent.leaseFile().map(Lease::asInherited));
     take(new AgentEvent.TimePassed());
+    world.otherSite().ifPresent(this::askSource);
+  }
+
+  /** The answers are old when they arrive, and older when they are used. */
+  private void askSource(World site) {
+    List<ObservedSource.Server> servers =
+        site.agents().values().stream()
+            .filter(other ->
+                SimulatedConnectionResults.of(world, other, agent.node().name())
+                    == ProbeResult.Answer.ANSWERED)
+            .flatMap(other ->
+                other.host().observeAsSource(Network.address(other.node().name())).stream())
+            .toList();
+    long usual = world.scenario().heartbeat();
+    later(
+        world.random().mostly(usual, usual * 5),
+        () -> {
+          source = Optional.of(new ObservedSource(servers, List.of()));
+          askSource(site);
+        });
   }
 
   void end() {
@@ -202,7 +225,7 @@ final class SimulatedAgentProcess {
         () -> {
           server.setGoal(memory().goal());
           seen = takes > timeout ? server.observeWithoutAnswer() : server.observe();
-          AgentEvent answer = new AgentEvent.ObservationFinished(seen);
+          AgentEvent answer = new AgentEvent.ObservationFinished(seen.withSource(source));
           if (world.random().chance(0.1)) {
             later(world.random().between(1, usual * 10), () -> answer(answer));
           } else {

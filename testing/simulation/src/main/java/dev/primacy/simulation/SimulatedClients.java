@@ -18,7 +18,8 @@ final class SimulatedClients {
   private long acknowledged;
   private long newestAcknowledged;
 
-  SimulatedClients(World world) {
+  SimulatedClients(World world, long lastNumber) {
+    this.numbers = lastNumber;
     this.world = world;
   }
 
@@ -28,7 +29,7 @@ final class SimulatedClients {
 
   private void write() {
     List<SimulatedHost> open =
-        world.network().hosts().stream()
+        world.hosts().stream()
             .filter(SimulatedHost::takesWrites)
             .filter(h -> !world.agent(h.id()).isHostFrozen())
             .toList();

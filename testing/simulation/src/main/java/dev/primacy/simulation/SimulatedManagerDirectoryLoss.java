@@ -37,7 +37,7 @@ final class SimulatedManagerDirectoryLoss {
   }
 
   void begin() {
-    if (world.raft().state().lastConfirmedEpoch().isPresent()) {
+    if (world.raft().state().systemId().isPresent()) {
       startAnew();
     }
   }

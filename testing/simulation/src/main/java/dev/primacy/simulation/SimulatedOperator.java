@@ -68,7 +68,8 @@ final class SimulatedOperator {
   void reinitObservedNodes() {
     ClusterState state = world.raft().state();
     state.nodes().ids().stream()
-        .filter(node -> state.primary().isPresent() && state.isObserved(node))
+        .filter(node ->
+            (state.primary().isPresent() || state.isStandbyCluster()) && state.isObserved(node))
         .forEach(node -> inject(new ReplicatedCommand.OrderRebuild(node, RebuildReason.REQUESTED)));
   }
 
@@ -104,7 +105,9 @@ final class SimulatedOperator {
   void force() {
     ClusterState state = world.raft().state();
     Optional<SimulatedManager> leader = world.raft().leader().filter(SimulatedManager::runs);
-    if (leader.isEmpty() || leader.get().controller().state().primaryEpochs().isEmpty()) {
+    if (leader.isEmpty()
+        || state.isStandbyCluster()
+        || leader.get().controller().state().primaryEpochs().isEmpty()) {
       return;
     }
     NodeId from = state.primaryEpochs().getLast().primary();
@@ -200,7 +203,7 @@ final class SimulatedOperator {
     return Optional.of(new Accepted(bytes, plan.lacks().flatMap(_ -> plan.seen())));
   }
 
-  private void inject(ReplicatedCommand command) {
+  void inject(ReplicatedCommand command) {
     world
         .raft()
         .inject(new InCluster(SimulatedRaftLog.CLUSTER, world.raft().state().revision(), command));

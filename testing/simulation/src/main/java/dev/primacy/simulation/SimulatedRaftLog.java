@@ -218,7 +218,12 @@ final class SimulatedRaftLog {
     AllClusters after =
         change == null
             ? before
-            : before.apply(new Entry(change, 0), index, world.scenario().safeguards()).states();
+            : before
+                .apply(
+                    new Entry(change, world.clock().micros() / 1000),
+                    index,
+                    world.scenario().safeguards())
+                .states();
     states.add(after);
     if (change instanceof InCluster in) {
       world.appended(before.find(CLUSTER).orElseThrow(), in, state());

@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /**
  * One run of the simulator. The cluster is bootstrapped, then faults occur for a while. After all
@@ -52,22 +53,31 @@ public final class Simulation {
   }
 
   private SimulationResult run() {
+    return catchFailure(world, this::runPhases);
+  }
+
+  private SimulationResult runPhases() {
+    world.start();
+    awaitCommit(scenario.setUp(), this::isWell);
+    world.makeDelaysLong(scenario.seed() % 2 == 0);
+    world.faultScheduler().startFaults();
+    pauses.ifPresent(SimulatedPauses::start);
+    world.runUntil(scenario.safety(), () -> false);
+    world.faultScheduler().calm();
+    pauses.ifPresent(SimulatedPauses::end);
+    world.trace().say(() -> "calm");
+    return scenario.liveness() == 0 ? new SimulationResult.Passed(numbers()) : comeToRest();
+  }
+
+  static SimulationResult catchFailure(World world, Supplier<SimulationResult> run) {
     try {
-      world.start();
-      awaitCommit(scenario.setUp(), this::isWell);
-      world.makeDelaysLong(scenario.seed() % 2 == 0);
-      world.faultScheduler().startFaults();
-      pauses.ifPresent(SimulatedPauses::start);
-      world.runUntil(scenario.safety(), () -> false);
-      world.faultScheduler().calm();
-      pauses.ifPresent(SimulatedPauses::end);
-      world.trace().say(() -> "calm");
-      return scenario.liveness() == 0 ? new SimulationResult.Passed(numbers()) : comeToRest();
+      return run.get();
     } catch (InvariantViolation broken) {
-      return failed(broken.invariant(), String.valueOf(broken.getMessage()));
+      return failed(world, broken.invariant(), String.valueOf(broken.getMessage()));
     } catch (RuntimeException bug) {
       List<StackTraceElement> at = List.of(bug.getStackTrace());
-      return failed("NoBugs", "%s at %s".formatted(bug, at.subList(0, Math.min(6, at.size()))));
+      return failed(
+          world, "NoBugs", "%s at %s".formatted(bug, at.subList(0, Math.min(6, at.size()))));
     }
   }
 
@@ -115,9 +125,9 @@ public final class Simulation {
     return world.tally().numbers(world.clock().events(), world.clients().acknowledged());
   }
 
-  private SimulationResult failed(String invariant, String what) {
+  private static SimulationResult failed(World world, String invariant, String what) {
     return new SimulationResult.Failed(
-        scenario.seed(), world.clock().events(), invariant, what, world.trace().lines());
+        world.scenario().seed(), world.clock().events(), invariant, what, world.trace().lines());
   }
 
   private String describe(long acknowledgedBefore) {

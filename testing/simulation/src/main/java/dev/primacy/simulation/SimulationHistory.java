@@ -117,7 +117,8 @@ final class SimulationHistory {
 
   /** Removes the decisions of the lost log that no agent has received. They never take effect. */
   void recovered(ClusterState record) {
-    Epoch last = record.primaryEpochs().getLast().epoch();
+    Epoch last =
+        record.isStandbyCluster() ? record.epoch() : record.primaryEpochs().getLast().epoch();
     choices.removeIf(choice -> last.isBefore(choice.epoch()));
     mayAskNobody.keySet().removeIf(last::isBefore);
     record.primaryEpochs().forEach(r -> mayAskNobody.put(r.epoch(), mayAskNobody(record, r)));
@@ -147,6 +148,24 @@ final class SimulationHistory {
     loose.clear();
     choices.clear();
     mayAskNobody.put(Epoch.NONE, true);
+  }
+
+  /**
+   * Returns what a planned move must keep. That includes the last primary's asynchronous commits.
+   */
+  BitSet listCommitsToHandOver(Timeline last) {
+    BitSet all = allThatCounts();
+    unasked(last).forEach(commit -> all.set(Math.toIntExact(commit.number())));
+    return all;
+  }
+
+  /** Lets a promoted site answer for these commits, and no longer for its earlier ones. */
+  void takeOver(BitSet commits, SimulationHistory source) {
+    acknowledged.clear();
+    acknowledged.or(commits);
+    read.clear();
+    unasked.clear();
+    positions.putAll(source.positions);
   }
 
   BitSet discarded() {

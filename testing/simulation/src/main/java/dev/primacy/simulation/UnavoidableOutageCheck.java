@@ -15,6 +15,7 @@ import dev.primacy.simulation.scenario.HostSettings;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Checks whether a simulated cluster is right to stay down until an operator acts.
@@ -140,6 +141,9 @@ final class UnavoidableOutageCheck {
   }
 
   private boolean isBeyondProof(PrimaryEpoch primaryEpoch) {
+    if (primaryEpoch.origin() == PrimaryEpoch.Origin.SOURCE) {
+      return !hasHolderOf(primaryEpoch.start());
+    }
     return !isEvidenceFor(primaryEpoch.primary(), primaryEpoch.grant())
         && (world.raft().state().pauses().leavesInDoubt(primaryEpoch)
             || primaryEpoch.listRulesToProve(world.raft().state().primaryEpochs()).stream()
@@ -153,6 +157,17 @@ final class UnavoidableOutageCheck {
             .filter(a -> !world.faultScheduler().wasNameTaken(a))
             .count();
     return logged.rule().isAsync() || left < logged.rule().candidatesNeeded();
+  }
+
+  boolean hasHolderOf(Position wanted) {
+    return listWalEnds().anyMatch(wal -> wal.lineage().holds(wal.position(), wanted));
+  }
+
+  /** Leaves out the nodes that are lost or given up. */
+  Stream<SimulatedWalRecord> listWalEnds() {
+    return world.present().stream()
+        .filter(node -> !isGivenUp(node))
+        .flatMap(node -> world.host(node).wal().stream());
   }
 
   private boolean isGivenUp(NodeId node) {

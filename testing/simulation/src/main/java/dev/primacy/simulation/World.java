@@ -39,11 +39,12 @@ import java.util.function.BooleanSupplier;
 final class World implements GlobalObserver {
 
   private static final int PAST_ORDERS = 40;
+  private static final long COMMITS_PER_SITE = 100_000;
   private static final long SHORT_DELAY = 1_500_000; // microseconds
 
   private final SimulatedFenceCommands fenceCommands = new SimulatedFenceCommands(this);
   private final Scenario scenario;
-  private final EventScheduler clock = new EventScheduler();
+  private final EventScheduler clock;
   private final SeededRandom random;
   private final Trace trace;
   private final Network network;
@@ -55,6 +56,7 @@ final class World implements GlobalObserver {
   private final SimulatedRecordCopies records = new SimulatedRecordCopies();
   private SimulatedRaftLog raft;
   private boolean hasLongDelays;
+  private Optional<World> otherSite;
   private final Optional<SimulatedCascades> cascades;
   private final SimulatedClients clients;
   private final FaultScheduler faultScheduler;
@@ -63,20 +65,29 @@ final class World implements GlobalObserver {
   private final RunStatistics tally = new RunStatistics();
 
   World(Scenario scenario, int traced) {
+    this(scenario, traced, Optional.empty());
+  }
+
+  private World(Scenario scenario, int traced, Optional<World> first) {
     this.scenario = scenario;
-    random = new SeededRandom(scenario.seed());
-    trace = new Trace(clock, traced);
-    network = new Network(clock, random, scenario.latency(), scenario.loss());
+    otherSite = first;
+    clock = first.map(World::clock).orElseGet(EventScheduler::new);
+    random = first.map(World::random).orElse(new SeededRandom(scenario.seed()));
+    trace = first.map(World::trace).orElse(new Trace(clock, traced));
+    network =
+        first
+            .map(World::network)
+            .orElse(new Network(clock, random, scenario.latency(), scenario.loss()));
     raft =
         new SimulatedRaftLog(this, new CreateCluster(SimulatedRaftLog.CLUSTER, scenario.policy()));
-    clients = new SimulatedClients(this);
+    clients = new SimulatedClients(this, first.isEmpty() ? 0 : COMMITS_PER_SITE);
     faultScheduler = new FaultScheduler(this);
     cascades = scenario.cascades() ? Optional.of(new SimulatedCascades(this)) : Optional.empty();
     cascades.ifPresent(invariants::add);
     for (int i = 1; i <= scenario.nodes(); i++) {
       SimulatedHost host =
           new SimulatedHost(
-              new NodeId("n" + i),
+              new NodeId((first.isEmpty() ? "n" : "s") + i),
               clock,
               random,
               trace,
@@ -95,11 +106,27 @@ final class World implements GlobalObserver {
       managers.add(
           new SimulatedManager(
               this,
-              new ManagerId("m" + i),
+              new ManagerId((first.isEmpty() ? "m" : "k") + i),
               offset,
               newController(applied, Collections.emptySortedMap()),
               applied));
     }
+  }
+
+  /**
+   * Adds a site with its own log, the nodes s1, s2 and so on, and the managers k1, k2 and so on.
+   */
+  World addSecondSite() {
+    otherSite = Optional.of(new World(scenario, 0, Optional.of(this)));
+    return otherSite.get();
+  }
+
+  Optional<World> otherSite() {
+    return otherSite;
+  }
+
+  List<SimulatedHost> hosts() {
+    return agents.values().stream().map(SimulatedAgent::host).toList();
   }
 
   /** Returns what an agent that starts now reads from its host's file. */
@@ -119,7 +146,7 @@ final class World implements GlobalObserver {
     raft.watch();
     agents.values().forEach(SimulatedAgent::start);
     clients.start();
-    network.hosts().stream().filter(SimulatedHost::isDelayed).forEach(this::passDelay);
+    hosts().stream().filter(SimulatedHost::isDelayed).forEach(this::passDelay);
   }
 
   private void passDelay(SimulatedHost host) {

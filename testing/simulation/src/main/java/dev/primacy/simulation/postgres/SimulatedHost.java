@@ -4,6 +4,7 @@ import static dev.primacy.core.safeguard.Safeguard.SENTINEL_RULE_ON_STANDBY;
 
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer.Upstream;
+import dev.primacy.core.node.ObservedSource;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.OrderedTimeline;
@@ -125,6 +126,19 @@ public final class SimulatedHost {
   /** The upstream in the settings of a running standby. */
   public Optional<Upstream> upstreamOfStandby() {
     return running().filter(SimulatedInstance::isRecovering).flatMap(i -> i.disk().upstream);
+  }
+
+  /** Returns what the running server tells an agent of another site. */
+  public Optional<ObservedSource.Server> observeAsSource(String address) {
+    return running()
+        .map(server ->
+            new ObservedSource.Server(
+                address,
+                !server.isRecovering(),
+                server.disk().systemId,
+                server.sendable().lineage(),
+                server.sendable().lsn(),
+                false));
   }
 
   /** Whether a new connection would be answered. */

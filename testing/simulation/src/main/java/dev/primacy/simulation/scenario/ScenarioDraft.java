@@ -153,6 +153,20 @@ public final class ScenarioDraft {
         : draft;
   }
 
+  /** Creates the scenario of each of two sites. Faults are rarer, so that moves end among them. */
+  public static ScenarioDraft forTwoSites(long seed) {
+    ScenarioDraft draft = new ScenarioDraft(seed);
+    draft.nodes = draft.random.oneOf(List.of(1, 2, 2, 3, 3, 3));
+    draft.pauses = draft.random.chance(0.15);
+    draft.walKept = Long.MAX_VALUE;
+    draft.meanFaultInterval *= 3;
+    draft.targetedFaultChance /= 2;
+    draft.batch = 15 * MILLI;
+    draft.destructions = 1;
+    draft.faults.remove(SimulatedFault.STREAM_AS_STANDBY);
+    return draft;
+  }
+
   /** Draws each feature independently of the others. */
   private void drawFeatures() {
     nodes = random.chance(0.05) ? random.oneOf(List.of(1, 6)) : nodes;
