@@ -22,7 +22,7 @@
   ansible.builtin.include_role:
     name: primacy.postgresql.backup
     tasks_from: stanza
-  when: primacy_has_backups and not ansible_check_mode and not primacy_repository.stanza
+  when: primacy_has_backups and not ansible_check_mode and not primacy_repository.stanza and not primacy_is_standby_cluster
 
 - name: Wait until a failover would work
   ansible.builtin.include_role:

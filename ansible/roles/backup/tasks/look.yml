@@ -11,7 +11,7 @@
       postgresql: "{{ primacy_postgresql_version }}"
       oldest: "{{ primacy_oldest_pgbackrest }}"
       schedules: "{{ primacy_backup_schedule.values() | list }}"
-      new_cluster: "{{ not primacy_status_of_cluster }}"
+      new_cluster: "{{ not primacy_status_of_cluster and not primacy_is_standby_cluster }}"
   register: primacy_repository_answer
   no_log: true
   changed_when: false

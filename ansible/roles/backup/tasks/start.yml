@@ -7,7 +7,7 @@
   check_mode: false
 
 - name: Begin the backups
-  when: inventory_hostname == primacy_first_host and not ansible_check_mode
+  when: inventory_hostname == primacy_first_host and not ansible_check_mode and not primacy_is_standby_cluster
   block:
     # In its unit, the backup outlasts the playbook. A second start joins the one that runs.
     - name: Take the first backup # noqa: risky-shell-pipe

@@ -7,10 +7,11 @@
     primacy_awaited: the primary
     primacy_conditions: [--cluster, "{{ primacy_cluster }}"]
 
-# With --check, the cluster may not exist yet.
+# With --check, the cluster may not exist yet. A standby cluster gets its roles and databases from its source.
 - name: Remember its host
   ansible.builtin.set_fact:
-    primacy_primary_host: "{{ primacy_nodes_by_name[primacy_status_of_cluster.primary] if primacy_status_of_cluster else primacy_cluster_nodes[0] }}"
+    primacy_primary_host: "{{ primacy_nodes_by_name[primacy_status_of_cluster.primary]
+      if primacy_status_of_cluster and not primacy_is_standby_cluster else primacy_cluster_nodes[0] }}"
 
 - name: Create the roles and databases
   ansible.builtin.command:
@@ -33,7 +34,7 @@
   failed_when: false
   check_mode: false
   delegate_to: "{{ primacy_primary_host | default(inventory_hostname) }}"
-  when: primacy_status_of_cluster | length > 0 and (primacy_roles + primacy_databases) | length > 0
+  when: primacy_status_of_cluster | length > 0 and not primacy_is_standby_cluster and (primacy_roles + primacy_databases) | length > 0
 
 # The task above shows nothing, because it handles passwords.
 - name: Show what has changed in the roles and databases

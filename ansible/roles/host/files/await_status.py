@@ -1,6 +1,6 @@
 """Waits until the managers have a leader, and prints its `primacy status` as JSON.
 
-With --cluster, it also waits for that cluster's primary, and with --pooler for an adapter.
+With --cluster, it also waits for that cluster's primary unless it is a standby cluster, and with --pooler for an adapter.
 With --node, it waits for the agents of these nodes instead.
 Ansible's own `until` would print a failure for each attempt.
 """
@@ -26,7 +26,7 @@ def obstacle(status, wanted):
         return missing and f"no agent reports from {missing}. There, see: journalctl -u primacy-agent"
     if cluster.get("phase") == "PHASE_OBSERVING" and cluster["primary"]:
         return None
-    if cluster.get("phase") != "PHASE_STEADY":
+    if cluster.get("phase") not in ("PHASE_STEADY", "PHASE_FOLLOWING"):
         return f"{wanted.cluster} has no primary. See: primacy status"
     for name in wanted.pooler:
         problems = [each["problem"] for each in cluster["poolers"] if each["name"].startswith(name + " (")]

@@ -12,7 +12,7 @@
 
 - name: Make sure that commits work without this node
   ansible.builtin.assert:
-    that: remaining | length > primacy_status_of_cluster.durability.required
+    that: remaining | length > primacy_status_of_cluster.durability.required | default(0)
     fail_msg: Without {{ primacy_name }}, too few nodes are left to acknowledge commits. Nothing was changed.
   vars:
     remaining: "{{ primacy_status_of_cluster.nodes | rejectattr('name', 'eq', primacy_name)

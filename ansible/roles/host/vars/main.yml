@@ -66,6 +66,10 @@ primacy_server: >-
 primacy_bin_dir: "{{ primacy_server.bin_dir | default('/usr/lib/postgresql/%s/bin' % primacy_postgresql_version) }}"
 primacy_socket_dir: "{{ primacy_server.admin.socket | default('/var/run/postgresql') }}"
 primacy_port: "{{ primacy_adopted_server.port | default(5432) }}"
+primacy_names_source: "{{ primacy_configuration | default({}) | select('match', 'source($|[.])') | length > 0 }}"
+# A new cluster with a source begins as a standby cluster. Later, only the managers know the role of the site.
+primacy_is_standby_cluster: "{{ primacy_status_of_cluster.phase | default('') == 'PHASE_FOLLOWING'
+  or (primacy_names_source and primacy_status_of_cluster.phase | default('PHASE_CREATED') == 'PHASE_CREATED') }}"
 primacy_is_unmanaged: "{{ primacy_status_of_cluster.phase | default('') in ['PHASE_OBSERVING', 'PHASE_ADOPTING'] }}"
 primacy_fenced_hosts: "{{ groups['all'] | map('extract', hostvars) | selectattr('primacy_fence', 'defined') | selectattr('primacy_fence')
   | map(attribute='inventory_hostname') | list }}"

@@ -77,7 +77,7 @@
     stdin: "{{ (primacy_roles | selectattr('name', 'eq', item.1.user) | first).password | string }}"
   vars:
     target: host={{ primacy_address }} port={{ primacy_pooler_programs[item.0].port }} dbname={{ item.1.database }} target_session_attrs=primary
-  loop: "{{ primacy_poolers | product(primacy_logins) }}"
+  loop: "{{ primacy_poolers | product([] if primacy_is_standby_cluster else primacy_logins) }}"
   register: primacy_queries
   no_log: true
   changed_when: false

@@ -150,7 +150,7 @@ final class PatroniWords {
       case "configure" ->
           "write the managers' addresses into ~/.config/primacy/client.yaml; see docs/guides/command-line.md";
       case "demote-cluster", "promote-cluster" ->
-          "Primacy has no standby clusters; to move the primary within a cluster: primacy switchover";
+          "to move the writes between two sites: primacy site switchover; after a disaster: primacy site promote, and later primacy site follow";
       default -> "";
     };
   }

@@ -107,10 +107,11 @@ public final class OrderMapper {
               .setServes(serves)
               .setOtherPrimary(other.map(Goal.OtherPrimary::address).orElse(""))
               .setApplicationName(other.flatMap(Goal.OtherPrimary::applicationName).orElse(""));
-      case Goal.Adopt(long token, var upstream, long systemId, long highest) -> {
+      case Goal.Adopt(long token, var upstream, long systemId, long highest, boolean follows) -> {
         var adopt =
             builder
                 .getAdoptBuilder()
+                .setStandbyCluster(follows)
                 .setToken(token)
                 .setSystemId(systemId)
                 .setHighestGrant(highest);
@@ -185,7 +186,8 @@ public final class OrderMapper {
                 adopt.getToken(),
                 Optional.of(adopt.getUpstream()).filter(_ -> adopt.hasUpstream()),
                 adopt.getSystemId(),
-                adopt.getHighestGrant()));
+                adopt.getHighestGrant(),
+                adopt.getStandbyCluster()));
       }
       case STOPPED -> Optional.of(new Goal.Stopped());
       case REBUILD ->

@@ -23,7 +23,11 @@ public record SiteStatusMapper(ClusterView view, Map<NodeId, ServerDetails> deta
     if (preflight.findSourceObstacle().isEmpty()) {
       site.setSourcePrimary(preflight.listSourcePrimaries().getFirst().address());
     }
-    view.state().standbyLeader().map(NodeId::name).ifPresent(site::setStandbyLeader);
+    view.state()
+        .standbyLeader()
+        .or(this::findObservedLeader)
+        .map(NodeId::name)
+        .ifPresent(site::setStandbyLeader);
     preflight.findSuccessor().ifPresent(site::setSuccessor);
     if (view.state().isStandbyCluster()) {
       site.setPromotionLoss(computePromotionLoss());
@@ -44,6 +48,12 @@ public record SiteStatusMapper(ClusterView view, Map<NodeId, ServerDetails> deta
                     (SourceLag lag) -> lag.hasMillis() ? lag.getMillis() : Long.MAX_VALUE)
                 .thenComparingLong(lag -> lag.hasBytes() ? lag.getBytes() : Long.MAX_VALUE))
         .orElse(SourceLag.getDefaultInstance());
+  }
+
+  private Optional<NodeId> findObservedLeader() {
+    return view.state().isObserved() && view.listNodesRunningAsPrimary().isEmpty()
+        ? view.listNodesFollowingSource().stream().findFirst()
+        : Optional.empty();
   }
 
   private SourceLag findLag(NodeId id) {

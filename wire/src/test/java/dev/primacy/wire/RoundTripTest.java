@@ -103,8 +103,8 @@ class RoundTripTest {
         new Goal.Observe(
             false, true, Optional.of(new Goal.OtherPrimary("b:1", Optional.of("a_1")))),
         new Goal.Observe(false, true, Optional.of(new Goal.OtherPrimary("b:1", Optional.empty()))),
-        new Goal.Adopt(61, Optional.empty(), -62, 63),
-        new Goal.Adopt(61, Optional.of("pg1:5432"), 62, 63),
+        new Goal.Adopt(61, Optional.empty(), -62, 63, false),
+        new Goal.Adopt(61, Optional.of("pg1:5432"), 62, 63, true),
         new Goal.Stopped(),
         new Goal.PrepareSwitchover(
             new Goal.BePrimary(

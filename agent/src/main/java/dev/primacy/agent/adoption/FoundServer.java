@@ -14,7 +14,8 @@ import java.util.Set;
 /**
  * A running server that is about to be adopted.
  *
- * @param upstream the primary's address; empty on the primary, or if there is none
+ * @param upstream the primary's address; empty on the primary, or if there is none. In a standby
+ *     cluster, the standby leader stands in for it
  * @param node this node's name
  * @param nodes the names of all nodes
  */
@@ -23,11 +24,23 @@ record FoundServer(
     SuperuserSession session,
     FoundSettings settings,
     boolean isPrimary,
+    boolean inStandbyCluster,
     Optional<Address> upstream,
     String node,
     Set<String> nodes,
     Deadline deadline) {
   static final Duration INTERVAL = Duration.ofMillis(10);
+
+  boolean isStandbyLeader() {
+    return inStandbyCluster && upstream.isEmpty();
+  }
+
+  String nameUpstream() {
+    if (!inStandbyCluster) {
+      return "primary";
+    }
+    return isStandbyLeader() ? "source" : "standby leader";
+  }
 
   boolean queryBoolean(String condition) throws SQLException {
     return session.queryOne("select " + condition, row -> row.getBoolean(1));

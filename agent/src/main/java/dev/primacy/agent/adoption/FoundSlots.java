@@ -85,7 +85,7 @@ final class FoundSlots {
     checkFreeSlots();
     String own = SlotNames.forNode(server.node());
     Map<String, String> successors = new TreeMap<>();
-    String used = server.isPrimary() ? "" : server.settings().getValue(OwnedSettings.PRIMARY_SLOT);
+    String used = leads() ? "" : server.settings().getValue(OwnedSettings.PRIMARY_SLOT);
     if (!used.isEmpty() && !SlotNames.isOwn(used)) {
       successors.put(used, own);
     }
@@ -106,7 +106,7 @@ final class FoundSlots {
         "keep a slot primacy_NODE for each other node"
             + (isArchiving() ? ", and one for unarchived WAL" : ""),
         () -> prepare(own, successors));
-    if (!server.isPrimary() && !used.equals(own)) {
+    if (!leads() && !used.equals(own)) {
       plan.addLaterChange(
           "change " + server.settings().describeChange(OwnedSettings.PRIMARY_SLOT, own));
     }
@@ -123,7 +123,7 @@ final class FoundSlots {
             from pg_stat_replication join pg_stat_activity a using (pid, application_name)
             where datid is null and sent_lsn is not null order by 1
             """);
-    if (readers.size() > (server.isPrimary() ? Math.max(0, server.nodes().size() - 1) : 0)) {
+    if (readers.size() > (leads() ? Math.max(0, server.nodes().size() - 1) : 0)) {
       plan.addNote(
           "WAL is read by %s; readers without an agent stay connected, but Primacy does not move them to a new primary"
               .formatted(String.join(", ", readers)));
@@ -150,6 +150,11 @@ final class FoundSlots {
                       ? "it stays, and the standbys get copies of it"
                       : "it follows the primary's slot of that name; if there is none, it keeps WAL until you drop it"));
     }
+  }
+
+  /** Whether the other nodes stream from this server. */
+  private boolean leads() {
+    return server.isPrimary() || server.isStandbyLeader();
   }
 
   private boolean isOfNode(String slot) {
@@ -211,7 +216,6 @@ final class FoundSlots {
     ReplacedSlots replaced = new ReplacedSlots(server.config());
     replaced.trackAsCopies(shared);
     replaced.save(successors);
-    replaced.saveUsed(
-        server.isPrimary() ? "" : server.settings().getValue(OwnedSettings.PRIMARY_SLOT));
+    replaced.saveUsed(leads() ? "" : server.settings().getValue(OwnedSettings.PRIMARY_SLOT));
   }
 }

@@ -225,9 +225,9 @@ record ReplicationSettings(FoundServer server, FoundSettings found, AdoptionPlan
           "create standby.signal, so that this server takes writes after a restart only on Primacy's order");
     } else {
       plan.addLaterChange(
-          "replace primary_conninfo, and connect to the primary again as "
-              + server.config().replication().user());
-      if (hasConsumers) {
+          "replace primary_conninfo, and connect to the %s again as %s"
+              .formatted(server.nameUpstream(), server.config().replication().user()));
+      if (hasConsumers && !server.inStandbyCluster()) {
         plan.addLaterChange(
             "switch hot_standby_feedback and sync_replication_slots on while the primary has a failover slot");
       }

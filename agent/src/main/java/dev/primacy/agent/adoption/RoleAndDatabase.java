@@ -67,6 +67,10 @@ final class RoleAndDatabase {
       plan.addChange(
           "create the role %s with LOGIN and REPLICATION".formatted(role),
           () -> createRole(password));
+    } else if (server.inStandbyCluster()) {
+      plan.addObstacle(
+          "the role %s does not exist, and a standby cluster cannot create it".formatted(role),
+          "create it at the source with LOGIN, REPLICATION and the agents' password, and admit it in pg_hba.conf there; or name the source's role in agent.postgres.replication.user");
     }
     if (!server.queryBoolean(
         "exists (select from pg_hba_file_rules where type = 'local' and database && '{all,primacy}' and auth_method in ('peer', 'trust'))")) {
@@ -81,7 +85,8 @@ final class RoleAndDatabase {
         .upstream()
         .ifPresent(primary ->
             plan.addChange(
-                "log in to the primary as %s, on trial".formatted(role), () -> tryLogin(primary)));
+                "log in to the %s as %s, on trial".formatted(server.nameUpstream(), role),
+                () -> tryLogin(primary)));
   }
 
   private void checkRole(String flaw, String password, boolean encrypted)
@@ -190,7 +195,9 @@ final class RoleAndDatabase {
     String caughtUp =
         "select pg_last_wal_replay_lsn() >= '%s' or not exists (select from primacy.epoch)"
             .formatted(identity.end());
-    if (server.queryBoolean("exists (select from pg_database where datname = 'primacy')")) {
+    // A standby cluster keeps the markers of its source, and is promoted above them.
+    if (!server.inStandbyCluster()
+        && server.queryBoolean("exists (select from pg_database where datname = 'primacy')")) {
       try (SuperuserSession inside = openOwnDatabase()) {
         if (inside.queryOne(
                 "select to_regclass('primacy.epoch') is not null", row -> row.getBoolean(1))

@@ -54,7 +54,12 @@ public record ServerAdoption(
       } else {
         try (SuperuserSession session = logIn(plan, FOR_QUESTION)) {
           if (session != null) {
-            planServerSteps(plan, session, upstream, Deadline.after(FOR_QUESTION));
+            planServerSteps(
+                plan,
+                session,
+                upstream,
+                question.getStandbyCluster(),
+                Deadline.after(FOR_QUESTION));
           }
         }
         planHostSteps(plan);
@@ -73,11 +78,16 @@ public record ServerAdoption(
     AdoptionPlan plan = new AdoptionPlan();
     planConfiguration(plan);
     try (SuperuserSession session = logIn(plan, instance.config().times().bootstrap())) {
-      if (session == null || isPrimary(session) != effect.upstream().isEmpty()) {
+      if (session == null || isPrimary(session) != effect.isForPrimary()) {
         plan.addObstacle(
             "PostgreSQL has stopped, or has changed its role", "type primacy adopt again");
       } else {
-        planServerSteps(plan, session, effect.upstream().flatMap(Address::parse), deadline);
+        planServerSteps(
+            plan,
+            session,
+            effect.upstream().flatMap(Address::parse),
+            effect.standbyCluster(),
+            deadline);
       }
       planHostSteps(plan);
       return plan.execute(deadline)
@@ -179,7 +189,11 @@ public record ServerAdoption(
   }
 
   private void planServerSteps(
-      AdoptionPlan plan, SuperuserSession session, Optional<Address> upstream, Deadline deadline)
+      AdoptionPlan plan,
+      SuperuserSession session,
+      Optional<Address> upstream,
+      boolean inStandbyCluster,
+      Deadline deadline)
       throws IOException, SQLException {
     LocalServerSettings config = instance.config();
     FoundSettings settings = new FoundSettings(session, config.dataDir());
@@ -189,7 +203,15 @@ public record ServerAdoption(
     }
     FoundServer server =
         new FoundServer(
-            config, session, settings, isPrimary(session), upstream, node, nodes, deadline);
+            config,
+            session,
+            settings,
+            isPrimary(session),
+            inStandbyCluster,
+            upstream,
+            node,
+            nodes,
+            deadline);
     OperatorFiles files = new OperatorFiles(server, plan);
     ReplicationSettings replication = new ReplicationSettings(server, settings, plan);
     FoundSlots slots = new FoundSlots(server, plan);
@@ -206,6 +228,9 @@ public record ServerAdoption(
     files.addClientRules(encrypted);
     new RoleAndDatabase(server, plan).addToPlan(encrypted);
     slots.addToPlan();
+    if (inStandbyCluster) {
+      new StreamFromSource(server, plan).check();
+    }
     replication.addToPlan(instance);
   }
 }

@@ -127,15 +127,22 @@ public final class AdoptCommand extends FormattedCommand {
     ConfirmationPrompt.ask(
         context,
         yes,
-        "Adopt %s with the primary %s%s?"
+        "Adopt %s with %s%s?"
             .formatted(
                 plan.getCluster(),
-                plan.getPrimary(),
+                describePrimary(plan),
                 discard.isEmpty() ? "" : ", and DELETE the data of " + String.join(", ", discard)));
   }
 
+  private static String describePrimary(AdoptResponse plan) {
+    return (plan.getStandbyCluster() ? "the standby leader " : "the primary ") + plan.getPrimary();
+  }
+
   private static Optional<String> describeRisk(AdoptResponse plan) {
-    return Optional.of(plan.getRisk()).filter(risk -> !risk.isEmpty()).map("Risk: %s."::formatted);
+    return Optional.of(plan.getRisk())
+        .filter(risk -> !risk.isEmpty())
+        .map(risk ->
+            "Risk%s: %s.".formatted(plan.getStandbyCluster() ? " after a promotion" : "", risk));
   }
 
   private void printAnswer(AdoptResponse answer) {
@@ -153,8 +160,8 @@ public final class AdoptCommand extends FormattedCommand {
     lines.add(
         switch (answer.getOutcome()) {
           case ADOPTION_OUTCOME_POSSIBLE ->
-              "No obstacle was found, and nothing was changed. To go on with the primary %s: %s"
-                  .formatted(answer.getPrimary(), command);
+              "No obstacle was found, and nothing was changed. To go on with %s: %s"
+                  .formatted(describePrimary(answer), command);
           case ADOPTION_OUTCOME_UNDER_WAY ->
               "The adoption is under way; primacy status says what it waits for. To follow it: "
                   + command;
@@ -199,7 +206,7 @@ public final class AdoptCommand extends FormattedCommand {
     print(
         begun.toBuilder()
             .setOutcome(AdoptionOutcome.ADOPTION_OUTCOME_ADOPTED)
-            .setPrimary(status.getPrimary())
+            .setPrimary(begun.getStandbyCluster() ? begun.getPrimary() : status.getPrimary())
             .setGuarantees(status.getAdoption().getGuarantees())
             .build(),
         () -> formatResult(status));
@@ -216,7 +223,9 @@ public final class AdoptCommand extends FormattedCommand {
           Exit.FAILED,
           "the primary has changed meanwhile, so the cluster is not adopted; repeat the command");
     }
-    return status.getPhase() == Phase.PHASE_STEADY || status.getPhase() == Phase.PHASE_ADOPTING
+    return status.getPhase() == Phase.PHASE_STEADY
+            || status.getPhase() == Phase.PHASE_FOLLOWING
+            || status.getPhase() == Phase.PHASE_ADOPTING
         ? status.getAdoption().getWaitsForList()
         : List.of("the primary is being replaced");
   }
@@ -224,8 +233,11 @@ public final class AdoptCommand extends FormattedCommand {
   private static List<String> formatResult(ClusterStatus status) {
     List<String> lines = new ArrayList<>();
     lines.add(
-        "%s is adopted: %s is primary in epoch %d."
-            .formatted(status.getName(), status.getPrimary(), status.getEpoch()));
+        status.getPhase() == Phase.PHASE_FOLLOWING
+            ? status.getName()
+                + " is adopted as a standby cluster: it follows its source, and takes no writes."
+            : "%s is adopted: %s is primary in epoch %d."
+                .formatted(status.getName(), status.getPrimary(), status.getEpoch()));
     if (!status.getAdoption().getGuarantees().isEmpty()) {
       lines.add(
           "From %s on, %s."

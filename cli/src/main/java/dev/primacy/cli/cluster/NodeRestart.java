@@ -63,12 +63,15 @@ record NodeRestart(ManagerClient managers, String cluster, int seconds, boolean 
                 var _ = requestRestart(before);
                 nextRequest.addAndGet(REPEAT.toNanos());
               }
-              return now.filter(n -> !isSame(before, now) && isBack(before, n));
+              return now.filter(n ->
+                  !isSame(before, now)
+                      && (isBack(before, n) || followsWithoutStream(status, before, n)));
             });
   }
 
   private static boolean isSteady(ClusterStatus status) {
-    return status.getPhase() == Phase.PHASE_STEADY && !status.hasCommitWait();
+    return status.getPhase() == Phase.PHASE_FOLLOWING
+        || (status.getPhase() == Phase.PHASE_STEADY && !status.hasCommitWait());
   }
 
   private static boolean isSame(NodeStatus before, Optional<NodeStatus> now) {
@@ -84,6 +87,15 @@ record NodeRestart(ManagerClient managers, String cluster, int seconds, boolean 
         || delayed
         || (now.getState().equals("streaming")
             && (now.getSyncStandby() || !before.getSyncStandby()));
+  }
+
+  /** A standby leader may read only the archive, or wait for a source that is down. */
+  private static boolean followsWithoutStream(
+      ClusterStatus status, NodeStatus before, NodeStatus now) {
+    return status.getPhase() == Phase.PHASE_FOLLOWING
+        && (now.getState().equals("catching_up")
+            || (now.getState().matches("connecting|detached")
+                && !before.getState().equals("streaming")));
   }
 
   private void restartPrimary(NodeStatus before) {

@@ -123,7 +123,7 @@ public final class PauseCommand extends FormattedCommand {
                   ? "; if none is left in another zone, synchronous.other_zone is not in force"
                   : ""));
     }
-    if (node != null && !after.getFailoverPossible()) {
+    if (node != null && !after.getFailoverPossible() && after.getPhase() != Phase.PHASE_FOLLOWING) {
       context.printMessage(
           "warning: if the host of %s fails now, writes stop until it is back or %s is resumed"
               .formatted(after.getPrimary(), node));
@@ -131,7 +131,10 @@ public final class PauseCommand extends FormattedCommand {
   }
 
   private boolean isReady(ClusterStatus status) {
-    return now || PauseDiagnostics.isPaused(status) || status.getPhase() == Phase.PHASE_STEADY;
+    return now
+        || PauseDiagnostics.isPaused(status)
+        || status.getPhase() == Phase.PHASE_STEADY
+        || status.getPhase() == Phase.PHASE_FOLLOWING;
   }
 
   private void movePrimaryAway(AwaitedStatus status, String primary) {

@@ -1,6 +1,8 @@
 package dev.primacy.cli.cluster;
 
+import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.NodeStatus;
+import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.RebuildReason;
 import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.cli.command.CommandContext;
@@ -29,6 +31,7 @@ final class RebuildFollower {
   private final String node;
   private final CommandContext context;
   private String said = "";
+  private boolean isStandbyCluster;
   private Deadline nextLine = Deadline.after(Duration.ZERO);
   private Deadline patience = Deadline.after(PATIENCE);
 
@@ -41,10 +44,10 @@ final class RebuildFollower {
 
   NodeStatus fetchStatus() {
     StatusRequest request = StatusRequest.newBuilder().setCluster(cluster).build();
-    List<NodeStatus> nodes =
-        managers.queryLeader(operator -> operator.status(request)).getClustersList().stream()
-            .flatMap(each -> each.getNodesList().stream())
-            .toList();
+    ClusterStatus status =
+        managers.queryLeader(operator -> operator.status(request)).getClusters(0);
+    isStandbyCluster = status.getPhase() == Phase.PHASE_FOLLOWING;
+    List<NodeStatus> nodes = status.getNodesList();
     return nodes.stream()
         .filter(each -> each.getName().equals(node))
         .findFirst()
@@ -68,8 +71,9 @@ final class RebuildFollower {
   private Optional<NodeStatus> checkWhetherStreaming(NodeStatus before) {
     try {
       NodeStatus now = fetchStatus();
+      // A standby leader that reads only the archive never streams.
       if (!isBeingRebuilt(now)
-          && now.getState().equals("streaming")
+          && now.getState().matches(isStandbyCluster ? "streaming|catching_up" : "streaming")
           && (isBeingRebuilt(before) || now.getIncarnation() != before.getIncarnation())) {
         return Optional.of(now);
       }

@@ -1,5 +1,6 @@
 package dev.primacy.cli.inspect;
 
+import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.Topology;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.RemoteCommand;
@@ -60,6 +61,11 @@ public final class DsnCommand extends RemoteCommand {
       throw new CommandFailure(
           Exit.FAILED,
           "cluster %s has no node yet; start its agents: systemctl start primacy-agent"
+              .formatted(topology.getCluster()));
+    }
+    if (topology.getPhase() == Phase.PHASE_FOLLOWING) {
+      context.printMessage(
+          "%s is a standby cluster, so this connects only once the site takes the writes; for both sites, see docs/guides/second-site.md"
               .formatted(topology.getCluster()));
     }
     ConnectionString dsn = ConnectionString.of(topology);

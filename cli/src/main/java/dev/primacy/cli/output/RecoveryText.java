@@ -20,7 +20,7 @@ public final class RecoveryText {
                 plan.getCluster(),
                 describeAgents(plan.getHeardList(), "keeps", "keep"),
                 plan.getPrimary().isEmpty()
-                    ? "it has no primary yet"
+                    ? "it has no primary"
                     : "primary %s, epoch %d".formatted(plan.getPrimary(), plan.getEpoch())));
     if (plan.getMissingCount() > 0) {
       lines.add("  " + describeAgents(plan.getMissingList(), "does not answer", "do not answer"));
@@ -41,9 +41,11 @@ public final class RecoveryText {
         switch (plan.getDoubt()) {
           case RECOVERY_DOUBT_UNSPECIFIED -> "";
           case RECOVERY_DOUBT_PRIMARY_MISSING ->
-              "%s is the last known primary. It may have acknowledged commits under a durability"
-                      .formatted(plan.getPrimary())
-                  + " rule that the other agents do not know. Those commits would be lost.";
+              plan.getPrimary().isEmpty()
+                  ? "A node that does not answer may have become primary; commits that only it holds would be lost."
+                  : "%s is the last known primary. It may have acknowledged commits under a durability"
+                          .formatted(plan.getPrimary())
+                      + " rule that the other agents do not know. Those commits would be lost.";
           case RECOVERY_DOUBT_EPOCH_BEGUN ->
               "A change of primary was in progress. A node that does not answer may have become"
                   + " primary; commits that only it holds would be lost.";

@@ -1,6 +1,7 @@
 package dev.primacy.cli.patroni;
 
 import dev.primacy.core.cluster.ClusterConfiguration;
+import dev.primacy.core.cluster.SourceSettings;
 import dev.primacy.core.document.ConfigurationEdit;
 import dev.primacy.core.document.ConfigurationKeys;
 import dev.primacy.core.document.Setting;
@@ -8,9 +9,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -20,6 +25,7 @@ import java.util.stream.Stream;
 final class ClusterImport {
 
   private static final String PARAMETERS = "postgresql.parameters";
+  private static final String SOURCE = "standby_cluster.";
   private static final int USUAL_STANDBYS = 2;
   // Patroni takes these only from the DCS.
   private static final String ONLY_SHARED =
@@ -32,6 +38,7 @@ final class ClusterImport {
   private final HostImport host;
   private final Remarks remarks;
   private final YamlDraft document = new YamlDraft();
+  private final Set<String> importedMethods = new TreeSet<>();
 
   ClusterImport(PatroniFile local, PatroniFile shared, HostImport host, Remarks remarks) {
     this.local = local;
@@ -43,6 +50,10 @@ final class ClusterImport {
     importWatchdog();
     fitDelayToFence(ttl);
     importRestoreCommand();
+    if (Stream.of("host", "port", "restore_command")
+        .anyMatch(key -> consumeOfSource(key).isPresent())) {
+      importSource();
+    }
     importCloneMethods();
     importParameters();
     importLines("postgresql.pg_hba", ConfigurationKeys.HBA);
@@ -151,15 +162,88 @@ final class ClusterImport {
     }
   }
 
-  private void importCloneMethods() {
-    String methods =
-        consume("postgresql.create_replica_methods")
-            .or(() -> consume("postgresql.create_replica_method"))
-            .orElse("basebackup");
+  private Optional<String> consumeOfSource(String key) {
+    return shared.consume(SOURCE + key).filter(value -> !value.isBlank());
+  }
+
+  private void importSource() {
+    if (consumeOfSource("host").or(() -> consumeOfSource("port")).isPresent()) {
+      importSourceHosts();
+    }
+    consumeOfSource("restore_command").ifPresent(this::importSourceArchive);
+    consumeOfSource("create_replica_methods").ifPresent(this::importCloneMethods);
+    host.keepReplicationRole();
+    shared.listUnconsumedKeys().stream()
+        .filter(key -> key.startsWith(SOURCE))
+        .filter(key -> shared.consume(key).isPresent())
+        .forEach(key ->
+            remarks.addUnsupported(
+                key,
+                "the standby leader has no settings of its own, because any node can take that role; if you need it, write it into agent.postgres.parameters"));
+  }
+
+  /** As in libpq, one port is for all hosts, and a list has one for each. */
+  private void importSourceHosts() {
+    String[] hosts = consumeOfSource("host").orElse("localhost").strip().split("\\s*,\\s*", -1);
+    String[] ports = consumeOfSource("port").orElse("5432").strip().split("\\s*,\\s*", -1);
+    if (ports.length != 1 && ports.length != hosts.length) {
+      throw shared.buildKeyFailure(
+          SOURCE + "port", "needs one port, or one for each host; correct it");
+    }
+    setOrFail(
+        SOURCE + "host",
+        ConfigurationKeys.SOURCE_HOSTS,
+        IntStream.range(0, hosts.length)
+            .mapToObj(i ->
+                (hosts[i].contains(":") ? "[" + hosts[i] + "]" : hosts[i])
+                    + ":"
+                    + ports[i % ports.length])
+            .collect(Collectors.joining(",")));
+    String slot = SOURCE + "primary_slot_name";
+    consumeOfSource("primary_slot_name")
+        .ifPresentOrElse(
+            name -> set(slot, ConfigurationKeys.SOURCE_SLOT, name),
+            () ->
+                remarks.addDifference(
+                    slot,
+                    "is not set, but Primacy keeps the slot %s at the source. Limit its WAL there with max_slot_wal_keep_size; a Patroni there needs it under slots"
+                        .formatted(SourceSettings.NONE.slot())));
+  }
+
+  private void importSourceArchive(String command) {
+    String key = SOURCE + "restore_command";
+    if (!List.of("", command).contains(document.getText(ConfigurationKeys.RESTORE_COMMAND))) {
+      remarks.addDifference(
+          key,
+          "became backup.restore_command in place of this cluster's own restore_command; change that after a promotion");
+    }
+    setOrFail(key, ConfigurationKeys.RESTORE_COMMAND, command);
+    document.put(ConfigurationKeys.SOURCE_ARCHIVE, true);
+  }
+
+  /** Without its source, the file would be that of a cluster that takes writes. */
+  private void setOrFail(String theirs, String key, String value) {
+    if (!findProblems(Setting.of(key, value)).isEmpty()) {
+      throw shared.buildKeyFailure(
+          theirs,
+          "cannot become %s; see that key in docs/reference/cluster-configuration.md, and correct a copy of the file"
+              .formatted(key));
+    }
+    document.put(key, value);
+  }
+
+  private void importCloneMethods(String methods) {
     Stream.of(methods.split(","))
         .filter(method -> method.matches("[\\w-]+") && !method.equals("basebackup"))
+        .filter(importedMethods::add)
         .forEach(
             method -> importCloneMethod("postgresql." + method, methods.startsWith("basebackup")));
+  }
+
+  private void importCloneMethods() {
+    consume("postgresql.create_replica_methods")
+        .or(() -> consume("postgresql.create_replica_method"))
+        .ifPresent(this::importCloneMethods);
     String rate = "postgresql.basebackup.max-rate";
     consume(rate)
         .ifPresent(value ->

@@ -17,6 +17,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Makes the section {@code agent} of a host's file from Patroni's keys. */
 final class HostImport {
@@ -262,6 +263,21 @@ final class HostImport {
               "the agent logs in as this role through the socket, without a password; pg_hba.conf must allow that");
         });
     file.put(POSTGRES + "replication.password_file", "/etc/primacy/replication.password");
+  }
+
+  /** A standby cluster can create no role, and its source admits this one already. */
+  void keepReplicationRole() {
+    String section = "postgresql.authentication";
+    file.put(
+        POSTGRES + "replication.user", local.consumeRequired(section + ".replication.username"));
+    Stream.of("pgpass", "use_unix_socket", "use_unix_socket_repl", "database")
+        .forEach(key -> {
+          var _ = consume("postgresql." + key);
+        });
+    var _ = local.consumeSection(section);
+    remarks.addBlocker(
+        section,
+        "the standby cluster goes on with Patroni's role for replication, and needs no other login. Write that role's password into /etc/primacy/replication.password on each host; for TLS, see docs/guides/second-site.md");
   }
 
   private void importTags() {

@@ -17,9 +17,6 @@ final class OtherKeys {
   private static final List<Advice> UNSUPPORTED =
       List.of(
           adviseUnsupported(
-              "standby_cluster.(host|port|restore_command)",
-              "Primacy cannot adopt a standby cluster; promote it first, and import again with the output of patronictl show-config"),
-          adviseUnsupported(
               "citus",
               "Primacy does not tell a Citus coordinator about a new primary; leave this cluster with Patroni"),
           adviseUnsupported(
@@ -29,7 +26,9 @@ final class OtherKeys {
   // The first one that matches counts.
   private static final List<Advice> ADVICE =
       List.of(
-          adviseNeedless("standby_cluster", "names no source, so this is no standby cluster"),
+          adviseNeedless(
+              "standby_cluster",
+              "Patroni ignores it, unless patronictl show-config names a source there"),
           adviseUnsupported(
               "consul.(register_service|service_.*)",
               "Primacy registers no service; define one in Consul that checks /primary on the health port"),

@@ -224,11 +224,51 @@ final class ImportPatroniTest extends CommandFixture {
     assertThat(directory.resolve("primacy.yaml")).content().contains("wal_dir: /wal/orders");
   }
 
-  @Test
-  void refusesAStandbyCluster() throws IOException {
-    shared += "standby_cluster: {host: 10.1.0.1}";
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          host: 10.1.0.1 | source.hosts=10.1.0.1:5432 | keeps the slot standby_cluster
+          host: "a, fd00::1", port: 5433 | source.hosts=a:5433,[fd00::1]:5433 | that role's password
+          host: "a,b", port: "1,2" | source.hosts=a:1,b:2 | that role's password
+          host: a, primary_slot_name: west | source.slot=west | that role's password
+          restore_command: cp /east/%f %p | source.archive=true | change that after a promotion
+          host: a, recovery_min_apply_delay: 1h | source.hosts=a:5432 | has no settings of its own
+          """)
+  void keepsTheSourceOfAStandbyCluster(String given, String setting, String remark)
+      throws IOException {
+    shared += "standby_cluster: {" + given + "}";
 
-    assertRefused("promote it first");
+    assertThat(document()).contains(setting);
+    assertThat(out()).contains(remark).doesNotContain("write a new password");
+    assertThat(directory.resolve("primacy.yaml")).content().contains("user: replicator");
+  }
+
+  @Test
+  void clonesAStandbyClusterByItsOwnMethod() throws IOException {
+    shared =
+        """
+        standby_cluster: {host: a, create_replica_methods: [east, basebackup]}
+        postgresql: {east: {command: pgbackrest --stanza=east restore}}
+        """;
+
+    assertThat(document())
+        .contains("clone.command=pgbackrest --stanza=east restore --pg1-path=\"%d\"");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          host: a, port: "1,2" | one for each host
+          host: a, port: SECRET | cannot become source.hosts
+          """)
+  void neverDropsTheSource(String given, String message) throws IOException {
+    shared += "standby_cluster: {" + given + "}";
+
+    assertRefused(message);
   }
 
   @Test

@@ -26,6 +26,7 @@ final class AdoptionCodec {
         .addAllStandbys(toNames(request.standbys()))
         .addAllDiscarded(toNames(request.discarded()))
         .setRequestedBy(request.requestedBy())
+        .setStandbyCluster(request.standbyCluster())
         .build();
   }
 
@@ -37,7 +38,8 @@ final class AdoptionCodec {
         request.getToken(),
         toNodeIds(request.getStandbysList()),
         toNodeIds(request.getDiscardedList()),
-        request.getRequestedBy());
+        request.getRequestedBy(),
+        request.getStandbyCluster());
   }
 
   static CommandProto.Adopted write(ReplicatedCommand.Adopted adopted) {

@@ -368,7 +368,7 @@ public record ClusterState(
           draft.orderRebuild(c);
       case ResumeFailovers _ when failovers > 0 -> draft.resumeFailovers();
       case RemoveNode(NodeId node) when isRemovable(node) -> draft.remove(node);
-      case BeginPause c when hasHadPrimary() && c.node().map(this::isStandby).orElse(true) ->
+      case BeginPause c when isManaged() && c.node().map(this::isStandby).orElse(true) ->
           draft.pause(c, atMillis);
       case ResumeNode(NodeId node) when pauses.isNodePaused(node) -> draft.resume(node);
       case ResumeCluster c when isPaused() && c.primary().map(this::mayAdopt).orElse(true) ->
@@ -376,10 +376,12 @@ public record ClusterState(
       case BeginAdoption(Adoption request) when mayBegin(request) -> draft.beginAdoption(request);
       case Adopted c
           when operation instanceof Adopting(var request, _) && matchesRequest(c, request) ->
-          draft.completeAdoption(request, c);
+          draft.completeAdoption(request, c, atMillis);
       case NodeAdopted(NodeId node) when hasLivePrimary() && adoptionToken(node).isPresent() ->
           draft.markManaged(node);
-      case Release c when hasHadPrimary() || operation instanceof Adopting -> draft.release(c);
+      case NodeAdopted(NodeId node) when isStandbyCluster() && adoptionToken(node).isPresent() ->
+          draft.adoptWithoutGrant(node);
+      case Release c when isManaged() || operation instanceof Adopting -> draft.release(c);
       case FollowSource c when operation instanceof Following f -> draft.acceptForks(f, c);
       case FollowSource c
           when source().isConfigured() && (hasHadPrimary() || operation instanceof Created) ->
@@ -433,6 +435,21 @@ public record ClusterState(
         || operation instanceof Bootstrapping
         || isObserved()
         || isStandbyCluster());
+  }
+
+  /** Whether Primacy controls the servers, and they have a database or copy one from the source. */
+  public boolean isManaged() {
+    return hasHadPrimary() || isStandbyCluster();
+  }
+
+  /** Whether the cluster is managed, and no change of the primary is under way. */
+  public boolean isSettled() {
+    return operation instanceof Steady || isStandbyCluster();
+  }
+
+  /** Whether the cluster is observed, and was a standby cluster until its release. */
+  public boolean isReleasedStandbyCluster() {
+    return isObserved() && primaryEpochs.isEmpty() && systemId.isPresent();
   }
 
   /** Whether the cluster follows another site. It then has no primary epochs. */
@@ -491,7 +508,7 @@ public record ClusterState(
   }
 
   private boolean mayBegin(Adoption request) {
-    return (isObserved() || operation instanceof Steady)
+    return (isObserved() || isSettled())
         && nodes.find(request.primary()).isPresent()
         && !request.standbys().contains(request.primary())
         && request.discarded().stream().noneMatch(request::keepsDataOf)
@@ -500,7 +517,7 @@ public record ClusterState(
   }
 
   private static boolean matchesRequest(Adopted c, Adoption request) {
-    return c.lineage().current().equals(request.timeline())
+    return (request.standbyCluster() || c.lineage().current().equals(request.timeline()))
         && request.standbys().containsAll(c.syncStandbys());
   }
 
@@ -538,6 +555,7 @@ public record ClusterState(
             .find(promoted.node())
             .filter(n -> n.observed().isEmpty() && !n.isDiscarded())
             .isPresent()
+        && !isStandbyCluster()
         && epoch.isBefore(promoted.epoch());
   }
 
@@ -1106,13 +1124,11 @@ public record ClusterState(
       request.discarded().forEach(this::discard);
     }
 
-    void completeAdoption(Adoption request, Adopted c) {
+    void completeAdoption(Adoption request, Adopted c, long atMillis) {
       boolean isSameDatabase = systemId.equals(OptionalLong.of(request.systemId()));
       lastTimeline = Math.max(isSameDatabase ? lastTimeline : 0, c.takenTimeline());
       orderedTimelines.clear();
       systemId = OptionalLong.of(request.systemId());
-      epoch = epoch.next();
-      operation = new Steady();
       adoptedAt = index;
       // Nobody knows by which rules the primary has acknowledged commits so far.
       if (safeguards.isOn(ADOPTION_BEGINS_IN_DOUBT)) {
@@ -1127,6 +1143,18 @@ public record ClusterState(
           markObserved(node);
         }
       }
+      if (request.standbyCluster()) {
+        nodes.ids().stream().filter(request::keepsDataOf).forEach(this::adoptWithoutGrant);
+        follow(Optional.empty(), List.of(), atMillis);
+        operation = ((Following) operation).withLeader(Optional.of(request.primary()));
+      } else {
+        adoptPrimary(request, c);
+      }
+    }
+
+    private void adoptPrimary(Adoption request, Adopted c) {
+      epoch = epoch.next();
+      operation = new Steady();
       request.standbys().forEach(this::admit);
       List<SyncStandbyGrant> named =
           c.syncStandbys().stream()
@@ -1138,6 +1166,12 @@ public record ClusterState(
           required == 0 ? DurabilityRule.NONE_REQUIRED : DurabilityRule.anyOf(required, named);
       keepRunningPrimary(request.primary(), c.lineage(), c.flushed(), rule);
       changeRule(rule);
+    }
+
+    /** The node must count as joined, or the site's first primary would wait for no standby. */
+    void adoptWithoutGrant(NodeId node) {
+      markManaged(node);
+      nodes = nodes.update(node, Node::asJoined);
     }
 
     void markManaged(NodeId node) {

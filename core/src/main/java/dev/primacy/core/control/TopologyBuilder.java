@@ -91,7 +91,7 @@ public final class TopologyBuilder {
             : confirmed
                 .filter(primaryEpoch -> mayServeReads(view, primaryEpoch, id, node, shown))
                 .isPresent();
-    if (view.state().isStandbyCluster()) {
+    if (view.state().isStandbyCluster() || view.state().isReleasedStandbyCluster()) {
       readable =
           node.settings().reads()
               && !view.state().isOutOfService(id)

@@ -128,7 +128,9 @@ public record DisplayedNode(
    * Returns the role as far as the log confirms it. Applications learn of no other primary (I14).
    */
   public static Role confirmedRole(ClusterState state, NodeId id) {
-    if (state.isObserved() && state.primaryEpochs().isEmpty()) {
+    if (state.isObserved()
+        && state.primaryEpochs().isEmpty()
+        && !state.isReleasedStandbyCluster()) {
       return Role.UNKNOWN;
     }
     if (state.primaryEpochs().stream()

@@ -166,18 +166,23 @@ public final class NodeGoals {
               .filter(_ -> !request.primary().equals(id))
               .map(primary -> primary.settings().replicationAddress());
       return upstream.isEmpty() || AdoptionPreflight.isReady(view, request.primary())
-          ? Optional.of(new Goal.Adopt(token, upstream, request.systemId(), state.lastGrant()))
+          ? Optional.of(
+              new Goal.Adopt(
+                  token, upstream, request.systemId(), state.lastGrant(), request.standbyCluster()))
           : Optional.empty();
     }
     return state
-        .primaryEpoch()
+        .primary()
+        .or(state::standbyLeader)
         .filter(_ -> !state.isPaused())
-        .map(last ->
+        .flatMap(state.nodes()::find)
+        .map(upstream ->
             new Goal.Adopt(
                 token,
-                Optional.of(replicationAddress(state, last)),
+                Optional.of(upstream.settings().replicationAddress()),
                 state.systemId().orElseThrow(),
-                state.lastGrant()));
+                state.lastGrant(),
+                state.isStandbyCluster()));
   }
 
   /**

@@ -67,7 +67,10 @@ public final class NodeProvisioning {
                   view.state().source().isConfigured()
                       ? new ReplicatedCommand.FollowSource(List.of())
                       : first);
-      case Following following -> new StandbyCluster(view, following).decide();
+      case Following following ->
+          new StandbyCluster(view, following)
+              .decide()
+              .or(() -> AdoptionPreflight.buildNodeCompletionCommand(view));
       case Bootstrapping _ ->
           completeBootstrap(view)
               .or(() -> isBootstrapNodeLost(view) ? bootstrap(view) : Optional.empty());

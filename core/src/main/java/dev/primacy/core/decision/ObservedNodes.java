@@ -54,6 +54,9 @@ public record ObservedNodes(ClusterView view) {
     if (standby.upstream().isEmpty()) {
       return State.DETACHED;
     }
+    if (!standby.receiving() && standby.getsWal() && view.listNodesFollowingSource().contains(id)) {
+      return State.CATCHING_UP; // from the archive
+    }
     if (!standby.receiving()
         || standby.lacksWal()
         || findPrimaryServer().filter(p -> !p.lineage().contains(standby.end())).isPresent()) {

@@ -259,6 +259,25 @@ public record StandbyCluster(ClusterView view, Following following) {
   }
 
   /**
+   * Waits for the next leader, so that the copy stays within the site. A leader that gets no WAL
+   * may need some that the source has removed, and its copy would too.
+   */
+  private Optional<String> chooseSourceForReinit(NodeId id) {
+    Optional<Standby> leader = findWorkingLeader().flatMap(this::findStandby);
+    if (findSourcePrimary(id).isEmpty()
+        || leader.filter(s -> !s.isDetached() && !s.lacksWal()).isPresent()) {
+      return chooseCloneSource(id);
+    }
+    boolean awaitsLeader =
+        leader.isPresent()
+            ? !view.hasOperationLasted(view.times().stuck())
+            : listStandbys().stream()
+                .anyMatch(
+                    other -> findSourcePrimary(other).isPresent() && findFork(other).isEmpty());
+    return findSourcePrimary(id).map(ObservedSource.Server::address).filter(_ -> !awaitsLeader);
+  }
+
+  /**
    * A rewind needs a primary. A copy that is under way keeps its source for as long as it works.
    */
   private Goal computeRebuildGoal(Node.Rebuild order, AgentReport report) {
@@ -273,7 +292,9 @@ public record StandbyCluster(ClusterView view, Following following) {
     Optional<String> source =
         rewinds
             ? findSourcePrimary(report.node()).map(ObservedSource.Server::address)
-            : chooseCloneSource(report.node());
+            : order.reason() == RebuildReason.REQUESTED
+                ? chooseSourceForReinit(report.node())
+                : chooseCloneSource(report.node());
     CloneOptions options =
         new CloneOptions(
             false,

@@ -114,8 +114,11 @@ final class StateChanges {
     if (after.operation() instanceof Operation.Adopting(var request, _)) {
       log.accept(
           info(
-              "an adoption with the primary %s begins, requested by %s"
-                  .formatted(request.primary(), request.requestedBy())));
+              "an adoption with the %s %s begins, requested by %s"
+                  .formatted(
+                      request.standbyCluster() ? "standby leader" : "primary",
+                      request.primary(),
+                      request.requestedBy())));
     } else if (after.isObserved()) {
       log.accept(
           warning(

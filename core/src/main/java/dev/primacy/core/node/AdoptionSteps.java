@@ -36,8 +36,9 @@ final class AdoptionSteps {
       return new Remember(
           context.memory().withVoidedGrants(goal.highestGrant(), token, goal.token()));
     }
+    var takeOver = new LocalEffect.TakeOver(goal.token(), goal.upstream(), goal.standbyCluster());
     boolean hasItsRole =
-        goal.upstream().isEmpty()
+        takeOver.isForPrimary()
             ? context.server() instanceof ObservedServer.Primary
             : context.server() instanceof ObservedServer.Standby;
     if (token.equals(OptionalLong.of(goal.token()))
@@ -45,9 +46,7 @@ final class AdoptionSteps {
         || !context.facts().systemId().equals(OptionalLong.of(goal.systemId()))) {
       return new Rest(Why.OBSERVING);
     }
-    return context.proven()
-        ? new Do(new LocalEffect.TakeOver(goal.token(), goal.upstream()))
-        : new Rest(Why.LEADER_UNPROVEN);
+    return context.proven() ? new Do(takeOver) : new Rest(Why.LEADER_UNPROVEN);
   }
 
   /**

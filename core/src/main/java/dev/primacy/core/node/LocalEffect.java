@@ -113,7 +113,16 @@ public sealed interface LocalEffect {
    * @param token the number to write into the data directory, last of all
    * @param upstream the primary's {@code host:port}; empty on the primary itself
    */
-  record TakeOver(long token, Optional<String> upstream) implements LocalEffect {}
+  record TakeOver(long token, Optional<String> upstream, boolean standbyCluster)
+      implements LocalEffect {
+    public TakeOver(long token, Optional<String> upstream) {
+      this(token, upstream, false);
+    }
+
+    public boolean isForPrimary() {
+      return upstream.isEmpty() && !standbyCluster;
+    }
+  }
 
   /**
    * Makes a running or stopped server independent of Primacy. It removes the token last of all.

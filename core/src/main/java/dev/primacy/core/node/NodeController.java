@@ -457,6 +457,8 @@ public final class NodeController {
   public void onEffectPerformed(LocalEffect effect, LocalFacts before) {
     if (effect instanceof Attach) {
       attachedIncarnation = before.incarnation();
+    } else if (effect instanceof LocalEffect.TakeOver) {
+      attachedIncarnation = 0;
     } else if (effect instanceof Promote) {
       aboutToPromote = Epoch.NONE;
     } else if (effect instanceof WriteMarker) {

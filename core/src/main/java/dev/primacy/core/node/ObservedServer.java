@@ -122,6 +122,11 @@ public sealed interface ObservedServer {
       return upstream.isEmpty() && !receiving;
     }
 
+    /** Whether it streams, or is set to read only the archive. */
+    public boolean getsWal() {
+      return (receiving && !lacksWal) || upstream.equals(Optional.of(Upstream.ARCHIVE));
+    }
+
     /** Whether it streams from another standby, so that the primary does not see it. */
     public boolean isCascading() {
       return upstream.filter(Upstream::isStandby).isPresent();

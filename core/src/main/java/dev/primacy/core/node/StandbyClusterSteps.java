@@ -108,7 +108,10 @@ final class StandbyClusterSteps {
 
   private static NodeControllerResult follow(
       Upstream wanted, Lineage lineage, Standby standby, StepContext context) {
-    if (standby.upstream().equals(Optional.of(wanted))) {
+    // An adopted server may name the right upstream, with the files and settings of its operator.
+    boolean isToBeRenewed =
+        context.proven() && context.attachedIncarnation() != context.facts().incarnation();
+    if (standby.upstream().equals(Optional.of(wanted)) && !isToBeRenewed) {
       return new Rest(Why.AS_ORDERED);
     }
     if (!standby.isDetached() || !standby.settled()) {

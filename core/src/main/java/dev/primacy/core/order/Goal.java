@@ -285,8 +285,14 @@ public sealed interface Goal {
    * @param upstream the primary's {@code host:port}; empty on the primary itself
    * @param systemId other data are not touched
    * @param highestGrant the highest grant number in the log; the node is evidence for none up to it
+   * @param standbyCluster whether the standby leader takes the place of the primary
    */
-  record Adopt(long token, Optional<String> upstream, long systemId, long highestGrant)
+  record Adopt(
+      long token,
+      Optional<String> upstream,
+      long systemId,
+      long highestGrant,
+      boolean standbyCluster)
       implements Goal {}
 
   /**

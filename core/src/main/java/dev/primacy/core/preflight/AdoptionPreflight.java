@@ -10,10 +10,13 @@ import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.ObservedServer.Primary;
 import dev.primacy.core.node.ObservedServer.Standby;
+import dev.primacy.core.node.ObservedSource;
 import dev.primacy.core.operation.Adoption;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Timeline;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +26,8 @@ import java.util.stream.Stream;
 
 /**
  * Checks whether the observed nodes are one running primary and its standbys. In a managed cluster,
- * it checks the nodes that have joined with their own data.
+ * it checks the nodes that have joined with their own data. In a standby cluster, the standby
+ * leader takes the place of the primary.
  *
  * @param discarded the nodes whose data the operator gives up
  */
@@ -48,7 +52,16 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
     /** See {@link #listSyncStandbysWithoutAgent}. */
     SYNC_STANDBY_WITHOUT_AGENT,
     /** Commits wait for standbys now, but {@code synchronous.other_zone} allows none of them. */
-    NO_STANDBY_IN_OTHER_ZONE
+    NO_STANDBY_IN_OTHER_ZONE,
+    /** No running node gets WAL from the source. */
+    NO_STANDBY_LEADER,
+    /** The agents find no primary at the source that lets them in, or several. */
+    NO_SOURCE_PRIMARY,
+    SOURCE_HAS_OTHER_SYSTEM_ID,
+    /** Every node holds WAL that the source's primary lacks. */
+    SOURCE_DIVERGED,
+    /** The source's commits would wait for this site. */
+    SOURCE_COUNTS_ANY_STANDBY
   }
 
   /** What was found on one node. */
@@ -115,8 +128,47 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
         : view.runningPrimary().flatMap(_ -> view.state().primary()).stream().toList();
   }
 
-  /** Returns the primary; empty unless there is exactly one. */
+  /** Whether the nodes are to follow another site. A site that takes writes may name one too. */
+  public boolean isStandbyCluster() {
+    ClusterState state = view.state();
+    return state.isStandbyCluster()
+        || (state.isObserved() && state.source().isConfigured() && hasOnlyStandbys());
+  }
+
+  /** Whether no primary runs, and some standby waits for WAL from another server than the nodes. */
+  public boolean hasOnlyStandbys() {
+    return listPrimaries().isEmpty() && !listOutsideUpstreams().isEmpty();
+  }
+
+  /** Returns where standbys get WAL from, apart from the nodes. */
+  public List<ObservedServer.Upstream> listOutsideUpstreams() {
+    List<String> own =
+        view.state().nodes().byId().values().stream()
+            .flatMap(
+                node -> Stream.of(node.settings().address(), node.settings().replicationAddress()))
+            .toList();
+    return listKeptStandbys()
+        .flatMap(id -> view.runningStandby(id).flatMap(Standby::upstream).stream())
+        .filter(upstream -> !own.contains(upstream.address()))
+        .toList();
+  }
+
+  private Stream<NodeId> listKeptStandbys() {
+    return listNodes().stream()
+        .filter(id -> !discarded.contains(id) && view.runningStandby(id).isPresent());
+  }
+
+  /** Returns the primary, if there is exactly one; in a standby cluster, the standby leader. */
   public Optional<NodeId> findOnlyPrimary() {
+    if (view.state().isStandbyCluster()) {
+      return view.state().standbyLeader().filter(id -> view.runningStandby(id).isPresent());
+    }
+    if (isStandbyCluster()) {
+      return view.listNodesFollowingSource().stream()
+          .filter(id -> !discarded.contains(id))
+          .findFirst();
+    }
+
     List<NodeId> all = listPrimaries();
     return all.size() == 1 ? Optional.of(all.getFirst()) : Optional.empty();
   }
@@ -126,9 +178,12 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
     if (!state.isObserved() && listNodes().isEmpty()) {
       return Optional.of(Obstacle.NOTHING_TO_ADOPT);
     }
-    if (!state.isObserved()
-        && (state.isPaused() || !(state.operation() instanceof Operation.Steady))) {
+    if (!state.isObserved() && (state.isPaused() || !state.isSettled())) {
       return Optional.of(Obstacle.OTHER_OPERATION);
+    }
+    if (isStandbyCluster()) {
+      return findSourceObstacle()
+          .or(() -> Optional.of(Obstacle.NO_STANDBY_LEADER).filter(_ -> systemId().isEmpty()));
     }
     if (systemId().isEmpty()) {
       return Optional.of(
@@ -143,6 +198,45 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
             && chooseFirstSyncStandbys().isEmpty()
         ? Optional.of(Obstacle.NO_STANDBY_IN_OTHER_ZONE)
         : Optional.empty();
+  }
+
+  /** Without these checks, the adoption could end a stream that works, or lead to a rewind. */
+  private Optional<Obstacle> findSourceObstacle() {
+    if (!view.state().isObserved() || view.state().source().hosts().isEmpty()) {
+      return Optional.empty();
+    }
+    if (findSourcePrimary().isEmpty()) {
+      return Optional.of(Obstacle.NO_SOURCE_PRIMARY);
+    }
+    ObservedSource.Server source = findSourcePrimary().orElseThrow();
+    OptionalLong theirs = OptionalLong.of(source.systemId());
+    if (systemId().isPresent()
+        ? !systemId().equals(theirs)
+        : listFacts().noneMatch(facts -> facts.systemId().equals(theirs))) {
+      return Optional.of(Obstacle.SOURCE_HAS_OTHER_SYSTEM_ID);
+    }
+    if (listKeptStandbys()
+        .flatMap(id -> view.runningStandby(id).stream())
+        .allMatch(this::hasLeftSource)) {
+      return Optional.of(Obstacle.SOURCE_DIVERGED);
+    }
+    return Optional.of(Obstacle.SOURCE_COUNTS_ANY_STANDBY).filter(_ -> source.countsAnyStandby());
+  }
+
+  /** Returns the source as the standby leader's agent finds it, or without a leader any agent. */
+  public Optional<ObservedSource> findSource() {
+    return findOnlyPrimary()
+        .or(() -> listKeptStandbys().findFirst())
+        .flatMap(view::findFreshReport)
+        .flatMap(r -> r.facts().source());
+  }
+
+  private Optional<ObservedSource.Server> findSourcePrimary() {
+    return findSource().flatMap(ObservedSource::findOnlyPrimary);
+  }
+
+  private boolean hasLeftSource(Standby standby) {
+    return findSourcePrimary().flatMap(source -> source.findFork(standby)).isPresent();
   }
 
   public Finding checkNode(NodeId id) {
@@ -171,11 +265,28 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
       case ObservedServer.Down _ -> Finding.STOPPED;
       case ObservedServer.Unresponsive _ -> Finding.SERVER_SILENT;
       case Primary _ -> view.state().isObserved() ? Finding.PRIMARY : Finding.OTHER_PRIMARY;
+      case Standby standby when isStandbyCluster() -> checkInStandbyCluster(standby);
       case Standby standby ->
           findPrimaryServer()
               .map(primary -> checkStandby(report, standby, primary))
               .orElse(Finding.STANDBY);
     };
+  }
+
+  /** No commit waits for such a node, so it may lag, and stream from any server. */
+  private Finding checkInStandbyCluster(Standby standby) {
+    Optional<Standby> leader = findOnlyPrimary().flatMap(view::runningStandby);
+    if (leader.isEmpty() || findSourceObstacle().isPresent()) {
+      return Finding.STANDBY; // the obstacle says it once
+    }
+    if (hasLeftSource(standby)
+        || !leader.get().lineage().withIdsOf(standby.lineage()).contains(standby.end())
+        || (!standby.getsWal() && standby.end().lsn().isAfter(leader.get().end().lsn()))) {
+      return Finding.DIVERGED;
+    }
+    return standby.getsWal() || !view.state().isObserved()
+        ? Finding.STANDBY
+        : Finding.NOT_STREAMING;
   }
 
   private Finding checkStandby(AgentReport report, Standby standby, Primary primary) {
@@ -288,7 +399,7 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
     if (view.state().operation() instanceof Operation.Adopting(var request, _)) {
       return hasPrimaryOf(request)
           && request.discarded().equals(discarded)
-          && request.standbys().equals(listNodesWith(Finding.STANDBY));
+          && request.standbys().equals(listFollowers());
     }
     return discarded.isEmpty()
         && !listNodes().isEmpty()
@@ -312,11 +423,12 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
             new Adoption(
                 findOnlyPrimary().orElseThrow(),
                 systemId().orElseThrow(),
-                findPrimaryServer().orElseThrow().lineage().current(),
+                findLineage().orElseThrow().current(),
                 chooseUnusedToken(),
-                listNodesWith(Finding.STANDBY),
+                listFollowers(),
                 replaced,
-                requestedBy)));
+                requestedBy,
+                isStandbyCluster())));
   }
 
   /** Restored data may carry a token of any cluster, and must not pass for ready. */
@@ -349,6 +461,7 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
     boolean isUnchanged =
         now.findObstacle().isEmpty()
             && now.hasPrimaryOf(request)
+            && now.checkNode(request.primary()).isSafe()
             && now.listNodesWith(Finding.STANDBY).containsAll(request.standbys());
     if (!isUnchanged
         || !now.listNodes().stream()
@@ -358,11 +471,11 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
     }
     List<NodeId> named =
         now.chooseFirstSyncStandbys().stream().filter(request::keepsDataOf).toList();
-    return now.findPrimaryServer()
-        .map(p ->
+    return now.findLineage()
+        .map(lineage ->
             new ReplicatedCommand.Adopted(
-                p.lineage(),
-                p.flushed(),
+                lineage,
+                now.findPrimaryServer().map(Primary::flushed).orElse(Lsn.ZERO),
                 named,
                 now.listNodesWith(Finding.EMPTY),
                 now.findHighestTimeline()));
@@ -370,9 +483,10 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
 
   /** Like {@link #buildCompletionCommand}, for a node that has joined a managed cluster. */
   public static Optional<ReplicatedCommand> buildNodeCompletionCommand(ClusterView view) {
+    AdoptionPreflight now = new AdoptionPreflight(view, List.of());
     return view.state().nodes().ids().stream()
-        .filter(id -> isReady(view, id) && view.runningPrimary().isPresent())
-        .filter(id -> new AdoptionPreflight(view, List.of()).checkNode(id) == Finding.STANDBY)
+        .filter(id -> isReady(view, id) && now.findOnlyPrimary().isPresent())
+        .filter(id -> now.checkNode(id) == Finding.STANDBY)
         .findFirst()
         .map(ReplicatedCommand.NodeAdopted::new);
   }
@@ -381,9 +495,9 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
   public boolean hasPrimaryOf(Adoption request) {
     return findOnlyPrimary().equals(Optional.of(request.primary()))
         && systemId().equals(OptionalLong.of(request.systemId()))
-        && findPrimaryServer()
-            .filter(p -> p.lineage().current().equals(request.timeline()))
-            .isPresent();
+        && isStandbyCluster() == request.standbyCluster()
+        && (isStandbyCluster()
+            || findLineage().map(Lineage::current).equals(Optional.of(request.timeline())));
   }
 
   /** Discarded nodes count too: the archive may hold their timelines. */
@@ -428,6 +542,19 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
     return findOnlyPrimary()
         .flatMap(view::findFreshReport)
         .map(AgentReport::server)
+        .filter(Primary.class::isInstance)
         .map(Primary.class::cast);
+  }
+
+  private Optional<Lineage> findLineage() {
+    return findPrimaryServer()
+        .map(Primary::lineage)
+        .or(() -> findOnlyPrimary().flatMap(view::runningStandby).map(Standby::lineage));
+  }
+
+  private List<NodeId> listFollowers() {
+    return listNodesWith(Finding.STANDBY).stream()
+        .filter(id -> !findOnlyPrimary().equals(Optional.of(id)))
+        .toList();
   }
 }

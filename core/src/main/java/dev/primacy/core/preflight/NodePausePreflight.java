@@ -19,6 +19,9 @@ public enum NodePausePreflight {
 
   public static NodePausePreflight of(ClusterView view, NodeId node) {
     ClusterState state = view.state();
+    if (state.isStandbyCluster()) {
+      return WRITES_CONTINUE; // at the source
+    }
     PrimaryEpoch last = state.primaryEpochs().getLast();
     DurabilityRule rule = last.newestRule().rule();
     boolean isPrimary = last.primary().equals(node);

@@ -1,9 +1,12 @@
 package dev.primacy.core.preflight;
 
+import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.node.ObservedSource;
 import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.wal.Position;
 import java.util.Optional;
 
 /** Checks whether an operator may request that a node's data are replaced by a copy. */
@@ -16,12 +19,19 @@ public final class ReinitPreflight {
     /** No primary runs from which the data could be copied, or it is being replaced. */
     NO_PRIMARY,
     /** Without this node, too few synchronous standbys stream. Commits or a failover need it. */
-    IS_NEEDED
+    IS_NEEDED,
+    /** In a standby cluster, neither the source nor another node could give its WAL back. */
+    IS_ONLY_COPY
   }
 
   private ReinitPreflight() {}
 
   public static Optional<Obstacle> findObstacle(ClusterView view, NodeId node) {
+    if (view.state().isStandbyCluster()) {
+      return canCopySource(view, node) || hasOtherCopy(view, node)
+          ? Optional.empty()
+          : Optional.of(Obstacle.IS_ONLY_COPY);
+    }
     if (view.state().primary().filter(node::equals).isPresent()) {
       return Optional.of(Obstacle.IS_PRIMARY);
     }
@@ -45,5 +55,33 @@ public final class ReinitPreflight {
             .filter(ObservedServer.Walsender::streaming)
             .count()
         >= rule.required();
+  }
+
+  private static boolean canCopySource(ClusterView view, NodeId node) {
+    ClusterState state = view.state();
+    return state.source().hosts().isEmpty()
+        ? state.configuration().postgres().cloning().command().isPresent()
+        : view.findFreshReport(node)
+            .flatMap(r -> r.facts().source())
+            .flatMap(ObservedSource::findOnlyPrimary)
+            .filter(primary -> primary.isUsableFor(state.systemId()))
+            .isPresent();
+  }
+
+  /** WAL on another timeline does not count, because the operator may want to remove just that. */
+  private static boolean hasOtherCopy(ClusterView view, NodeId node) {
+    Optional<Position> own = view.runningStandby(node).map(ObservedServer.Standby::end);
+    return view.state().nodes().byId().entrySet().stream()
+        .filter(e ->
+            !e.getKey().equals(node)
+                && e.getValue().rebuild().isEmpty()
+                && !view.state().isOutOfService(e.getKey()))
+        .flatMap(e -> view.runningStandby(e.getKey()).stream())
+        .map(ObservedServer.Standby::end)
+        .anyMatch(other ->
+            own.filter(end ->
+                    end.timeline().number() == other.timeline().number()
+                        && end.lsn().isAfter(other.lsn()))
+                .isEmpty());
   }
 }

@@ -37,7 +37,9 @@ public record ReleasePreflight(ClusterView view) {
     NO_PRIMARY,
 
     /** The primary has not loaded the newest durability rule. That usually takes a moment. */
-    RULE_CHANGING
+    RULE_CHANGING,
+    /** A node of a standby cluster runs as a primary, perhaps beside that of the source. */
+    PRIMARY_IN_STANDBY_CLUSTER
   }
 
   /** What would stay wrong on one node. */
@@ -62,11 +64,15 @@ public record ReleasePreflight(ClusterView view) {
           ? Optional.empty()
           : Optional.of(Obstacle.ALREADY_OBSERVED);
     }
-    if (!state.hasHadPrimary()) {
+    if (!state.isManaged()) {
       return Optional.of(Obstacle.NOTHING_TO_RELEASE);
     }
     if (!listRivalPrimaries().isEmpty()) {
       return Optional.of(Obstacle.SEVERAL_PRIMARIES);
+    }
+    if (state.isStandbyCluster()) {
+      return Optional.of(Obstacle.PRIMARY_IN_STANDBY_CLUSTER)
+          .filter(_ -> !listRunningPrimaries().isEmpty());
     }
     if (!(state.operation() instanceof Operation.Steady) || listRunningPrimaries().size() > 1) {
       return Optional.of(Obstacle.OTHER_OPERATION);
@@ -118,6 +124,9 @@ public record ReleasePreflight(ClusterView view) {
   /** An agent is about to detach a standby that does not stream under its present grant. */
   private boolean isStreaming(NodeId id) {
     ClusterState state = view.state();
+    if (state.isStandbyCluster()) {
+      return view.runningStandby(id).filter(ObservedServer.Standby::getsWal).isPresent();
+    }
     Optional<String> granted = state.nodes().grantOf(id).map(SyncStandbyGrant::applicationName);
     return view.runningStandby(id)
         .filter(ObservedServer.Standby::receiving)
@@ -147,7 +156,8 @@ public record ReleasePreflight(ClusterView view) {
     if (state.isObserved() && listRunningPrimaries().isEmpty()) {
       return state.releasedPrimary(); // perhaps only its agent is silent, so subscribers keep it
     }
-    if (state.isPaused() && listRunningPrimaries().isEmpty() && mayBeReplacedByHand()) {
+    if (state.isStandbyCluster()
+        || (state.isPaused() && listRunningPrimaries().isEmpty() && mayBeReplacedByHand())) {
       return Optional.empty();
     }
     // Data that were never promoted would write on the old primary's timeline.
@@ -254,7 +264,7 @@ public record ReleasePreflight(ClusterView view) {
 
   /** Returns the command; empty if a check fails that {@code force} does not override. */
   public Optional<ReplicatedCommand> buildCommand(boolean force) {
-    return passes() || (force && view.state().hasHadPrimary() && listRivalPrimaries().isEmpty())
+    return passes() || (force && view.state().isManaged() && listRivalPrimaries().isEmpty())
         ? Optional.of(new ReplicatedCommand.Release(findPrimary()))
         : Optional.empty();
   }

@@ -8,17 +8,20 @@ import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.node.ObservedSource;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
+import dev.primacy.core.wal.Timeline;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
  * Finds out what was done to the nodes during a pause, and whether it can end without a loss.
- * Afterwards every node must follow the primary, so WAL that the primary lacks would be removed.
+ * Afterwards every node must follow the primary, so WAL that the primary lacks would be removed. In
+ * a standby cluster, that is the primary of the source.
  *
  * @param node the node whose pause ends; empty for the pause of the cluster
  * @param wantedPrimary a node that the operator has promoted by hand, and wants to keep as primary
@@ -66,6 +69,7 @@ public record ResumePreflight(
 
   public ResumePreflight {
     givenUp = List.copyOf(givenUp);
+    wantedPrimary = wantedPrimary.filter(_ -> !view.state().isStandbyCluster());
   }
 
   /**
@@ -78,7 +82,7 @@ public record ResumePreflight(
         .filter(id ->
             node.isPresent()
                 ? node.get().equals(id)
-                : id.equals(primary()) || !view.state().isOutOfService(id) || runsAsPrimary(id))
+                : isPrimary(id) || !view.state().isOutOfService(id) || runsAsPrimary(id))
         .toList();
   }
 
@@ -88,9 +92,13 @@ public record ResumePreflight(
         .isPresent();
   }
 
-  /** Returns the node whose WAL counts. */
-  public NodeId primary() {
-    return wantedPrimary.orElse(lastPrimaryEpoch().primary());
+  /** Whether this is the node whose WAL counts. */
+  public boolean isPrimary(NodeId id) {
+    return wantedPrimary.map(id::equals).orElseGet(() -> wasPrimary(id));
+  }
+
+  private boolean wasPrimary(NodeId id) {
+    return !view.state().isStandbyCluster() && id.equals(lastPrimaryEpoch().primary());
   }
 
   /** Returns the command that ends the pause; empty if that is not safe. */
@@ -134,21 +142,19 @@ public record ResumePreflight(
     if (report.filter(r -> r.memory().accepted().index() >= view.state().revision()).isPresent()) {
       return checkData(report.get());
     }
-    boolean isReplaced = id.equals(lastPrimaryEpoch().primary()) && !id.equals(primary());
+    boolean isReplaced = wasPrimary(id) && !isPrimary(id);
     return isReplaced && OperatorEvidence.isSeenAlive(view, id)
         ? Finding.OLD_PRIMARY_UNCONTROLLED
         : Finding.AGENT_SILENT;
   }
 
   private Finding checkData(AgentReport report) {
-    boolean isPrimary = report.node().equals(primary());
+    boolean isPrimary = isPrimary(report.node());
     boolean isEmpty =
         report.server() instanceof ObservedServer.Absent && report.facts().token().isEmpty();
     if (!isPrimary && (isEmpty || isBeingRebuilt(report))) {
       // The old primary may have held commits that the wanted one lacks.
-      return report.node().equals(lastPrimaryEpoch().primary())
-          ? Finding.DATA_REPLACED
-          : Finding.TO_BE_REBUILT;
+      return wasPrimary(report.node()) ? Finding.DATA_REPLACED : Finding.TO_BE_REBUILT;
     }
     if (isEmpty
         || !report.memory().owns(report.facts().token().orElse(0))
@@ -195,11 +201,13 @@ public record ResumePreflight(
     }
     Optional<Position> seen = view.observations(id).furthestPosition();
     Optional<Position> stored = report.facts().storedTimeline().map(t -> new Position(t, Lsn.ZERO));
-    if (!Stream.of(end, seen, stored).flatMap(Optional::stream).allMatch(this::isKept)) {
+    if (view.state().isStandbyCluster()
+        ? hasTimelineOfItsOwn(report)
+        : !Stream.of(end, seen, stored).flatMap(Optional::stream).allMatch(this::isKept)) {
       return Finding.OWN_WAL;
     }
     boolean runs = report.server() instanceof ObservedServer.Standby;
-    if (id.equals(primary())) {
+    if (isPrimary(id)) {
       boolean isOlder = !runs && end.isPresent() && seen.filter(end.get()::isBefore).isPresent();
       return isOlder ? Finding.DATA_REPLACED : Finding.PRIMARY_STOPPED;
     }
@@ -219,6 +227,49 @@ public record ResumePreflight(
             .map(PromotedByHand::lineage)
             .orElse(lastPrimaryEpoch().writtenLineage());
     return kept.contains(node.isPresent() ? new Position(end.timeline(), Lsn.ZERO) : end);
+  }
+
+  /**
+   * Whether a node of a standby cluster was promoted by hand, or has followed one that was. After
+   * the source's next failovers, those commits could be rewound without a question.
+   */
+  private boolean hasTimelineOfItsOwn(AgentReport report) {
+    Timeline own =
+        report.server().newestTimeline().or(report.facts()::storedTimeline).orElse(Timeline.FIRST);
+    if (own.equals(Timeline.FIRST) || own.isOrdered()) {
+      return false;
+    }
+    if (report.server() instanceof ObservedServer.Down down && down.end().isPresent()) {
+      return true; // it was stopped as a primary
+    }
+    List<Lineage> histories = listSourceHistories();
+    return !histories.isEmpty()
+        && histories.stream()
+            .noneMatch(history ->
+                report.server() instanceof ObservedServer.Standby standby
+                    ? beginsWith(history.withIdsOf(standby.lineage()), standby.lineage())
+                    : Stream.concat(
+                            history.branches().stream().map(Position::timeline),
+                            Stream.of(history.current()))
+                        .anyMatch(known -> !known.isOrdered() && known.number() == own.number()));
+  }
+
+  private static boolean beginsWith(Lineage history, Lineage part) {
+    return history.branches().containsAll(part.branches())
+        && history.contains(new Position(part.current(), Lsn.ZERO));
+  }
+
+  /** The running standbys stand in for a source that does not answer. */
+  private List<Lineage> listSourceHistories() {
+    List<Lineage> ofSource =
+        new SitePreflight(view)
+            .listSourcePrimaries().stream().map(ObservedSource.Server::lineage).toList();
+    return ofSource.isEmpty()
+        ? view.state().nodes().ids().stream()
+            .flatMap(id -> view.runningStandby(id).stream())
+            .map(ObservedServer.Standby::lineage)
+            .toList()
+        : ofSource;
   }
 
   private Optional<PromotedByHand> findManualPromotion() {

@@ -27,6 +27,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * A snapshot of everything that a decision may depend on.
@@ -203,6 +205,24 @@ public record ClusterView(
                 .filter(r -> r.server() instanceof ObservedServer.Primary)
                 .isPresent())
         .toList();
+  }
+
+  /** Returns the standbys that are set to get WAL from the source, those with a stream first. */
+  public List<NodeId> listNodesFollowingSource() {
+    return Stream.concat(
+            listNodesWithUpstream(upstream -> state.source().hosts().contains(upstream.address())),
+            listNodesWithUpstream(upstream ->
+                state.source().archive() && upstream.equals(ObservedServer.Upstream.ARCHIVE)))
+        .toList();
+  }
+
+  private Stream<NodeId> listNodesWithUpstream(Predicate<ObservedServer.Upstream> wanted) {
+    return state.nodes().ids().stream()
+        .filter(id ->
+            runningStandby(id)
+                .flatMap(ObservedServer.Standby::upstream)
+                .filter(wanted)
+                .isPresent());
   }
 
   /** Whether the reported data belong to another cluster, although they should be this one's. */

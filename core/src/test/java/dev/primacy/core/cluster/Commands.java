@@ -191,7 +191,8 @@ final class Commands {
     for (NodeId other : List.of(A, B, LATE_NODE)) {
       commands.add(
           new ReplicatedCommand.BeginAdoption(
-              new Adoption(A, 43, Timeline.FIRST, 99, List.of(other), List.of(), "an operator")));
+              new Adoption(
+                  A, 43, Timeline.FIRST, 99, List.of(other), List.of(), "an operator", false)));
       commands.add(
           new ReplicatedCommand.Adopted(Lineage.FIRST, Lsn.ZERO, List.of(other), List.of(), 3));
     }

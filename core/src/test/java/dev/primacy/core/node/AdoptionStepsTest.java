@@ -40,7 +40,7 @@ final class AdoptionStepsTest {
   @Test
   void takesOverOnlyTheServerThatWasChecked() {
     SteppedAgent agent =
-        agent(remembering(new Goal.Adopt(99, Optional.empty(), FactsBuilder.SYSTEM_ID, 12)));
+        agent(remembering(new Goal.Adopt(99, Optional.empty(), FactsBuilder.SYSTEM_ID, 12, false)));
     assertThat(agent.step(PRIMARY)).isEqualTo("remembers Adopt, token 99, forgets up to 12");
     assertThat(agent.step(PRIMARY)).isEqualTo("rests: LEADER_UNPROVEN");
     assertThat(agent.orderedAgain(facts(PRIMARY).build()).step(PRIMARY)).isEqualTo("takes over");

@@ -35,7 +35,7 @@ public record AdoptHandler(ReplicatedClusters clusters, AgentStreams agents) {
   public AdoptResponse handle(AdoptRequest request) {
     AdoptionPreflight found = runPreflight(request);
     ClusterState state = found.view().state();
-    if (!state.isObserved() && !state.hasHadPrimary()) {
+    if (!state.isObserved() && !state.isManaged()) {
       throw Refusal.of(
               Refusal.Reason.NOT_READY,
               "%1$s was created for a new database, so nothing was done. Stop its agents, then type: primacy cluster delete %1$s; primacy cluster create %1$s --adopt"
@@ -81,6 +81,7 @@ public record AdoptHandler(ReplicatedClusters clusters, AgentStreams agents) {
     Map<NodeId, NodeAdoptionPlan> ofAgents = askAgents(before);
     AdoptionPreflight found = runPreflight(request);
     if (!found.findOnlyPrimary().equals(before.findOnlyPrimary())
+        || found.isStandbyCluster() != before.isStandbyCluster()
         || !ofAgents.keySet().containsAll(listNodesToAsk(found))) {
       throw new ReplicatedClusters.ChangedMeanwhileException();
     }
@@ -112,6 +113,7 @@ public record AdoptHandler(ReplicatedClusters clusters, AgentStreams agents) {
   private static AdoptResponse.Builder buildResponse(AdoptionPreflight found) {
     ClusterState state = found.view().state();
     return AdoptResponse.newBuilder()
+        .setStandbyCluster(found.isStandbyCluster())
         .setRisk(AdoptionProgress.describeRisk(state.policy()))
         .setCluster(state.id().name())
         .setRevision(state.revision())
@@ -159,7 +161,9 @@ public record AdoptHandler(ReplicatedClusters clusters, AgentStreams agents) {
   private NodeAdoptionPlan askAgentForPlan(AdoptionPreflight found, NodeId id) {
     ClusterState state = found.view().state();
     PlanAdoption.Builder question =
-        PlanAdoption.newBuilder().setDiscard(found.discarded().contains(id));
+        PlanAdoption.newBuilder()
+            .setStandbyCluster(found.isStandbyCluster())
+            .setDiscard(found.discarded().contains(id));
     found
         .findOnlyPrimary()
         .ifPresent(primary ->

@@ -55,7 +55,12 @@ record AdoptionPlans(AdoptionPreflight found) {
     NodeAdoptionPlan.Builder plan = NodeAdoptionPlan.newBuilder();
     findClusterObstacle().ifPresent(plan::addObstacles);
     if (found.view().state().isObserved() && found.findOnlyPrimary().isPresent()) {
-      addDurability(plan);
+      if (found.isStandbyCluster()) {
+        plan.addNotes(
+            "this stays a standby cluster: its standby leader follows the source, the other nodes follow that node, and none takes writes until: primacy site promote");
+      } else {
+        addDurability(plan);
+      }
     }
     return plan.build();
   }
@@ -102,7 +107,9 @@ record AdoptionPlans(AdoptionPreflight found) {
       case PRIMARY, STANDBY ->
           plan.addNotes(
               "from then on, Primacy starts and stops this server, and may rewind or clone it if it cannot follow the primary");
-      case EMPTY -> plan.addChanges("clone the primary into the empty data directory");
+      case EMPTY ->
+          plan.addChanges(
+              "clone the %s into the empty data directory".formatted(nameLeadingRole()));
       case DISCARDED ->
           plan.addChanges(
               isUnusable(id)
@@ -131,6 +138,28 @@ record AdoptionPlans(AdoptionPreflight found) {
                       "the cluster is paused, or changes its primary",
                       "wait until it is steady, or resume it; see: primacy status "
                           + clusterName());
+              case NO_STANDBY_LEADER ->
+                  found.view().state().isObserved()
+                      ? buildObstacle(
+                          "no primary runs, and no node gets WAL from the source that the configuration names",
+                          "start the primary and its agent. Or " + suggestSource())
+                      : buildObstacle(
+                          "the cluster has no running standby leader",
+                          "wait for one; if only these nodes have data, first: primacy release %s --force"
+                              .formatted(clusterName()));
+              case NO_SOURCE_PRIMARY -> describeMissingSourcePrimary();
+              case SOURCE_HAS_OTHER_SYSTEM_ID ->
+                  buildObstacle(
+                      "the source holds another database: its system identifier differs from that of the nodes",
+                      "correct source.hosts with primacy config set");
+              case SOURCE_DIVERGED ->
+                  buildObstacle(
+                      "the source has diverged: the nodes hold WAL that its primary does not have",
+                      "check source.hosts; if it is right, save what you need, and run pg_rewind on the nodes");
+              case SOURCE_COUNTS_ANY_STANDBY ->
+                  buildObstacle(
+                      "the source would take this site for a synchronous standby",
+                      "name only the source's own standbys in its synchronous_standby_names, without a *");
               case NO_PRIMARY ->
                   found.listNodes().isEmpty()
                       ? buildObstacle(
@@ -139,7 +168,8 @@ record AdoptionPlans(AdoptionPreflight found) {
                       : buildObstacle(
                           "no agent reports a running primary"
                               + (found.discarded().isEmpty() ? "" : " that is not discarded"),
-                          "start the primary and its agent; a restored server must first end its recovery");
+                          "start the primary and its agent; a restored server must first end its recovery"
+                              + (found.hasOnlyStandbys() ? ". Or " + suggestSource() : ""));
               case SEVERAL_PRIMARIES ->
                   buildObstacle(
                       found.listPrimaries().stream()
@@ -186,7 +216,9 @@ record AdoptionPlans(AdoptionPreflight found) {
                   "its data directory cannot be used" + describeServerProblem(id),
                   "correct that, or agent.postgres.data_dir");
           case OTHER_PRIMARY ->
-              buildObstacle("it runs as a second primary", "make it a standby" + orDiscard);
+              buildObstacle(
+                  found.isStandbyCluster() ? "it runs as a primary" : "it runs as a second primary",
+                  "make it a standby" + orDiscard);
           case OTHER_SYSTEM_ID ->
               buildObstacle(
                   "it holds another database: its system identifier is %s, and the primary's is %s"
@@ -200,7 +232,9 @@ record AdoptionPlans(AdoptionPreflight found) {
                   "save what you need from it; then run pg_rewind" + orDiscard);
           case NOT_STREAMING ->
               buildObstacle(
-                  "it does not stream from the primary",
+                  found.isStandbyCluster()
+                      ? "it does not stream"
+                      : "it does not stream from the primary",
                   "repair its replication (its PostgreSQL log says what is wrong)" + orDiscard);
           case CASCADING ->
               buildObstacle(
@@ -211,6 +245,34 @@ record AdoptionPlans(AdoptionPreflight found) {
                   "it is far behind the primary, so commits would wait for it",
                   "wait until it has caught up, or give it the tag acknowledge: false");
         });
+  }
+
+  private String nameLeadingRole() {
+    return found.isStandbyCluster() ? "standby leader" : "primary";
+  }
+
+  private String suggestSource() {
+    ObservedServer.Upstream upstream = found.listOutsideUpstreams().getFirst();
+    return "if this is a standby cluster, name its source: primacy config set %s %s"
+        .formatted(
+            clusterName(),
+            upstream.equals(ObservedServer.Upstream.ARCHIVE)
+                ? "source.archive=true backup.restore_command=COMMAND"
+                : "source.hosts=" + upstream.address());
+  }
+
+  private AdoptionObstacle describeMissingSourcePrimary() {
+    return found.findSource().stream()
+        .flatMap(source -> source.refusals().stream())
+        .findFirst()
+        .map(refusal ->
+            buildObstacle(
+                "the source's server %s cannot be used".formatted(refusal.address()),
+                refusal.reason()))
+        .orElseGet(() ->
+            buildObstacle(
+                "no primary runs here, and the agents find none or several among source.hosts",
+                "start the primary; if it runs, check source.hosts and the firewall"));
   }
 
   private boolean isUnusable(NodeId id) {

@@ -62,11 +62,37 @@ public record AdoptionProgress(ClusterView view) {
     if (nodes().anyMatch(this::isBeingAdopted)) {
       return listPendingPreparations(List.of());
     }
+    if (view.state().isStandbyCluster() && !view.state().isPaused()) {
+      return nodes()
+          .filter(this::isReconnecting)
+          .map(id -> id + ": it does not stream under its new name yet" + describeTrouble(id))
+          .toList();
+    }
     return view.state()
         .primaryEpoch()
         .filter(this::mayBeAdopted)
         .map(this::listPendingForFirstRule)
         .orElse(List.of());
+  }
+
+  private boolean isReconnecting(NodeId id) {
+    ClusterState state = view.state();
+    return state.nodes().find(id).flatMap(Node::rebuild).isEmpty()
+        && !state.isOutOfService(id)
+        && !view.isDelayed(id)
+        && view.findFreshReport(id)
+            .filter(r ->
+                r.server() instanceof ObservedServer.Standby standby
+                    && !(r.memory().goal().followsOtherSite() && isAttachedByAgent(standby)))
+            .isPresent();
+  }
+
+  private static boolean isAttachedByAgent(ObservedServer.Standby standby) {
+    return standby.getsWal()
+        && standby
+            .upstream()
+            .filter(u -> u.isSource() || u.isStandbyLeader() || !standby.receiving())
+            .isPresent();
   }
 
   private boolean mayBeAdopted(PrimaryEpoch epoch) {

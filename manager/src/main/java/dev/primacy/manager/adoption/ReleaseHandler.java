@@ -41,7 +41,7 @@ public record ReleaseHandler(ReplicatedClusters clusters) {
 
   private static Refusal buildRefusal(ReleasePreflight found) {
     ClusterState state = found.view().state();
-    if (!state.hasHadPrimary()) {
+    if (!state.isManaged()) {
       return Refusal.of(
           Refusal.Reason.NOT_READY,
           "%1$s has no database yet, so nothing was released; to remove it: primacy cluster delete %1$s"
@@ -84,7 +84,10 @@ public record ReleaseHandler(ReplicatedClusters clusters) {
                     "the agent of %s misses its data or its state file, so Primacy's settings and standby.signal stay in any data there"
                         .formatted(id);
                 case REBUILDING -> "the rebuild of %s is not finished".formatted(id);
-                case NOT_STREAMING -> id + " does not stream from the primary";
+                case NOT_STREAMING ->
+                    id
+                        + " does not stream"
+                        + (found.view().state().isStandbyCluster() ? "" : " from the primary");
               })
           .ifPresent(problems::add);
     }
@@ -101,6 +104,8 @@ public record ReleaseHandler(ReplicatedClusters clusters) {
       case OTHER_OPERATION -> "a failover or switchover is not finished";
       case NO_PRIMARY -> "no agent reports a running primary";
       case SEVERAL_PRIMARIES -> "several nodes run as primaries";
+      case PRIMARY_IN_STANDBY_CLUSTER ->
+          "a node of this standby cluster runs as a primary, so both sites may take writes";
       case RULE_CHANGING -> "the primary has not loaded the newest durability rule";
     };
   }

@@ -19,7 +19,6 @@ import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.Names;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.operation.Operation;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
 import dev.primacy.os.Deadline;
@@ -104,7 +103,7 @@ public final class ReplicatedClusters {
             DisplayedNode.State.CONNECTING,
             DisplayedNode.State.CATCHING_UP);
     boolean isEarly =
-        !(state.operation() instanceof Operation.Steady)
+        !state.isSettled()
             || state.primaryEpoch().filter(epoch -> epoch.rules().size() > 1).isPresent()
             || state.nodes().ids().stream()
                 .filter(id -> state.pauses().find(Optional.of(id)).isEmpty())
@@ -114,6 +113,13 @@ public final class ReplicatedClusters {
 
   /** Returns the confirmed primary. */
   public static NodeId requirePrimary(ClusterState state) {
+    if (state.isStandbyCluster()) {
+      throw Refusal.of(
+              Reason.NOT_READY,
+              "%s is a standby cluster, and has no primary to replace, so nothing was done. To move the writes here: primacy site switchover. If the other site is lost: primacy site promote"
+                  .formatted(state.id()))
+          .toException();
+    }
     return state
         .lastConfirmedEpoch()
         .map(PrimaryEpoch::primary)

@@ -69,7 +69,7 @@ public final class ObservedClusterDiagnostics {
       found.add(
           OBSERVED_NODE_NOT_READY.create(
               "no agent has joined yet", "start the agents: systemctl start primacy-agent"));
-    } else if (primaries.isEmpty()) {
+    } else if (primaries.isEmpty() && cluster.getSite().getStandbyLeader().isEmpty()) {
       // Nobody probes an observed server, so it may work although its agent cannot see that.
       boolean isInDoubt =
           cluster.getNodesList().stream()

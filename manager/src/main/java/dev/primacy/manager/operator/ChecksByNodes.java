@@ -53,7 +53,7 @@ record ChecksByNodes(List<String> problems, List<String> notes) {
             answers,
             a ->
                 Stream.of(String.join(", ", a.getNeedsRestartList()))
-                    .filter(names -> !names.isEmpty() && state.hasHadPrimary())
+                    .filter(names -> !names.isEmpty() && state.isManaged())
                     .map(names ->
                         "a restart is needed for %s: primacy restart %s --rolling"
                             .formatted(names, state.id()))));

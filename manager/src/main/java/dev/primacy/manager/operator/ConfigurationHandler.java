@@ -71,7 +71,7 @@ final class ConfigurationHandler {
             ConfigurationMapper.readSettings(request.getSettingsList()),
             request.getUnsetList(),
             request.getReplaceAll());
-    ConfigurationEdit.Result result = edit.applyTo(current, state.hasHadPrimary());
+    ConfigurationEdit.Result result = edit.applyTo(current, state.isManaged());
     var answer =
         ChangeConfigurationResponse.newBuilder()
             .setCluster(request.getCluster())

@@ -60,7 +60,7 @@ record ReinitHandler(ReplicatedClusters clusters) {
   private static boolean isEarly(ReinitPreflight.Obstacle obstacle, ClusterState state) {
     return switch (obstacle) {
       case IS_PRIMARY -> false;
-      case NO_PRIMARY -> true;
+      case NO_PRIMARY, IS_ONLY_COPY -> true;
       case IS_NEEDED ->
           state.nodes().size() - 2 >= state.policy().required(); // others can catch up
     };
@@ -75,6 +75,8 @@ record ReinitHandler(ReplicatedClusters clusters) {
           case NO_PRIMARY ->
               "no primary runs from which %s could be copied, so nothing was done; to see why:"
                   + " primacy status";
+          case IS_ONLY_COPY ->
+              "the source cannot be copied now, and no other node holds all WAL of %s, so nothing was done; to see why: primacy status";
           case IS_NEEDED ->
               "without %s, too few standbys hold the acknowledged commits, so nothing was done;"
                   + " another standby must stream first: primacy status";

@@ -35,7 +35,7 @@ record RemoveNodeHandler(ReplicatedClusters clusters) {
     state
         .policy()
         .asyncFallbackDelay(state.nodes().without(node).countJoinedStandbys())
-        .filter(_ -> state.policy().required() > 0 && !state.isObserved())
+        .filter(_ -> state.policy().required() > 0 && state.hasHadPrimary())
         .ifPresent(wait -> answer.setAsyncFallbackMillis(wait.toMillis()));
     return answer.build();
   }

@@ -6,7 +6,6 @@ import dev.primacy.api.v1.RestartServerResponse;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.preflight.SwitchoverPreflight;
 import dev.primacy.core.view.ClusterView;
@@ -27,7 +26,7 @@ record ServerRestartHandler(ReplicatedClusters clusters, AgentStreams agents) {
       throw Refusal.forObservedCluster(node.name(), request.getCluster()).toException();
     }
     ReplicatedClusters.requireNoPause(state, node);
-    if (!(state.operation() instanceof Operation.Steady)) {
+    if (!state.isSettled()) {
       return RestartServerResponse.newBuilder()
           .addObstacles("a failover or switchover is in progress")
           .build();

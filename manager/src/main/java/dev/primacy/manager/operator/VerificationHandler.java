@@ -64,6 +64,13 @@ record VerificationHandler(ReplicatedClusters clusters, AgentStreams agents) {
 
   private Verification begin(ClusterView view, Optional<NodeId> wanted) {
     ClusterState state = view.state();
+    if (state.isStandbyCluster()) {
+      throw Refusal.of(
+              Refusal.Reason.NOT_READY,
+              "%s is a standby cluster, and a verification needs a commit, so nothing was verified; run this command at the site that takes the writes"
+                  .formatted(state.id()))
+          .toException();
+    }
     requireCommands(state);
     ReplicatedClusters.requireNoPause(state);
     if (state.lastConfirmedEpoch().isEmpty()) {

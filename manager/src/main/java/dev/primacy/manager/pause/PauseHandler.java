@@ -7,7 +7,6 @@ import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Pauses;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.operation.Operation;
 import dev.primacy.core.preflight.NodePausePreflight;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.manager.control.ReplicatedClusters;
@@ -66,10 +65,10 @@ public record PauseHandler(ReplicatedClusters clusters) {
   }
 
   private static void requireNoOperation(ClusterState state, boolean interrupts) {
-    if (!state.hasHadPrimary()) {
+    if (!state.isManaged()) {
       throw buildNotReadyRefusal(state.id() + " has no database yet; to see why: primacy status");
     }
-    if (!interrupts && !(state.operation() instanceof Operation.Steady)) {
+    if (!interrupts && !state.isSettled()) {
       throw buildNotReadyRefusal(
           "a failover or switchover is under way. If it is stuck, you can halt it, but then there may be no primary: primacy pause %s --now"
               .formatted(state.id()));

@@ -26,6 +26,13 @@ public record ResumeHandler(ReplicatedClusters clusters) {
   public ResumeResponse handle(ResumeRequest request) {
     ClusterState state = clusters.requireManagedView(request.getCluster()).state();
     Optional<NodeId> node = runPreflight(request).node();
+    if (state.isStandbyCluster() && !request.getPrimary().isEmpty()) {
+      throw Refusal.of(
+              Refusal.Reason.BAD_MESSAGE,
+              "nothing was done: a standby cluster resumes without a primary; "
+                  + ResumeText.suggestAdoption(state))
+          .toException();
+    }
     if (node.isPresent() && !request.getPrimary().isEmpty()) {
       throw Refusal.of(
               Refusal.Reason.BAD_MESSAGE,

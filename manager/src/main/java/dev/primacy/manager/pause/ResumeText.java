@@ -1,6 +1,7 @@
 package dev.primacy.manager.pause;
 
 import dev.primacy.api.v1.ResumeFinding;
+import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Operation;
@@ -40,8 +41,9 @@ record ResumeText(ResumePreflight preflight, NodeId node, Finding finding) {
       case AGENT_SILENT -> "has a silent agent, so nobody knows what was done there";
       case SERVER_SILENT -> "has a PostgreSQL that starts, stops or hangs";
       case OTHER_PRIMARY -> "runs as a primary, and may hold commits that no other node has";
-      case OWN_WAL -> "holds WAL that is no part of the primary's history";
-      case WAL_END_UNKNOWN -> "may hold commits that %s lacks".formatted(preflight.primary());
+      case OWN_WAL -> "holds WAL that is no part of the %s's history".formatted(nameUpstream());
+      case WAL_END_UNKNOWN ->
+          "may hold commits that %s lacks".formatted(preflight.wantedPrimary().orElseThrow());
       case DATA_REPLACED -> "has lost its data directory or its agent's state, or has another one";
       case FOREIGN_DATA -> "has the data directory of another database";
       case NOT_PROMOTED -> "does not run as a primary";
@@ -60,9 +62,9 @@ record ResumeText(ResumePreflight preflight, NodeId node, Finding finding) {
       case PRIMARY_ADOPTED ->
           "it stays primary, and applications are sent there; commits wait until its standbys follow";
       case PRIMARY_STOPPED -> "a failover follows, to this node or to one with all of its WAL";
-      case STANDBY_RUNS -> "it follows the primary";
-      case STANDBY_STOPPED -> "it is started, and follows the primary";
-      case TO_BE_REBUILT -> "it gets a copy of the primary's data";
+      case STANDBY_RUNS -> "it follows the " + nameUpstream();
+      case STANDBY_STOPPED -> "it is started, and follows the " + nameUpstream();
+      case TO_BE_REBUILT -> "it gets a copy of the %s's data".formatted(nameUpstream());
       case AGENT_SILENT -> "start its agent. If its host is down for good, " + suggestGiveUp();
       case SERVER_SILENT ->
           "wait for it, or stop it with pg_ctl stop -m immediate. Or " + suggestGiveUp();
@@ -97,6 +99,11 @@ record ResumeText(ResumePreflight preflight, NodeId node, Finding finding) {
   }
 
   private String suggestKeepOrGiveUp() {
+    if (isStandbyCluster()) {
+      return suggestAdoption(preflight.view().state())
+          + ". Or save what you need from it, and "
+          + suggestGiveUp();
+    }
     boolean mayBeKept =
         preflight.node().isEmpty()
             && preflight.wantedPrimary().isEmpty()
@@ -123,8 +130,25 @@ record ResumeText(ResumePreflight preflight, NodeId node, Finding finding) {
     if (preflight.node().isEmpty() && preflight.view().state().isOutOfService(node)) {
       return "it stays as it is until its own pause ends, so keep clients away from it";
     }
-    return node.equals(preflight.primary())
+    if (isStandbyCluster()) {
+      return "it becomes a standby, and loses whatever the source lacks, at the latest with: primacy site follow "
+          + preflight.view().state().id();
+    }
+    return preflight.isPrimary(node)
         ? "if it cannot go on as primary, choose its successor with primacy failover, which shows what may be lost"
         : "it becomes a standby, and loses whatever the primary lacks";
+  }
+
+  static String suggestAdoption(ClusterState state) {
+    return "to keep a server that was promoted by hand, let it run, make sure that the source takes no writes, and type: primacy release %1$s --force; primacy adopt %1$s"
+        .formatted(state.id());
+  }
+
+  private boolean isStandbyCluster() {
+    return preflight.view().state().isStandbyCluster();
+  }
+
+  private String nameUpstream() {
+    return isStandbyCluster() ? "source" : "primary";
   }
 }

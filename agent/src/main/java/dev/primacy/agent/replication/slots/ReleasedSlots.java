@@ -81,7 +81,9 @@ public record ReleasedSlots(LocalInstance instance) {
         .writeAndReload(Map.of(OwnedSettings.PRIMARY_SLOT, ""), deadline)
         .then(() -> {
           dropOn(cascade.get().address(), true, name, deadline);
-          dropOn(cascade.get().primaryAddress(), false, name, deadline);
+          if (!cascade.get().isStandbyLeader()) {
+            dropOn(cascade.get().primaryAddress(), false, name, deadline);
+          }
           return EffectOutcome.DONE;
         });
   }
@@ -119,7 +121,9 @@ public record ReleasedSlots(LocalInstance instance) {
     Optional<ObservedServer.Upstream> upstream =
         file.getValue(OwnedSettings.PRIMARY_CONNINFO).flatMap(ConnInfo::parseUpstream);
     Optional<Address> address = upstream.flatMap(u -> Address.parse(u.address()));
-    if (address.isEmpty() || !file.getValue(OwnedSettings.PRIMARY_SLOT).equals(Optional.of(""))) {
+    if (address.isEmpty()
+        || upstream.filter(u -> u.isSource() || u.isStandbyLeader()).isPresent()
+        || !file.getValue(OwnedSettings.PRIMARY_SLOT).equals(Optional.of(""))) {
       return Optional.empty();
     }
     String name = SlotNames.forApplicationName(upstream.orElseThrow().applicationName());

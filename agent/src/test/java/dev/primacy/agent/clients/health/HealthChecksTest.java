@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 final class HealthChecksTest {
 
   static final Goal OBSERVE = new Goal.Observe(false, true);
-  static final Goal ADOPT = new Goal.Adopt(7, Optional.empty(), 1, 9);
+  static final Goal ADOPT = new Goal.Adopt(7, Optional.empty(), 1, 9, false);
   static final ObservedServer ALONE = PrimaryBuilder.aPrimary().build();
   private static final ObservedServer PRIMARY =
       PrimaryBuilder.aPrimary()
