@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -92,6 +93,27 @@ final class OverwrittenEntryTest {
         channel.shutdownNow();
       }
     }
+  }
+
+  /** Each term begins a segment, and Ratis then checks whether it caches too many of them. */
+  @Test
+  void aFollowerClosesWhileItAppendsEntriesOfManyTerms(@TempDir Path directory) throws IOException {
+    // Not closed again at the end, because that might hang too.
+    TestGroup group = TestGroup.of(directory, 3);
+    group.start("m1");
+    RaftServer.Division follower = group.division("m1");
+    AppendEntriesRequestProto.Builder batch = request(5);
+    // The first term lasts until the closing has begun.
+    for (int index = 0; index < 14_000; index++) {
+      batch.addEntries(entry(Math.max(1, index / 1000 - 8), index, 1));
+    }
+    Thread.ofPlatform().daemon().start(new FutureTask<>(() -> send(follower, batch)));
+    await()
+        .atMost(TestGroup.PATIENCE)
+        .pollInterval(Duration.ofMillis(1))
+        .until(() -> follower.getRaftLog().getFlushIndex() > 0);
+
+    assertThat(CompletableFuture.runAsync(group::close)).succeedsWithin(TestGroup.PATIENCE);
   }
 
   private static CompletableFuture<AppendEntriesReplyProto> sendOnNewStream(
