@@ -1,6 +1,8 @@
 package dev.primacy.manager.group;
 
 import dev.primacy.api.Refusal;
+import dev.primacy.api.v1.AddManagerRequest;
+import dev.primacy.api.v1.AddManagerResponse;
 import dev.primacy.api.v1.AgentMessage;
 import dev.primacy.api.v1.AgentServiceGrpc;
 import dev.primacy.api.v1.JoinRequest;
@@ -16,6 +18,10 @@ import dev.primacy.api.v1.OperatorServiceGrpc;
 import dev.primacy.api.v1.PingRequest;
 import dev.primacy.api.v1.PingResponse;
 import dev.primacy.api.v1.RecoveryServiceGrpc;
+import dev.primacy.api.v1.RemoveManagerRequest;
+import dev.primacy.api.v1.RemoveManagerResponse;
+import dev.primacy.api.v1.ReplaceManagerRequest;
+import dev.primacy.api.v1.ReplaceManagerResponse;
 import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.consensus.Member;
@@ -70,6 +76,7 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
   // Guarded by this.
   private Optional<String> unusable;
   private @Nullable JoinedGroup joining;
+  private long askedAt; // the log index of the latest request to join
   private String lastLogged = "";
 
   /**
@@ -97,6 +104,7 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
   JoinedGroup awaitJoinCompleted(JoinedGroup begun) throws IOException {
     synchronized (this) {
       joining = begun;
+      askedAt = begun.self().incarnation();
     }
     return awaitMembership();
   }
@@ -193,9 +201,9 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
   }
 
   /** Ends the attempt to join if the group has gone on without this manager. */
-  private synchronized void leaveIfLeftOut(SortedMap<ManagerId, Optional<PingResponse>> answers) {
+  synchronized void leaveIfLeftOut(SortedMap<ManagerId, Optional<PingResponse>> answers) {
     JoinedGroup attempt = joining;
-    if (attempt != null && attempt.isLeftOut()) {
+    if (attempt != null && attempt.isLeftOut(askedAt)) {
       unusable = StaleMembership.findReason(attempt.self(), attempt.group(), answers);
       if (unusable.isPresent()) {
         attempt.log().close();
@@ -266,6 +274,15 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
         : unusable.orElse(settings.dataDir() + " is empty");
   }
 
+  /** The caller then tries another manager. */
+  private void refuse(StreamObserver<?> answer) {
+    answer.onError(
+        Refusal.of(
+                Refusal.Reason.NO_LEADER,
+                settings.id() + " takes no part in a group: " + explainMissingGroup())
+            .toException());
+  }
+
   @Override
   public void ping(PingRequest request, StreamObserver<PingResponse> answer) {
     founding.recordWaitingManager(request.getFrom(), request.getInstance());
@@ -304,6 +321,7 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
   private synchronized JoinedGroup join(JoinRequest request) throws IOException {
     UUID group = UUID.fromString(request.getGroup());
     if (joining == null) {
+      askedAt = request.getIncarnation();
       Member self =
           new Member(
               settings.id(),
@@ -321,6 +339,7 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
           "%s is already being added to another group; empty %s and start it again"
               .formatted(settings.id(), settings.dataDir()));
     }
+    askedAt = Math.max(askedAt, request.getIncarnation());
     return joining;
   }
 
@@ -375,6 +394,23 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
             return members;
           });
     }
+
+    @Override
+    public void addManager(AddManagerRequest request, StreamObserver<AddManagerResponse> answer) {
+      refuse(answer);
+    }
+
+    @Override
+    public void replaceManager(
+        ReplaceManagerRequest request, StreamObserver<ReplaceManagerResponse> answer) {
+      refuse(answer);
+    }
+
+    @Override
+    public void removeManager(
+        RemoveManagerRequest request, StreamObserver<RemoveManagerResponse> answer) {
+      refuse(answer);
+    }
   }
 
   /** Shows operators which managers wait, even if no other manager answers. */
@@ -399,11 +435,7 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
   private final class Agents extends AgentServiceGrpc.AgentServiceImplBase {
     @Override
     public StreamObserver<AgentMessage> connect(StreamObserver<ManagerMessage> answers) {
-      answers.onError(
-          Refusal.of(
-                  Refusal.Reason.NO_LEADER,
-                  settings.id() + " takes no part in a group: " + explainMissingGroup())
-              .toException());
+      refuse(answers);
       return new Ignored<>();
     }
   }

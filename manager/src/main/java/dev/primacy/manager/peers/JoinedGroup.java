@@ -27,15 +27,18 @@ public record JoinedGroup(
   }
 
   /**
-   * Whether the group has changed its members without this manager since it ordered this
-   * incarnation to join. So the manager was removed, or its addition has failed.
+   * Whether the group has recorded its members without this manager since it last asked it to join.
+   * So the manager was removed, or its addition has failed.
+   *
+   * @param askedAt the log index of that request. It is above the incarnation if the request was
+   *     repeated. Each election in between has recorded the members too
    */
-  public boolean isLeftOut() {
+  public boolean isLeftOut(long askedAt) {
     LogStatus status = log.status();
     return status.alive()
         && !status.members().isEmpty()
         && !status.isMember(self.id(), self.incarnation())
-        && status.membersIndex() >= self.incarnation();
+        && status.membersIndex() >= askedAt;
   }
 
   /**
