@@ -306,8 +306,20 @@ public final class NodeProvisioning {
     return orders.stream()
         .filter(order -> order.reason() != RebuildReason.DIVERGED_BUT_NEEDED)
         .findFirst()
-        .or(() -> isRewindAwaited(view) ? Optional.empty() : orders.stream().findFirst())
+        .or(() ->
+            isRewindAwaited(view) || isFallbackDue(view)
+                ? Optional.empty()
+                : orders.stream().findFirst())
         .map(order -> order);
+  }
+
+  /** Whether the primary will soon be confirmed without a standby. After that, a rewind will do. */
+  private static boolean isFallbackDue(ClusterView view) {
+    return view.state()
+        .asyncFallbackDelay()
+        .filter(delay -> delay.compareTo(view.times().patience()) <= 0)
+        .filter(delay -> !view.hasOperationLasted(delay.plus(view.times().stuck())))
+        .isPresent();
   }
 
   /** Whether a node is being rewound. After that, the next one can be rewound instead of cloned. */

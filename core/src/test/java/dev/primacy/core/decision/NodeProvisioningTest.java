@@ -339,6 +339,24 @@ final class NodeProvisioningTest {
             "rebuild d NO_DATA"));
   }
 
+  @Test
+  void waitsForAFallbackThatIsDueInsteadOfCloningTheOnlyOtherNode() {
+    ClusterBuilder pair =
+        aCluster()
+            .withPrimary("a")
+            .withStandby("b")
+            .begin()
+            .candidate("b", "1:100")
+            .choosePromotion("b", "1:100", "", 1)
+            .promised("a b")
+            .sees("b", aPrimary().at("2:110").lineage("1:100 2").build())
+            .sees("a", aStandby().at("1:101").build());
+
+    assertThat(said(pair.given(v -> v.operationMillis(4000)))).isEqualTo(NOTHING);
+    assertThat(said(pair.given(v -> v.operationMillis(60_000))))
+        .isEqualTo("rebuild a DIVERGED_BUT_NEEDED");
+  }
+
   private static NodeId id(String name) {
     return Texts.node(name);
   }
