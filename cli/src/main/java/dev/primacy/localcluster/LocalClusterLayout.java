@@ -120,9 +120,20 @@ public record LocalClusterLayout(
       int nodes,
       boolean isAsync,
       int maxFailovers,
-      boolean hasTls) {
-
+      boolean hasTls,
+      int managers) {
     public static final int ANY_NUMBER = 1_000_000;
+
+    public Spec(
+        Path directory,
+        Path binDir,
+        OsUser user,
+        int nodes,
+        boolean isAsync,
+        int maxFailovers,
+        boolean hasTls) {
+      this(directory, binDir, user, nodes, isAsync, maxFailovers, hasTls, MANAGERS);
+    }
 
     public Spec(Path directory, Path binDir, OsUser user, int nodes, boolean isAsync) {
       this(directory, binDir, user, nodes, isAsync, ANY_NUMBER, false);
@@ -139,7 +150,7 @@ public record LocalClusterLayout(
         spec.isAsync(),
         spec.maxFailovers(),
         spec.hasTls(),
-        IntStream.range(0, MANAGERS).mapToObj(i -> planManager(spec, i, site)).toList(),
+        IntStream.range(0, spec.managers()).mapToObj(i -> planManager(spec, i, site)).toList(),
         IntStream.range(0, spec.nodes()).mapToObj(i -> planNode(spec, i, site)).toList());
   }
 

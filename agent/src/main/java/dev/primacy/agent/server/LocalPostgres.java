@@ -341,10 +341,10 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
 
   /** Finds out whether this node could use a configuration. May be called from any thread. */
   public ConfigurationChecked checkConfiguration(ClusterConfiguration proposed) {
-    return source
-        .findProblem(proposed)
-        .map(problem -> ConfigurationChecked.newBuilder().addProblems(problem).build())
-        .orElseGet(() -> new ConfigurationCheck(instance).check(proposed));
+    ConfigurationChecked ofSource = source.check(proposed);
+    return ofSource.getProblemsCount() > 0
+        ? ofSource
+        : ofSource.toBuilder().mergeFrom(new ConfigurationCheck(instance).check(proposed)).build();
   }
 
   /** Reloads the server, and waits for the result. Another thread must observe meanwhile. */

@@ -146,6 +146,7 @@ final class SiteSwitchoverCommand implements Runnable {
         HandOverSiteRequest.newBuilder()
             .setCluster(from.cluster())
             .addAllSourceHosts(target.getAddressesList())
+            .addAllFailoverSlots(target.getFailoverSlotsList())
             .setLoseSlots(loseSlots)
             .setRequestedBy(SiteClient.USER);
     if (target.hasNextPrimary()) {
@@ -165,8 +166,14 @@ final class SiteSwitchoverCommand implements Runnable {
     context.printMessage(
         "the move begins; if this command is interrupted, repeat it, or else writes stay stopped");
     var _ =
-        from.send(
-            o -> o.handOverSite(request.setSuccessor(to.last().getId()).setDryRun(false).build()));
+        from.send(o ->
+            o.handOverSite(
+                request
+                    .setSuccessor(to.last().getId())
+                    .clearFailoverSlots()
+                    .addAllFailoverSlots(to.last().getFailoverSlotsList())
+                    .setDryRun(false)
+                    .build()));
     lastSeenWritable = OptionalLong.of(System.nanoTime());
     return true;
   }

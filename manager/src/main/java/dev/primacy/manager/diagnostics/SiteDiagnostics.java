@@ -68,7 +68,8 @@ public final class SiteDiagnostics {
             .flatMap(source -> source.refusals().stream())
             .map(refusal ->
                 SOURCE_REFUSES.create(
-                    "this site cannot follow %s: %s".formatted(refusal.address(), refusal.reason()),
+                    "this site cannot follow %s, because %s"
+                        .formatted(refusal.address(), refusal.reason()),
                     "if that is the wrong host: " + formatSetHosts()));
     Stream<Diagnostic> foreign =
         preflight
@@ -169,6 +170,7 @@ public final class SiteDiagnostics {
             "start or add one, or lower synchronous.standbys");
   }
 
+  /** The agents round the time down to whole seconds. */
   public static String describeLoss(SourceLag loss) {
     return "a promotion would lose %s, and %s"
         .formatted(
@@ -176,7 +178,7 @@ public final class SiteDiagnostics {
                 ? Amounts.formatBytes(loss.getBytes()) + " of the source's known WAL"
                 : "an unknown amount of WAL",
             loss.hasMillis()
-                ? "at most the commits of the last " + Amounts.formatMillis(loss.getMillis())
+                ? "at most the commits of the last " + Amounts.formatMillis(loss.getMillis() + 1000)
                 : "the commits of an unknown time");
   }
 

@@ -24,13 +24,14 @@ import java.util.stream.Stream;
  *
  * @param problems why nodes cannot use it
  * @param notes what else the operator should know
+ * @param unreachedSources the new hosts of the other site to which nodes cannot log in
  */
-record ChecksByNodes(List<String> problems, List<String> notes) {
+record ChecksByNodes(List<String> problems, List<String> notes, List<String> unreachedSources) {
 
   static ChecksByNodes of(ClusterView view, ClusterConfiguration next, AgentStreams agents) {
     ClusterState state = view.state();
     if (next.postgres().equals(state.configuration().postgres())) {
-      return new ChecksByNodes(List.of(), List.of());
+      return new ChecksByNodes(List.of(), List.of(), List.of());
     }
     Set<NodeId> connected = agents.listConnectedNodes(state.id());
     List<NodeId> asked =
@@ -44,7 +45,9 @@ record ChecksByNodes(List<String> problems, List<String> notes) {
         node -> found.get(asked.indexOf(node)).ifPresent(answer -> answers.put(node, answer)));
     if (answers.isEmpty() && !asked.isEmpty()) {
       return new ChecksByNodes(
-          List.of("no node has checked the change in time; repeat the command"), List.of());
+          List.of("no node has checked the change in time; repeat the command"),
+          List.of(),
+          List.of());
     }
 
     List<String> notes = new ArrayList<>(groupByText(answers, a -> a.getOverriddenList().stream()));
@@ -69,7 +72,10 @@ record ChecksByNodes(List<String> problems, List<String> notes) {
       notes.add(
           "there is no node yet whose PostgreSQL could check this; each one does when it joins");
     }
-    return new ChecksByNodes(groupByText(answers, a -> a.getProblemsList().stream()), notes);
+    return new ChecksByNodes(
+        groupByText(answers, a -> a.getProblemsList().stream()),
+        notes,
+        groupByText(answers, a -> a.getUnreachedSourcesList().stream()));
   }
 
   /** Returns each text once, with all nodes that have said it. */

@@ -3,6 +3,7 @@ package dev.primacy.manager.operator;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.ChangeConfigurationRequest;
 import dev.primacy.api.v1.ChangeConfigurationResponse;
+import dev.primacy.api.v1.ConfigurationSetting;
 import dev.primacy.api.v1.GetConfigurationRequest;
 import dev.primacy.api.v1.GetConfigurationResponse;
 import dev.primacy.core.cluster.ClusterConfiguration;
@@ -92,7 +93,7 @@ final class ConfigurationHandler {
     if (!checks.problems().isEmpty()) {
       return reject(request, answer, edit.mergeProblems(List.of(), checks.problems()));
     }
-    answer.addAllNotes(checks.notes());
+    answer.addAllNotes(checks.notes()).addAllNotes(checks.unreachedSources());
     if (state.isObserved()) {
       answer.addNotes("the cluster is only observed, so this applies from its adoption on");
     }
@@ -144,18 +145,36 @@ final class ConfigurationHandler {
   }
 
   /**
-   * Sets {@code source.hosts}, or only checks them. Either way, it refuses hosts that the agents
-   * reject.
+   * Sets {@code source.hosts}, or only checks them. Either way, each agent must be able to log in
+   * to each.
    */
   void setSourceHosts(String cluster, List<String> hosts, boolean dryRun) {
-    var request = ChangeConfigurationRequest.newBuilder().setCluster(cluster).setDryRun(dryRun);
-    request
-        .addSettingsBuilder()
-        .setKey(ConfigurationKeys.SOURCE_HOSTS)
-        .addValues(String.join(",", hosts));
-    List<String> problems = change(request.build()).getProblemsList();
-    if (!problems.isEmpty()) {
-      throw buildRefusal(Refusal.Reason.BAD_MESSAGE, problems);
+    ClusterView view = clusters.view(cluster);
+    var setting =
+        ConfigurationSetting.newBuilder()
+            .setKey(ConfigurationKeys.SOURCE_HOSTS)
+            .addValues(String.join(",", hosts))
+            .build();
+    ClusterConfiguration next =
+        requireValid(
+            new ConfigurationEdit(
+                    ConfigurationMapper.readSettings(List.of(setting)), List.of(), false)
+                .applyTo(view.state().configuration(), true));
+    ChecksByNodes checks = ChecksByNodes.of(view, next, agents);
+    if (!checks.problems().isEmpty()) {
+      throw buildRefusal(Refusal.Reason.BAD_MESSAGE, checks.problems());
+    }
+    if (!checks.unreachedSources().isEmpty()) {
+      throw buildRefusal(
+          Refusal.Reason.NOT_READY,
+          List.of(
+              checks.unreachedSources().getFirst()
+                  + "; repair that, or set source.hosts yourself at the site that is to follow"));
+    }
+    if (!dryRun) {
+      clusters.applyCommand(
+          view.state(), new ReplicatedCommand.ChangeConfiguration(next.policy(), next.postgres()));
+      clusters.awaitNewerThan(view.state());
     }
   }
 

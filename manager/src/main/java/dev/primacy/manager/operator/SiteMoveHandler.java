@@ -77,6 +77,9 @@ record SiteMoveHandler(
         .ifPresent(site::setLineage);
     if (state.operation() instanceof Operation.Following following) {
       site.setId(following.id());
+      preflight
+          .findNextPrimary()
+          .ifPresent(node -> site.addAllFailoverSlots(listFailoverSlots(view, node)));
       preflight.findHandover().map(SiteMapper::write).ifPresent(site::setHandover);
       preflight
           .listSourcePrimaries()
@@ -196,22 +199,27 @@ record SiteMoveHandler(
     return primary;
   }
 
-  private static List<String> listFailoverSlots(ClusterView view, NodeId primary) {
-    return view.findFreshReport(primary).orElseThrow().facts().failoverSlots();
+  private static List<String> listFailoverSlots(ClusterView view, NodeId node) {
+    return view.findFreshReport(node).orElseThrow().facts().failoverSlots();
   }
 
   private static void requireNoLostSlots(
       ClusterView view, NodeId primary, HandOverSiteRequest request) {
-    List<String> slots = listFailoverSlots(view, primary);
+    List<String> slots =
+        listFailoverSlots(view, primary).stream()
+            .filter(slot -> !request.getFailoverSlotsList().contains(slot))
+            .toList();
     if (!slots.isEmpty() && !request.getLoseSlots()) {
       throw refuse(
           Reason.NOT_READY,
-          "nothing was done: " + describeLostSlots(slots) + "; to accept that, add --lose-slots");
+          "nothing was done: "
+              + describeLostSlots(slots)
+              + "; let them catch up and repeat the command, or add --lose-slots");
     }
   }
 
   private static String describeLostSlots(List<String> slots) {
-    return "logical slots do not move to the other site (%s), so their consumers must begin anew there"
+    return "the other site's next primary has no usable copy of the logical slots %s, so their consumers would have to begin anew"
         .formatted(String.join(", ", slots));
   }
 
@@ -255,6 +263,7 @@ record SiteMoveHandler(
                     .filter(f ->
                         f.getKind() == ServerFindingKind.SERVER_FINDING_KIND_LOGICAL_SLOT_AT_RISK)
                     .map(ServerFinding::getName))
+            .filter(slot -> !request.getFailoverSlotsList().contains(slot))
             .distinct()
             .toList();
     if (!slots.isEmpty()) {

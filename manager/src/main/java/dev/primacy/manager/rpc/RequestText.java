@@ -93,7 +93,8 @@ final class RequestText {
           "incarnation",
           "id",
           "successor",
-          "source_hosts" ->
+          "source_hosts",
+          "failover_slots" ->
           "";
       case "manager", "certificate" -> " " + text;
       case "node" -> (command.matches("reinit|remove-node") ? " " : " --node ") + text;

@@ -1,5 +1,6 @@
 package dev.primacy.agent.replication.source;
 
+import dev.primacy.api.v1.ConfigurationChecked;
 import dev.primacy.api.v1.SourceLag;
 import dev.primacy.core.cluster.ClusterConfiguration;
 import dev.primacy.core.cluster.SourceSettings;
@@ -33,6 +34,8 @@ public final class SourceWatch implements AutoCloseable {
   private static final Duration FOR_ANSWER = Duration.ofSeconds(2);
   // A new agent is slow, and a silent source would let a promotion pass.
   private static final Duration FOR_FIRST_ANSWER = Duration.ofSeconds(10);
+
+  private static final Duration FOR_CHECK = Duration.ofSeconds(4);
 
   private final LocalInstance instance;
   private final Map<String, Poller> pollers = new TreeMap<>();
@@ -101,37 +104,51 @@ public final class SourceWatch implements AutoCloseable {
     return lag;
   }
 
-  /** Asks the hosts that a configuration adds, and says why this node could never follow them. */
-  public Optional<String> findProblem(ClusterConfiguration proposed) {
+  /**
+   * Asks the hosts that a configuration adds. It is a problem if this node could never follow one.
+   */
+  public ConfigurationChecked check(ClusterConfiguration proposed) {
     LocalServerSettings wanted = instance.hostSettings().withClusterConfiguration(proposed);
-    List<CompletableFuture<Optional<String>>> checks =
-        wanted.source().hosts().stream()
-            .filter(host -> !instance.config().source().hosts().contains(host))
-            .map(host ->
-                TaskSupervisor.supplyAsync(
-                        "source-check",
-                        () ->
-                            checkHost(host, wanted)
-                                .map(why ->
-                                    "source.hosts: %s cannot be the source, because %s"
-                                        .formatted(host, why)))
+    Map<String, CompletableFuture<SourceHost.Answer>> answers = new TreeMap<>();
+    wanted.source().hosts().stream()
+        .filter(host -> !instance.config().source().hosts().contains(host))
+        .forEach(host ->
+            answers.put(
+                host,
+                TaskSupervisor.supplyAsync("source-check", () -> askOnce(host, wanted))
                     .completeOnTimeout(
-                        Optional.empty(),
-                        FOR_ANSWER.plus(INTERVAL).toMillis(),
-                        TimeUnit.MILLISECONDS))
-            .toList();
-    return checks.stream().flatMap(check -> check.join().stream()).findFirst();
+                        new SourceHost.Silent(), FOR_CHECK.toMillis(), TimeUnit.MILLISECONDS)));
+    var checked = ConfigurationChecked.newBuilder();
+    answers.forEach((host, answer) -> {
+      findProblem(answer.join())
+          .filter(_ -> checked.getProblemsCount() == 0)
+          .ifPresent(why ->
+              checked.addProblems(
+                  "source.hosts: %s cannot be the source, because %s".formatted(host, why)));
+      switch (answer.join()) {
+        case SourceHost.Refused refused ->
+            checked.addUnreachedSources(
+                "%s cannot be followed now, because %s".formatted(host, refused.reason()));
+        case SourceHost.Silent _ -> checked.addUnreachedSources(host + " does not answer");
+        case SourceHost.Found _ -> {}
+      }
+    });
+    return checked.build();
   }
 
-  private Optional<String> checkHost(String address, LocalServerSettings config) {
+  private static SourceHost.Answer askOnce(String address, LocalServerSettings config) {
     try (SourceHost host = new SourceHost(address)) {
-      return switch (host.ask(config)) {
-        case SourceHost.Refused refused when refused.hasOtherVersion() ->
-            Optional.of(refused.reason());
-        case SourceHost.Found found when found.server().primary() -> compareWith(found.server());
-        default -> Optional.empty();
-      };
+      return host.ask(config);
     }
+  }
+
+  private Optional<String> findProblem(SourceHost.Answer answer) {
+    return switch (answer) {
+      case SourceHost.Refused refused when refused.hasOtherVersion() ->
+          Optional.of(refused.reason());
+      case SourceHost.Found found when found.server().primary() -> compareWith(found.server());
+      default -> Optional.empty();
+    };
   }
 
   private Optional<String> compareWith(ObservedSource.Server primary) {

@@ -1,0 +1,63 @@
+package dev.primacy.manager.diagnostics;
+
+import static dev.primacy.core.given.Sites.aStandbyCluster;
+import static dev.primacy.core.given.Sites.aWritableSite;
+import static dev.primacy.core.given.Sites.withSource;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.core.given.ClusterBuilder;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+final class SiteDiagnosticsTest {
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          x primary 1; y standby 1   | site_ready
+          x primary 1:90 2           | site_ready
+          nobody                     | source_unreachable site_ready
+          x standby 1                | source_without_primary site_ready
+          x foreign 1                | source_foreign site_ready
+          x primary 1; y primary 1   | source_several_primaries site_ready
+          x wildcard 1               | source_counts_any_standby site_ready
+          """)
+  void namesOneCauseForEachSource(String source, String codes) {
+    assertThat(find(withSource(aStandbyCluster(), source)))
+        .extracting(Diagnostic::getCode)
+        .containsExactly(codes.split(" ", -1));
+  }
+
+  @Test
+  void pointsToSiteFollowIfOnlyAnOperatorMayRewind() {
+    assertThat(find(withSource(aStandbyCluster().candidate("a", "2:100"), "x primary 1")))
+        .filteredOn(DiagnosticCode.SOURCE_DIVERGED::matches)
+        .singleElement()
+        .satisfies(found -> assertThat(found.getRemedy()).contains("primacy site follow"));
+  }
+
+  @Test
+  void aSiteWhoseCommitsWouldWaitIsNotReady() {
+    assertThat(find(withSource(aStandbyCluster(), "x primary 1").unheard("b").unheard("c")))
+        .extracting(Diagnostic::getCode)
+        .containsExactly("site_not_ready");
+  }
+
+  @Test
+  void aWritableSiteMindsOnlyASecondWriter() {
+    assertThat(find(withSource(aWritableSite(), "nobody"))).isEmpty();
+    assertThat(find(withSource(aWritableSite(), "x standby 1"))).isEmpty();
+    assertThat(find(withSource(aWritableSite(), "x primary 1:90 12")))
+        .singleElement()
+        .satisfies(found -> assertThat(found.getRemedy()).contains("away from this site"));
+  }
+
+  private static List<Diagnostic> find(ClusterBuilder site) {
+    return new SiteDiagnostics(site.view()).find(Map.of());
+  }
+}

@@ -1,0 +1,270 @@
+package dev.primacy.chaos;
+
+import static dev.primacy.chaos.RealSites.clientFile;
+import static dev.primacy.chaos.RealSites.file;
+import static dev.primacy.chaos.RealSites.formatHosts;
+import static dev.primacy.chaos.RealSites.formatMove;
+import static dev.primacy.chaos.RealSites.manager;
+import static dev.primacy.chaos.RealSites.requireRefusal;
+import static dev.primacy.chaos.RealSites.requireSuccess;
+import static dev.primacy.chaos.RealSites.runOnPrimary;
+import static dev.primacy.chaos.RealSites.startAgents;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.primacy.core.TestPorts;
+import dev.primacy.core.TestPostgres;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
+import dev.primacy.manager.diagnostics.DiagnosticCode;
+import dev.primacy.os.DurableFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/**
+ * Runs the guide to a second site, with one pgBackRest repository for both. Only names, addresses
+ * and paths are replaced.
+ */
+class SecondSiteGuideIT {
+  private static final Guide GUIDE = new Guide("second-site");
+
+  @RegisterExtension final RealSites sites = new RealSites();
+
+  private ChaosCluster berlin;
+  private ChaosCluster paris;
+  private Iterator<String> blocks;
+  private int balancerPort;
+
+  @BeforeEach
+  void startTheFirstSite() throws IOException {
+    sites.prepare(TestPostgres.forDebianTools(), false);
+    berlin = sites.first();
+    paris = sites.second();
+    blocks = GUIDE.readBlocks("sh").iterator();
+    configureBalancer();
+    String backup = installPgBackRest();
+    sites.start(
+        Map.of(
+            "parameters.archive_mode",
+            "on",
+            "parameters.archive_command",
+            backup + " archive-push %p",
+            "backup.restore_command",
+            backup + " archive-get %f %p",
+            "backup.verify_command",
+            backup + " restore --pg1-path=%d"));
+    runOnPrimary(berlin, "%1$s stanza-create; %1$s backup".formatted(backup));
+  }
+
+  @Test
+  void followsMovesAndComesBackAfterADisaster() throws Exception {
+    assertThat(runNextBlock()).contains("is created as a standby cluster");
+    startAgents(paris);
+    assertThat(runNextBlock())
+        .contains("standby cluster  following  standby leader", "a promotion would lose");
+    NodeId leader = sites.awaitFollowing(paris);
+    List<Object> data = sites.identifyData();
+    refuseMistakes();
+    try (ChaosWriter writer =
+        ChaosWriter.start(
+            sites.connectionString(), Duration.ofMillis(50), Duration.ofSeconds(10))) {
+      loseTheLeaderAndTheSourcesPrimary(leader);
+      try (OtherProgram _ = OtherProgram.start(berlin, "haproxy", "-db", "-f", "haproxy.cfg")) {
+        moveTo(paris, writer);
+        assertThat(requireSuccess(berlin, formatMove(berlin, paris)))
+            .doesNotContain("they stopped");
+        moveTo(berlin, writer);
+      }
+    }
+    assertThat(requireSuccess(paris, "history"))
+        .contains("move from the other site", "move to the other site")
+        .doesNotContain("restart", "failover to");
+    loseBerlin();
+    followParis();
+    runNextBlock(); // the first backup, along the timelines of both sites
+    assertThat(blocks).isExhausted();
+    assertThat(sites.identifyData()).as("nothing is cloned").isEqualTo(data);
+  }
+
+  private void refuseMistakes() {
+    assertThat(requireRefusal(paris, "site promote --yes"))
+        .contains("the source still takes writes");
+    assertThat(requireRefusal(paris, "config unset demo --yes source.hosts"))
+        .contains("primacy site promote");
+    assertThat(requireRefusal(paris, formatMove(paris, paris))).contains("the same site");
+    assertThat(requireRefusal(berlin, "site follow --yes --source " + clientFile(paris)))
+        .contains("would follow each other");
+  }
+
+  private void loseTheLeaderAndTheSourcesPrimary(NodeId leader) {
+    paris.killHost(leader);
+    long _ = berlin.server(berlin.findPrimary()).kill();
+    var _ =
+        paris.await(
+            "another standby leader",
+            RealCluster.SOON,
+            status -> !status.getClusters(0).getSite().getStandbyLeader().equals(leader.name()));
+    paris.startAgent(leader);
+    var _ =
+        berlin.await(
+            "a failover", RealCluster.SOON, status -> status.getClusters(0).getEpoch() > 1);
+    var _ = sites.awaitFollowing(paris);
+  }
+
+  private void moveTo(ChaosCluster site, ChaosWriter writer) throws IOException, SQLException {
+    assertThat(runNextBlock()).contains("they stopped for about", "follows it");
+    assertThat(writer.awaitMore(5, RealCluster.SOON)).isTrue();
+    assertThat(writer.compare().lost()).isEmpty();
+    String port = "" + site.plan().node(site.findPrimary()).postgres().port();
+    String all = sites.connectionString().toString().replaceFirst(" dbname.*", "");
+    assertThat(
+            queryPort(
+                site, GUIDE.readBlocks("conninfo").getFirst().replace("host=pg1,pg2,pg3,pg4", all)))
+        .isEqualTo(port);
+    await()
+        .atMost(RealCluster.SOON)
+        .untilAsserted(() ->
+            assertThat(queryPort(site, "host=127.0.0.1 port=" + balancerPort)).isEqualTo(port));
+  }
+
+  private static String queryPort(ChaosCluster site, String conninfo) {
+    return runOnPrimary(
+            site,
+            "psql -Atc 'show port' '%s user=app password=%s'"
+                .formatted(conninfo, site.connectionString().password()))
+        .strip();
+  }
+
+  private void loseBerlin() throws IOException {
+    sites.awaitWritable(berlin);
+    berlin.killManager(manager(berlin));
+    berlin.plan().nodes().forEach(node -> berlin.killHost(node.id()));
+    var _ =
+        paris.await(
+            "a silent source",
+            RealCluster.SOON,
+            status ->
+                DiagnosticCode.SOURCE_UNREACHABLE.isIn(status.getClusters(0).getDiagnosticsList()));
+    assertThat(runNextBlock())
+        .contains(
+            "a promotion would lose", "cannot fence the other site", "this site takes writes");
+    assertThat(requireSuccess(paris, "explain"))
+        .contains("not fenced")
+        .doesNotContain("holds every");
+    runOnPrimary(paris, "psql -c 'create table kept ()'");
+  }
+
+  private void followParis() throws IOException {
+    berlin.startManager(manager(berlin));
+    startAgents(berlin);
+    sites.awaitWritable(berlin);
+    runOnPrimary(berlin, "psql -c 'create table given_up ()' -c 'select pg_switch_wal()'");
+    var _ =
+        paris.await(
+            "the alarm",
+            RealCluster.SOON,
+            status ->
+                DiagnosticCode.BOTH_SITES_WRITABLE.isIn(
+                    status.getClusters(0).getDiagnosticsList()));
+    assertThat(requireRefusal(paris, formatMove(berlin, paris))).contains("both may take writes");
+    assertThat(requireRefusal(paris, "site follow --yes"))
+        .contains("run the command for the other site");
+
+    assertThat(runNextBlock()).contains("gives up", "this site follows");
+    var _ = sites.awaitFollowing(berlin);
+    for (PlannedNode node : berlin.plan().nodes()) {
+      assertThat(
+              berlin
+                  .server(node.id())
+                  .executeSql("select to_regclass('kept'), to_regclass('given_up')"))
+          .isEqualTo("kept|");
+      assertThat(node.directory().resolve("data.primacy-quarantine"))
+          .isDirectoryContaining("glob:**-timeline-*");
+    }
+  }
+
+  private String runNextBlock() throws IOException {
+    String block =
+        blocks
+            .next()
+            .replace("berlin.yaml", clientFile(berlin))
+            .replace("paris.yaml", clientFile(paris))
+            .replace("orders.yaml", file(berlin, "demo.yaml").toString())
+            .replace("orders", "demo")
+            .replace("pg1,pg2", formatHosts(berlin))
+            .replace("pg3,pg4", formatHosts(paris));
+    StringBuilder said = new StringBuilder();
+    for (String line : block.lines().toList()) {
+      String[] parts = line.replaceFirst("^primacy ", "").split(" >", -1);
+      String out = requireSuccess(berlin, parts[0]);
+      if (parts.length > 1) {
+        Files.writeString(Path.of(parts[1]), out);
+      }
+      said.append(out);
+    }
+    return said.toString();
+  }
+
+  private void configureBalancer() throws IOException {
+    balancerPort = TestPorts.reserve();
+    String text =
+        GUIDE.readBlocks("haproxy").getFirst().replace("*:5000", "127.0.0.1:" + balancerPort);
+    for (PlannedNode node : sites.listNodes()) {
+      int health = TestPorts.reserve();
+      Files.writeString(
+          node.configFile(),
+          "  health: \"127.0.0.1:%d\"\n".formatted(health),
+          StandardOpenOption.APPEND);
+      text =
+          text.replaceFirst("pg.:5432 check port 8008", node.postgres() + " check port " + health);
+    }
+    Files.writeString(
+        file(berlin, "haproxy.cfg"),
+        OtherProgram.documented("haproxy")
+                .replaceFirst("  stats .*\n", "")
+                .replaceFirst("(?s)listen .*", "")
+            + text);
+  }
+
+  /**
+   * Returns the command. The nodes share this host, so it picks the file of the node in whose
+   * directory it works.
+   */
+  private String installPgBackRest() throws IOException {
+    StringBuilder script = new StringBuilder("#!/bin/sh\n");
+    for (PlannedNode node : sites.listNodes()) {
+      Files.writeString(
+          node.directory().resolve("pgbackrest.conf"),
+          new Guide("backups")
+                  .readBlocks("ini")
+                  .getFirst()
+                  .replace("/mnt/backups", file(berlin, "backups").toString())
+                  .replace("/var/lib/postgresql/15/main", node.dataDir().toString())
+                  .replace(
+                      "[global]",
+                      "[global]\nlock-path=%1$s/lock\nspool-path=%1$s/spool\nlog-level-file=off"
+                          .formatted(node.directory()))
+              + "pg1-port=%d\npg1-socket-path=%s\n"
+                  .formatted(node.postgres().port(), node.socketDir()));
+      script.append(
+          "case \"$PWD/ $*\" in *%1$s/*) exec pgbackrest --config=%1$s/pgbackrest.conf --stanza=main \"$@\" ;; esac\n"
+              .formatted(node.directory()));
+    }
+    DurableFiles.write(
+        file(berlin, "pgbackrest"),
+        script + "exit 127\n",
+        PosixFilePermissions.fromString("rwxr-xr-x"));
+    return file(berlin, "pgbackrest").toString();
+  }
+}
