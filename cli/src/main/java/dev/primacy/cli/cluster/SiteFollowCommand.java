@@ -93,7 +93,7 @@ final class SiteFollowCommand extends RemoteCommand {
     List<String> consequences = new ArrayList<>(plan.getConsequencesList());
     toRestart.ifPresent(_ ->
         consequences.add(
-            "a restore from a shared archive would follow this site's timeline, so the writable site's primary is restarted to take a higher one"));
+            "a restore from a shared archive would follow this site's timeline, so the writable site's primary is restarted at the end, to take a higher one; writes stop for a moment"));
     if ((consent.dryRun || !consequences.isEmpty())
         && !consent.ask(
             context,
@@ -106,11 +106,16 @@ final class SiteFollowCommand extends RemoteCommand {
       var _ = site.send(o -> o.followSite(request.setDryRun(false).build()));
     }
     awaitNoPrimary(site);
-    toRestart.ifPresent(other -> {
-      other.restartPrimary();
-      other.awaitPrimary();
-    });
     site.awaitStreaming();
+    if (toRestart.isPresent()) { // not earlier, because it would interrupt the rewinds
+      toRestart.get().awaitPrimary();
+      toRestart.get().restartPrimary();
+      toRestart.get().awaitPrimary();
+      context
+          .out()
+          .println("the writable site is now on timeline " + readTimeline(toRestart.get()));
+      site.awaitStreaming();
+    }
     context
         .out()
         .println(

@@ -185,7 +185,8 @@ final class ManagerObservations {
         case ChoosingPrimary _ -> {
           if (!(from.operation() instanceof StoppingPrimary)) {
             marks =
-                PhaseTimes.startingAt(suspectedSince.orElse(now))
+                PhaseTimes.startingAt(
+                        suspectedSince.filter(_ -> !from.isStandbyCluster()).orElse(now))
                     .withPhase(PhaseTime.Phase.BEGUN, now);
           }
         }

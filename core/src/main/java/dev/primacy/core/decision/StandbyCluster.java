@@ -168,7 +168,8 @@ public record StandbyCluster(ClusterView view, Following following) {
     }
     if (findStandby(leader).isPresent()) {
       boolean onlyMissedAnAnswer =
-          findSourcePrimary(leader).isEmpty() && hasJustHeardUpstream(leader);
+          findSourcePrimary(leader).isEmpty()
+              && (hasJustHeardUpstream(leader) || holdsAllSeenBy(leader, best));
       return (compareFitness().compare(best, leader) < 0 || isStuckBehind(leader, best))
           && !onlyMissedAnAnswer
           && view.hasOperationLasted(view.times().stuck());
@@ -193,6 +194,18 @@ public record StandbyCluster(ClusterView view, Following following) {
   private boolean isStuckBehind(NodeId leader, NodeId other) {
     Standby standby = findStandby(leader).orElseThrow();
     return standby.lacksWal() && standby.end().isBefore(findStandby(other).orElseThrow().end());
+  }
+
+  /**
+   * The other node may only have an answer from before the source stopped. In a move, a new leader
+   * would lack the copies of the logical slots.
+   */
+  private boolean holdsAllSeenBy(NodeId leader, NodeId other) {
+    Standby standby = findStandby(leader).orElseThrow();
+    return findSourcePrimary(other)
+        .filter(primary ->
+            primary.findFork(standby).isEmpty() && !primary.end().isAfter(standby.end().lsn()))
+        .isPresent();
   }
 
   private boolean hasJustHeardUpstream(NodeId id) {

@@ -11,11 +11,11 @@ import dev.primacy.core.node.ObservedServer.Standby;
 import dev.primacy.core.node.ObservedSource;
 import dev.primacy.core.operation.Handover;
 import dev.primacy.core.operation.Operation;
+import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
-import dev.primacy.core.wal.Timeline;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -170,23 +170,27 @@ public record SitePreflight(ClusterView view) {
   }
 
   /**
-   * Whether this site has replaced the source. Its promotion took a number above those of the
-   * source's next failovers.
+   * Whether an operator has promoted this site since its history left the source's. Timeline
+   * numbers do not tell: a site that returns takes a number above those in a shared archive.
    */
   public boolean hasReplaced(Lineage source) {
     Lineage own = view.state().primaryEpochs().getLast().writtenLineage();
-    return findOwnFork(source)
-        .filter(fork -> findNumberAfter(own, fork) > findNumberAfter(source, fork))
-        .isPresent();
+    int shared =
+        findOwnFork(source).map(fork -> fork.timeline().number()).orElse(Integer.MAX_VALUE);
+    return view.state().history().stream()
+        .filter(operation -> operation.hasProblem(OperationProblem.Kind.SITE_PROMOTED))
+        .flatMap(operation -> operation.choice().stream())
+        .anyMatch(choice ->
+            choice.timeline() > shared && !own.listSkippedNumbers().contains(choice.timeline()));
   }
 
-  private static int findNumberAfter(Lineage history, Position fork) {
-    return Stream.concat(
-            history.branches().stream().map(Position::timeline), Stream.of(history.current()))
-        .mapToInt(Timeline::number)
-        .filter(number -> number > fork.timeline().number())
-        .findFirst()
-        .orElse(0);
+  /** Whether this site has handed the writes over, and has seen no WAL of its successor since. */
+  public boolean hasOpenHandover() {
+    return findFollowing()
+        .flatMap(Operation.Following::handover)
+        .filter(own ->
+            listStandbys().noneMatch(s -> own.lineage().current().isBelow(s.end().timeline())))
+        .isPresent();
   }
 
   /** Whether the next primary could commit at once, with those standbys that meet the condition. */

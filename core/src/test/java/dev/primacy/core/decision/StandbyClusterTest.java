@@ -13,6 +13,7 @@ import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.FactsBuilder;
+import dev.primacy.core.given.Sites;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
@@ -90,6 +91,18 @@ final class StandbyClusterTest {
         .isEqualTo(
             new Decision.Commit(
                 new ReplicatedCommand.ChooseStandbyLeader(node("c"), FactsBuilder.SYSTEM_ID)));
+  }
+
+  @Test
+  void aLeaderStaysIfItIsOnlyTheFirstToSeeTheSourceStop() {
+    ClusterBuilder site =
+        withSource(aStandbyCluster(), "x primary 1")
+            .candidate("a", "1:200")
+            .facts("a", facts -> facts.source(Sites.parseSource("nobody")))
+            .given(view -> view.operationMillis(60_000));
+
+    assertThat(decide(site)).isEqualTo(HOLD);
+    assertThat(decide(site.candidate("a", "1:199"))).isInstanceOf(Decision.Commit.class);
   }
 
   @Test

@@ -98,9 +98,9 @@ public final class SiteDiagnostics {
             BOTH_SITES_WRITABLE.create(
                 "the other site takes writes too, on %s, so the commits of one site will be lost"
                     .formatted(server.address()),
-                "keep applications away from %s site, which was replaced, and type for it: primacy site follow %s"
+                "keep applications away from the site that was replaced, probably %s one, and type for it: primacy site follow %s"
                     .formatted(
-                        preflight.hasReplaced(server.lineage()) ? "that" : "this", cluster)));
+                        preflight.hasReplaced(server.lineage()) ? "the other" : "this", cluster)));
   }
 
   /** Says why the source's hosts do not have exactly one primary. */

@@ -90,7 +90,7 @@ record SiteRoleHandler(
       lines.add(
           "standbys of the other site still answer, so it may get a new primary at any moment");
     }
-    if (preflight.findSuccessor().isPresent()) {
+    if (preflight.hasOpenHandover()) {
       lines.add(
           "this site has handed the writes over, so the other one may take them; if that move was only interrupted, repeat instead: primacy site switchover");
     }

@@ -54,7 +54,7 @@ final class SiteDiagnosticsTest {
     assertThat(find(withSource(aWritableSite(), "x standby 1"))).isEmpty();
     assertThat(find(withSource(aWritableSite(), "x primary 1:90 12")))
         .singleElement()
-        .satisfies(found -> assertThat(found.getRemedy()).contains("away from this site"));
+        .satisfies(found -> assertThat(found.getRemedy()).contains("probably this one"));
   }
 
   private static List<Diagnostic> find(ClusterBuilder site) {
