@@ -39,6 +39,20 @@
   when: ansible_check_mode and primacy_earlier_run != 'none'
   run_once: true
 
+- name: Refuse a standby cluster
+  ansible.builtin.fail:
+    msg: >-
+      {{ primacy_cluster }} is a standby cluster, and must have the version of its source. Nothing was changed.
+      Upgrade the site that takes the writes, then delete this cluster and its data, and install it anew.
+  when: primacy_is_standby_cluster
+  run_once: true
+
+- name: Warn about the other site
+  ansible.builtin.debug:
+    msg: warning  A standby cluster cannot follow this upgrade. It keeps the old data until you install it anew, with a full copy.
+  when: primacy_status_of_cluster.site is defined
+  run_once: true
+
 - name: Do all that can be undone
   ansible.builtin.import_tasks: begin.yml
   when: primacy_earlier_run == 'none'

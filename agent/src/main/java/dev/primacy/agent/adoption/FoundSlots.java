@@ -86,7 +86,8 @@ final class FoundSlots {
     String own = SlotNames.forNode(server.node());
     Map<String, String> successors = new TreeMap<>();
     String used = leads() ? "" : server.settings().getValue(OwnedSettings.PRIMARY_SLOT);
-    if (!used.isEmpty() && !SlotNames.isOwn(used)) {
+    boolean isAtSource = server.inStandbyCluster() && used.equals(server.config().source().slot());
+    if (!used.isEmpty() && !SlotNames.isOwn(used) && !isAtSource) {
       successors.put(used, own);
     }
     for (Found slot : slots) {
@@ -216,6 +217,7 @@ final class FoundSlots {
     ReplacedSlots replaced = new ReplacedSlots(server.config());
     replaced.trackAsCopies(shared);
     replaced.save(successors);
-    replaced.saveUsed(leads() ? "" : server.settings().getValue(OwnedSettings.PRIMARY_SLOT));
+    String used = server.settings().getValue(OwnedSettings.PRIMARY_SLOT);
+    replaced.saveUsed(!leads() && successors.containsKey(used) ? used : "");
   }
 }

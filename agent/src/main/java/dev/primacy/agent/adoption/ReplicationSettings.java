@@ -80,6 +80,12 @@ record ReplicationSettings(FoundServer server, FoundSettings found, AdoptionPlan
             "move it into postgresql.conf, and start PostgreSQL again without that option");
       }
     }
+    if (server.isStandbyLeader() && server.config().source().archive()) {
+      fixed
+          .keySet()
+          .removeAll(List.of(OwnedSettings.RESTORE_COMMAND, "wal_retrieve_retry_interval"));
+      plan.addLaterChange("read the archive with backup.restore_command");
+    }
     fixed.forEach((name, value) -> {
       if (!found.hasValue(name, value) && found.needsRestart(name)) {
         plan.addChangeAfterRestart("change " + found.describeChange(name, value));
@@ -223,7 +229,7 @@ record ReplicationSettings(FoundServer server, FoundSettings found, AdoptionPlan
     if (server.isPrimary()) {
       plan.addLaterChange(
           "create standby.signal, so that this server takes writes after a restart only on Primacy's order");
-    } else {
+    } else if (!server.isStandbyLeader() || !server.config().source().hosts().isEmpty()) {
       plan.addLaterChange(
           "replace primary_conninfo, and connect to the %s again as %s"
               .formatted(server.nameUpstream(), server.config().replication().user()));

@@ -17,7 +17,7 @@ import java.sql.Statement;
 record StreamFromSource(FoundServer server, AdoptionPlan plan) {
 
   void check() throws SQLException, IOException {
-    SourceSettings source = server.config().cluster().postgres().source();
+    SourceSettings source = server.config().source();
     for (Address sender :
         server
             .session()

@@ -2,6 +2,7 @@ package dev.primacy.manager.adoption;
 
 import dev.primacy.api.v1.AdoptionObstacle;
 import dev.primacy.api.v1.NodeAdoptionPlan;
+import dev.primacy.core.events.LogLine;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.preflight.AdoptionPreflight;
@@ -251,14 +252,17 @@ record AdoptionPlans(AdoptionPreflight found) {
     return found.isStandbyCluster() ? "standby leader" : "primary";
   }
 
+  /** Leaves the choice to the operator, because an upstream may be another name of a node. */
   private String suggestSource() {
-    ObservedServer.Upstream upstream = found.listOutsideUpstreams().getFirst();
-    return "if this is a standby cluster, name its source: primacy config set %s %s"
+    List<ObservedServer.Upstream> upstreams = found.listOutsideUpstreams();
+    return "if this is a standby cluster, name its source: primacy config set %s %s (the nodes get WAL from %s)"
         .formatted(
             clusterName(),
-            upstream.equals(ObservedServer.Upstream.ARCHIVE)
+            upstreams.contains(ObservedServer.Upstream.ARCHIVE)
                 ? "source.archive=true backup.restore_command=COMMAND"
-                : "source.hosts=" + upstream.address());
+                : "source.hosts=HOSTS",
+            LogLine.joinWithAnd(
+                upstreams.stream().map(ObservedServer.Upstream::address).distinct().toList()));
   }
 
   private AdoptionObstacle describeMissingSourcePrimary() {

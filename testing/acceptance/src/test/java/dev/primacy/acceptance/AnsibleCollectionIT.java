@@ -66,6 +66,40 @@ class AnsibleCollectionIT {
         .contains("\"name\": \"orders\"");
   }
 
+  @Test
+  void aStandbyClusterNeedsNoPrimaryAndGetsNoRoles(@TempDir Path directory)
+      throws IOException, InterruptedException {
+    Files.writeString(
+        directory.resolve("status"),
+        """
+        echo '{"managers": [{"role": "MANAGER_ROLE_LEADER"}], "clusters": [{"name": "orders", "phase": "PHASE_FOLLOWING", "primary": ""}]}'
+        """);
+    Path hosts =
+        Files.writeString(
+            directory.resolve("hosts"),
+            "[primacy_managers]\npg1\n[primacy_nodes]\npg1 primacy_cluster=orders\n");
+    Path playbook =
+        Files.writeString(
+            directory.resolve("install.yml"),
+            """
+            - hosts: all
+              gather_facts: false
+              vars:
+                primacy_patience: 0
+                primacy_roles: [{name: app, password: secret}]
+                primacy_configuration: {source: {hosts: east1}}
+                primacy_certificates: "{{ playbook_dir }}"
+                primacy_command: sh {{ playbook_dir }}/status
+              tasks:
+                - assert: {that: primacy_is_standby_cluster}
+                - import_role: {name: primacy.postgresql.databases}
+                - import_role: {name: primacy.postgresql.host, tasks_from: summary}
+            """);
+
+    assertThat(run(directory, "ansible-playbook", "-i", hosts.toString(), playbook.toString()))
+        .contains("orders is a standby cluster");
+  }
+
   private static String run(Path directory, String... command)
       throws IOException, InterruptedException {
     ProcessBuilder builder =

@@ -57,7 +57,7 @@ public final class ServerRelease {
     return (isRestored
             ? EffectOutcome.DONE
             : new ReleasedSlots(instance)
-                .leaveCascade(deadline)
+                .leaveCascade(step.otherPrimary().map(Goal.OtherPrimary::address), deadline)
                 .then(() -> redirectStandby(step, deadline))
                 .then(() -> release(step, deadline)))
         .then(() -> {

@@ -65,14 +65,18 @@ public record ReleasedSlots(LocalInstance instance) {
    * Lets a cascading standby stream without a slot, and drops its slots. Without agents, none would
    * advance on the primary, and the upstream's release may drop the other one at any moment.
    */
-  public EffectOutcome leaveCascade(Deadline deadline) throws IOException, SQLException {
+  public EffectOutcome leaveCascade(Optional<String> releasedPrimary, Deadline deadline)
+      throws IOException, SQLException {
     Optional<ObservedServer.Upstream> cascade =
         instance
             .directory()
             .readAutoConf()
             .getValue(OwnedSettings.PRIMARY_CONNINFO)
             .flatMap(ConnInfo::parseUpstream)
-            .filter(ObservedServer.Upstream::isStandby);
+            .filter(ObservedServer.Upstream::isStandby)
+            // A standby leader that was promoted by hand keeps its slots.
+            .filter(
+                u -> !(u.isStandbyLeader() && releasedPrimary.equals(Optional.of(u.address()))));
     if (cascade.isEmpty()) {
       return EffectOutcome.DONE;
     }
