@@ -32,7 +32,7 @@ public record CopiedDataDirectory(DataDirectory directory) {
     directory.putStandbySignal();
     EditedFiles edited = new HostFileBackup(config).restoreInto(directory.path());
     if (config.source().isConfigured()) {
-      adaptToThisSite(config, edited);
+      adaptToThisSite(config, source, edited);
     }
     DurableFiles.write(
         directory.autoConfFile(),
@@ -48,10 +48,13 @@ public record CopiedDataDirectory(DataDirectory directory) {
     directory.writeToken(token);
   }
 
-  private void adaptToThisSite(LocalServerSettings config, EditedFiles edited) throws IOException {
+  private void adaptToThisSite(
+      LocalServerSettings config, Optional<Address> source, EditedFiles edited) throws IOException {
     directory.historyFiles().setOfOtherSite(true);
     // It may be as old as the backup, or name a token that this site also uses.
-    DurableFiles.delete(AgentFile.BACKLOG.pathIn(directory.path()));
+    if (config.source().hosts().isEmpty() || source.filter(config::isOfSource).isPresent()) {
+      DurableFiles.delete(AgentFile.BACKLOG.pathIn(directory.path()));
+    }
     if (directory.readToken().isEmpty() && edited.configFile().isEmpty()) {
       new InheritedFiles(config).rewriteForeignSettings(directory.path());
     }

@@ -34,8 +34,7 @@ record BackupReplay(
 
   /**
    * Replays all that the archive has of the upstream's history, so that the node can stream from
-   * there. Without an upstream, it ends when the data are consistent: only PostgreSQL finds the
-   * later timelines.
+   * there. Without an upstream, it follows the newest timeline, as a restore does.
    */
   EffectOutcome run(Optional<Address> upstream, CloneSlots slots) throws IOException, SQLException {
     progress.accept(Copying.newBuilder().setMethod("replaying archived WAL").build());
@@ -47,36 +46,38 @@ record BackupReplay(
       timeline = server.identifySystem().timeline();
       server.fetchHistory(data.historyFiles(), timeline);
     } else {
-      fetchHistory(timeline);
+      timeline = fetchHistory(timeline);
     }
     try (ReplayServer server = new ReplayServer(instance.config(), data, timeline)) {
-      return replay(
-              server,
-              new ArchivedSegments(instance, data, control.segmentBytes()),
-              timeline,
-              upstream.isPresent())
+      return replay(server, new ArchivedSegments(instance, data, control.segmentBytes()), timeline)
           .then(() -> server.stop(deadline));
     }
   }
 
-  private void fetchHistory(int newest) throws IOException {
+  /** Fetches all history files, and returns the newest timeline. */
+  private int fetchHistory(int ofBackup) throws IOException {
     Path fetched = AgentFile.REWIND_WAL.pathIn(data.path());
-    for (int timeline = 2; timeline <= newest; timeline++) {
-      if (!data.historyFiles().exists(timeline)
-          && WalArchive.of(instance, data.path())
-                  .fetch(
-                      HistoryFiles.fileName(timeline),
-                      fetched,
-                      deadline.limitTo(instance.config().times().patience()))
-              instanceof WalArchive.Answer.Found) {
-        DurableFiles.copy(fetched, data.historyFiles().file(timeline));
-        Files.delete(fetched);
+    for (int timeline = 2; ; timeline++) {
+      switch (WalArchive.of(instance, data.path())
+          .fetch(
+              HistoryFiles.fileName(timeline),
+              fetched,
+              deadline.limitTo(instance.config().times().patience()))) {
+        case WalArchive.Answer.Found _ -> {
+          DurableFiles.copy(fetched, data.historyFiles().file(timeline));
+          Files.delete(fetched);
+        }
+        case WalArchive.Answer.NoAnswer none -> throw new IOException(none.reason());
+        case WalArchive.Answer.NotFound _ -> {
+          if (timeline > ofBackup) {
+            return data.historyFiles().findNewestNumber();
+          }
+        }
       }
     }
   }
 
-  private EffectOutcome replay(
-      ReplayServer server, ArchivedSegments archive, int timeline, boolean toEnd)
+  private EffectOutcome replay(ReplayServer server, ArchivedSegments archive, int timeline)
       throws IOException, SQLException {
     Duration patience = archive.computeWaitLimit(deadline);
     String furthest = "";
@@ -84,9 +85,7 @@ record BackupReplay(
     Deadline limit = deadline;
     while (true) {
       String name = server.awaitSegmentRequest(deadline);
-      if (server.isConsistent() && !toEnd) {
-        return EffectOutcome.DONE;
-      }
+
       if (name.equals(archive.computeFileName(archive.computeStartPosition(name), timeline))) {
         if (name.compareTo(furthest) > 0) {
           furthest = name;

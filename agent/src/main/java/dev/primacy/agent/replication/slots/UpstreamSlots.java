@@ -26,8 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class UpstreamSlots implements AutoCloseable {
 
   private static final int ANSWER_MILLIS = 3000;
-  private static final String SERVER =
-      "select redo_lsn, %s, current_setting('archive_mode') <> 'off' from pg_control_checkpoint() where pg_is_in_recovery() = ?";
+
   private static final String NOTES =
       "pg_read_binary_file('%s', 0, 1000000, true)".formatted(ForeignSlotsFile.PATH);
 
@@ -97,7 +96,8 @@ final class UpstreamSlots implements AutoCloseable {
   private Optional<Originals> read(Connection open) throws SQLException {
     try (PreparedStatement server =
             open.prepareStatement(
-                SERVER.formatted(OwnDatabase.isDatabaseOf(open) ? NOTES : "null"));
+                "select redo_lsn, %s, current_setting('archive_mode') <> 'off' from pg_control_checkpoint() where pg_is_in_recovery() = ?"
+                    .formatted(OwnDatabase.isDatabaseOf(open) ? NOTES : "null"));
         PreparedStatement slots = open.prepareStatement(Slot.ALL)) {
       open.setNetworkTimeout(Runnable::run, ANSWER_MILLIS);
       server.setBoolean(1, isStandby);

@@ -21,6 +21,7 @@ import java.util.stream.Stream;
  */
 final class SourceLagMeter {
   private static final int MOST_SAMPLES = 600;
+  private static final Duration WITHOUT_GAPS = Duration.ofSeconds(MOST_SAMPLES);
   private static final Duration INTERVAL = Duration.ofSeconds(2);
   private static final String AGE_OF_LAST_COMMIT =
       """
@@ -75,8 +76,8 @@ final class SourceLagMeter {
     newest.ifPresent(sample -> samples.subList(0, samples.indexOf(sample)).clear());
     Optional<Duration> age = newest.map(sample -> computeAge(sample.nanos()));
     // The archive may bring WAL while the hosts are silent.
-    if (age.isEmpty()
-        || (instance.config().source().archive() && age.get().compareTo(INTERVAL) > 0)) {
+    Duration exact = instance.config().source().archive() ? INTERVAL : WITHOUT_GAPS;
+    if (age.isEmpty() || age.get().compareTo(exact) > 0) {
       commits.start(INTERVAL, this::readLastCommit);
       age =
           Stream.concat(age.stream(), lastCommitNanos.map(SourceLagMeter::computeAge).stream())

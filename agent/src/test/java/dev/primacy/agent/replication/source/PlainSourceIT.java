@@ -6,7 +6,9 @@ import static org.bouncycastle.asn1.x509.KeyPurposeId.id_kp_serverAuth;
 import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.agent.server.TestCluster;
 import dev.primacy.agent.server.TestServer;
+import dev.primacy.core.TestPostgres;
 import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalEffect.Rewind;
 import dev.primacy.core.node.LocalEffect.StartDetached;
@@ -18,6 +20,8 @@ import dev.primacy.core.order.Goal;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.datadir.PostgresTls;
+import dev.primacy.postgres.datadir.ReplacementPaths;
+import dev.primacy.postgres.wal.WalFileNames;
 import dev.primacy.tls.TestCa;
 import dev.primacy.tls.TlsFiles;
 import java.io.IOException;
@@ -235,7 +239,7 @@ class PlainSourceIT extends TwoSites {
     trust(own, here);
     awaitRefusal(x, "does not support SSL");
     present(there.issueForHost("127.0.0.9", 365, id_kp_serverAuth));
-    awaitRefusal(x, "certification path");
+    awaitRefusal(x, "trust anchors");
     trust(own, here, there);
     awaitRefusal(x, "hostname");
     present(there.issueForHost("127.0.0.1", 365, id_kp_serverAuth));
@@ -243,6 +247,81 @@ class PlainSourceIT extends TwoSites {
     awaitResult(p, SLOTS, "site*");
     assertThat(x.sql("show primary_conninfo")).contains("verify-full");
     assertThat(x.config.tlsDirectory().isRequired()).isFalse();
+  }
+
+  @Test
+  @Tag("nightly")
+  void refusesAnotherMajorVersionAndAFullServer() throws Exception {
+    Path debian = TestPostgres.forDebianTools();
+    Path newest = TestPostgres.withFailoverSlots();
+    try (TestCluster older = new TestCluster(debian);
+        TestCluster newer = new TestCluster(newest)) {
+      assertThat(
+              newer
+                  .server("new")
+                  .local
+                  .checkConfiguration(buildConfiguration(older.primary("old")))
+                  .getProblemsList())
+          .singleElement()
+          .asString()
+          .contains("use the same major version");
+    }
+    p.parameter("max_wal_senders", "0");
+    p.restartByHand();
+    formSite(List.of(x), p);
+    awaitRefusal(x, "raise max_wal_senders");
+  }
+
+  @Test
+  @Tag("nightly")
+  void followsAFailoverInTheMiddleOfARecord() throws Exception {
+    TestServer y = cluster.server("y");
+    formSite(List.of(x, y), p);
+    cloneFrom(x, p.address());
+    cloneFrom(y, p.address());
+    TestServer q = startStandbyOfSource();
+    q.stopCleanly();
+    p.execute("insert into public.t values (2)");
+    String last = p.sql("select pg_walfile_name(pg_current_wal_insert_lsn())");
+    p.execute("select pg_logical_emit_message(true, 'x', repeat('x', 2000000))");
+    p.does(new Stop());
+    Path wal = p.config.directory().walDirectory();
+    for (TestServer server : List.of(q, x, y)) {
+      server.does(new Stop());
+      for (String name : DurableFiles.listNames(wal)) {
+        if (WalFileNames.isSegment(name) && name.compareTo(last) <= 0) {
+          DurableFiles.copy(
+              wal.resolve(name), server.config.directory().walDirectory().resolve(name));
+        }
+      }
+    }
+    start(q);
+    q.execute("select pg_promote()", "insert into public.t values (3)");
+    formSite(List.of(x, y), q);
+    x.does(new StartDetached());
+    y.does(new StartDetached());
+    follow(y, "n2", x); // it learns of the new timeline only from its stream
+    eventually(() -> {
+      assertThat(findSourcePrimary(x)).isPresent();
+      keepAttached(
+          x, Upstream.forSource(q.address()), findSourcePrimary(x).orElseThrow().lineage());
+      keepAttached(
+          y, Upstream.forStandbyLeader(x.address(), new NodeId("n2")), x.standby().lineage());
+      assertThat(y.standby().end().timeline().number()).isEqualTo(2);
+    });
+    awaitResult(y, ROWS, "3");
+    assertThat(ReplacementPaths.of(x.config).quarantineDirectory()).isNotEmptyDirectory();
+  }
+
+  /** Takes the controller's next step. The removal of a record stops the server. */
+  private static void keepAttached(TestServer node, Upstream upstream, Lineage lineage) {
+    if (node.facts().server() instanceof ObservedServer.Down) {
+      node.does(new StartDetached());
+    }
+    if (node.standby().isDetached() && node.standby().settled()) {
+      node.local.perform(
+          new LocalEffect.Attach(upstream, node.facts().token().orElseThrow(), lineage));
+    }
   }
 
   private void trust(Path own, TestCa... authorities) {

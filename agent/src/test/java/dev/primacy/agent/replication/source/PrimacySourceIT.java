@@ -28,6 +28,7 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -37,17 +38,23 @@ class PrimacySourceIT extends TwoSites {
   private TestServer x;
   private Path archive;
 
+  @BeforeEach
+  void createServers() throws IOException {
+    archive = Files.createDirectory(cluster.root().resolve("archive"));
+    a = cluster.detached("a");
+    x = cluster.server("x");
+  }
+
   /** Starts the source, and clones the other site's first node. Both sites use one archive. */
   private void startSites() throws Exception {
-    archive = Files.createDirectory(cluster.root().resolve("archive"));
+
     restoreCommand = Optional.of("cp '" + archive + "'/%f %p");
     parameters.put("archive_mode", "on");
     parameters.put(
         "archive_command",
         "test ! -e ../broken && test ! -e D/%f && cp %p D/new && mv D/new D/%f"
             .replace("D", archive.toString()));
-    a = cluster.detached("a");
-    x = cluster.server("x");
+
     a.does(new Stop());
     formSite(List.of(a), x);
     formSite(List.of(x), a);
@@ -154,6 +161,13 @@ class PrimacySourceIT extends TwoSites {
 
     writeSegment(x);
     writeSegment(x);
+    cloneCommand = Optional.of("cp -a " + backup.config.dataDir() + "/. %d");
+    fromArchive = true;
+    TestServer third = cluster.server("third");
+    formSite(List.of(third));
+    cloneFrom(third, "");
+    eventually(() -> assertThat(third.standby().end().timeline().number()).isEqualTo(13));
+
     PlainServer restored = backup.byHand();
     Files.writeString(
         backup.config.directory().autoConfFile(),
@@ -211,6 +225,7 @@ class PrimacySourceIT extends TwoSites {
   void aLogicalFailoverSlotMovesToTheStandbyLeader() throws Exception {
     cluster.close();
     cluster = new TestCluster(TestPostgres.withFailoverSlots());
+    createServers();
     parameters.put("wal_level", "logical");
     startSites();
     a.sql("select pg_create_logical_replication_slot('cdc', 'test_decoding', failover => true)");
