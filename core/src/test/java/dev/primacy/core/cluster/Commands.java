@@ -188,6 +188,9 @@ final class Commands {
     commands.add(
         new ReplicatedCommand.Register(LATE_NODE, NodeSettings.forAddress("c:1"), false, true, 1));
     commands.add(new ReplicatedCommand.NodeAdopted(LATE_NODE));
+    commands.add(
+        new ReplicatedCommand.BeginAdoption(
+            new Adoption(A, 43, Timeline.FIRST, 99, List.of(B), List.of(), "an operator", true)));
     for (NodeId other : List.of(A, B, LATE_NODE)) {
       commands.add(
           new ReplicatedCommand.BeginAdoption(

@@ -41,7 +41,12 @@ final class OperationDiagramTest {
 
   private record Move(Class<?> from, Class<?> command, Class<?> to) {}
 
-  private record Example(Class<?> state, Class<?> reachedBy, boolean noNodeIsPaused, int nodes) {}
+  private record Example(
+      Class<?> state,
+      Class<?> reachedBy,
+      boolean noNodeIsPaused,
+      int nodes,
+      boolean adoptsStandbyCluster) {}
 
   private final List<Operation> reached = new ArrayList<>();
   private final Set<Class<?>> accepted = new LinkedHashSet<>();
@@ -69,7 +74,9 @@ final class OperationDiagramTest {
                 state,
                 command.getClass(),
                 after.pauses().nodes().isEmpty(),
-                after.nodes().size()))) {
+                after.nodes().size(),
+                after.operation() instanceof Operation.Adopting(var request, _)
+                    && request.standbyCluster()))) {
           open.add(after);
         }
       }
