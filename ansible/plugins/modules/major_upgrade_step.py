@@ -42,13 +42,13 @@ def main():
             run("flock", WORK, "true")
         steps = Steps()
         has_work = steps.progress or step in ("look", "check")
-        require(has_work or step not in ("stop", "convert"), "Another run of the playbook has undone this one.")
+        require(has_work or step not in ("prepare", "stop", "convert", "pack", "link"), "Another run of the playbook has undone this one.")
         result = has_work and getattr(steps, step)(**module.params["given"]) or {}
     except (Problem, OSError) as problem:
         result = dict(failed=True, msg=str(problem))
     finally:
         os.seteuid(0)
-    module.exit_json(changed=step in ("stop", "convert", "open"), **result)
+    module.exit_json(changed=step in ("stop", "convert", "link", "open"), **result)
 
 
 if __name__ == "__main__":

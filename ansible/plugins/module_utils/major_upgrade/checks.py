@@ -5,7 +5,7 @@ import copy
 import os
 import shutil
 
-from . import archive, configuration
+from . import archive, configuration, standbys
 from .host import Problem, existing, is_mount_point, read, require
 from .server import WORK
 
@@ -50,12 +50,13 @@ def databases(server):
     return server.column("select datname from pg_database where datallowconn")
 
 
-def missing_space(old, new, is_primary):
-    if is_primary:
+def missing_space(old, new, is_linked):
+    if is_linked:
         # pg_upgrade links the tables. It writes only the catalogs, and WAL for them.
         catalogs = ("select sum(pg_total_relation_size(oid)) from pg_class"
                     " where relnamespace = 'pg_catalog'::regnamespace and relkind = 'r' and relname <> 'pg_largeobject'")
-        needs = [(new.data, 3 * sum(int(old.ask(catalogs, database)) for database in databases(old)))]
+        size = sum(int(old.ask(catalogs, database)) for database in databases(old))
+        needs = [(new.data, 3 * size), (WORK, size)]
     else:
         sizes = old.column("select json_build_array(pg_tablespace_location(oid), pg_tablespace_size(oid)) from pg_tablespace")
         needs = [(new.data / location, size * 11 // 10) for location, size in sizes]
@@ -70,10 +71,10 @@ def missing_space(old, new, is_primary):
     return ""
 
 
-def risks(old, new, is_primary):
+def risks(old, new, is_primary, is_linked):
     """Yields what the operator may accept: its name, and a description."""
-    if lack := missing_space(old, new, is_primary):
-        require(not is_primary, f"{lack} Make room.")
+    if lack := missing_space(old, new, is_linked):
+        require(not is_linked, f"{lack} Make room.")
         yield "space", f"{lack} This standby is only cloned when there is room."
     loses = old.version() < FIRST_THAT_KEEPS_LOGICAL_REPLICATION
     slots = old.column("select slot_name from pg_replication_slots s where slot_type = 'logical' and not temporary"
@@ -91,6 +92,12 @@ def risks(old, new, is_primary):
     elif command not in ("", ":", "true", "/bin/true", "/usr/bin/true") and "PG_VERSION" not in command:
         yield "archive", ("The new server would archive into the same place, under names that the old one may have used. "
                           "Give each version its own directory, with $(cat PG_VERSION) in archive_command.")
+
+
+def missing_standbys(rule, count):
+    if count >= max(1, standbys.count_required(rule)):
+        return ""
+    return f"Too few standbys are kept. Until a clone has ended, commits would reach only {count} of them, and there may be no failover."
 
 
 def trial_start(old, new):

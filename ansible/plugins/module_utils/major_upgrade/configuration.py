@@ -47,6 +47,11 @@ def find(old, new):
     return found
 
 
+def override(data, name, value):
+    file = data / "postgresql.auto.conf"
+    write(file, read(file) + f"\n{name} = '{value}'\n", file.stat().st_mode & 0o777)
+
+
 def copy(old, new, data=None):
     """With `data`, the files of the data directory go there instead."""
     versions = old.version(), new.version()

@@ -30,9 +30,9 @@ class Server:
     def version(self):
         return int(re.search(r"\d+", run(self.bin / "postgres", "--version"))[0])
 
-    def client(self, program, *arguments, database="primacy"):
+    def client(self, program, *arguments, database="primacy", options=""):
         return run(self.bin / program, *arguments, PGHOST=str(self.socket), PGPORT=self.port, PGUSER=self.user, PGDATABASE=database,
-                   PGOPTIONS=SESSION, PGCONNECT_TIMEOUT="60")
+                   PGOPTIONS=f"{SESSION} {options}", PGCONNECT_TIMEOUT="60")
 
     def ask(self, sql, database="primacy"):
         return self.client("psql", "-XAtqc", sql, database=database)

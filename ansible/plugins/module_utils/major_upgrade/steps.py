@@ -8,16 +8,20 @@ import shutil
 import time
 from pathlib import Path
 
-from . import archive, checks, configuration
+from . import archive, checks, configuration, standbys
 from .host import Problem, as_root, delete, last_lines, make_directory, read, rename, require, run, write
 from .server import AGENT_STATE, WORK, Server
 
 HOME = WORK.parent
 PROGRESS = HOME / "progress.json"
+# The playbook carries it from the primary to the standbys.
+CATALOGS = HOME / "catalogs.zip"
 HOST_FILE = Path("/etc/primacy/primacy.yaml")
 # The keys of agent.postgres that an upgrade may change.
 PATHS = ("bin_dir", "data_dir", "wal_dir", "config_file", "hba_file")
 FIRST_WITH_CHECKSUMS_BY_DEFAULT = FIRST_THAT_KEEPS_STATISTICS = 18
+# For a standby to catch up. By default, a query there can hold up the replay for 30 s.
+SECONDS = 40
 
 
 class Steps:
@@ -34,10 +38,10 @@ class Steps:
         return Server(self.progress["new"])
 
     def look(self):
-        return dict(begun=bool(self.progress), passed=self._has_passed(), host_file=read(HOST_FILE))
+        return dict(begun=bool(self.progress), passed=self._has_passed(), is_primary=self.progress.get("is_primary", False), host_file=read(HOST_FILE))
 
-    def check(self, old_file, new_file, new_text, is_primary, accept, oldest_pgbackrest):
-        """Leaves the primary with an empty new server, and a standby with the configuration for its clone."""
+    def check(self, old_file, new_file, new_text, is_primary, is_cloned, most_kept, accept, oldest_pgbackrest):
+        """Leaves the primary with an empty new server, and a standby with the configuration that a clone would need."""
         sections = dict(old=dict(old_file["agent"]["postgres"]), new=dict(new_file["agent"]["postgres"]))
         for file in old_file, new_file:
             file["agent"]["postgres"].update(dict.fromkeys(PATHS))
@@ -48,7 +52,12 @@ class Steps:
         checks.places(old, new)
         if tool := archive.pgbackrest(archive.command(old)):
             archive.check_pgbackrest(tool, new.version(), oldest_pgbackrest)
-        risks = dict(checks.risks(old, new, is_primary))
+        why_cloned = ("" if is_primary else "you have asked for that" if is_cloned
+                      else "it is delayed" if old.ask("show recovery_min_apply_delay") != "0" else "")
+        risks = dict(checks.risks(old, new, is_primary, not why_cloned))
+        notes = list(risks.values())
+        if is_primary and most_kept != "" and (lack := checks.missing_standbys(old.ask("show synchronous_standby_names"), int(most_kept))):
+            risks["standbys"] = lack
         open_risks = [text for name, text in risks.items() if name not in accept]
         require(not open_risks, "\n".join([*open_risks, f"To go on in spite of that, add: -e accept={','.join(sorted({*accept, *risks}))}"]))
 
@@ -56,7 +65,8 @@ class Steps:
         make_directory(WORK)
         # The agent recognizes its own WAL directories by this name.
         wal = new.wal_dir and f"{new.wal_dir}/primacy-wal-{secrets.token_hex(8)}"
-        self._record(**sections, old_text=read(HOST_FILE), new_text=new_text, is_primary=is_primary, pgbackrest=tool, wal=wal, notes=list(risks.values()))
+        self._record(**sections, old_text=read(HOST_FILE), new_text=new_text, is_primary=is_primary, pgbackrest=tool, wal=wal, notes=notes,
+                     why_cloned=why_cloned, accept=accept)
         self._initdb()
         configuration.copy(old, new)
         checks.trial_start(old, new)
@@ -66,37 +76,88 @@ class Steps:
             configuration.copy(old, new, data=WORK / "host-files")
         write(WORK / "primacy.yaml", new_text)
         run("primacy", "check-config", "--config", WORK / "primacy.yaml", root=True, PRIMACY_CACHE="off")
-        return dict(megabytes=int(old.ask("select sum(pg_tablespace_size(oid)) from pg_tablespace")) >> 20)
+        if not why_cloned:
+            return {}
+        megabytes = int(old.ask("select sum(pg_tablespace_size(oid)) from pg_tablespace")) >> 20
+        return dict(report=[f"This standby will be cloned, because {why_cloned}: {megabytes} MB, about {megabytes // 6000 + 1} min at 100 MB/s."])
 
-    def stop(self, standbys):
-        """Stops the writes. The primary sends all its WAL to the standbys before it ends."""
+    def prepare(self, direct_standbys):
+        """Does all that clients need not wait for. The configuration is copied again, because the release has changed it."""
         old, new = self.old, self.new
-        require(old.ask("select pg_is_in_recovery()") == "f", "This node is no longer the primary.")
-        configuration.copy(old, new)  # again, because the release has changed it
-        settings = new.data / "postgresql.auto.conf"
-        write(settings, read(settings) + "\nsynchronous_standby_names = ''\n")
+        require((old.ask("select pg_is_in_recovery()") == "f") == self.progress["is_primary"], "This node has changed its role.")
         for _ in range(2):  # the second one is short, and leaves little for the shutdown
             old.ask("checkpoint")
-        self._await(old, f"(select count(*) from pg_stat_replication where state = 'streaming') >= {int(standbys)}", "Not all standbys stream.")
+        if self.progress["is_primary"]:
+            configuration.copy(old, new)
+            require(self._await(old, f"(select count(*) from pg_stat_replication where state = 'streaming') >= {int(direct_standbys)}"),
+                    "Not all standbys stream.")
+            self._record(rule=old.ask("show synchronous_standby_names"))
+        elif not self.progress["why_cloned"]:
+            configuration.copy(old, new, data=WORK / "standby-files")
+            # The history files of the old version would lead it away from timeline 1.
+            configuration.override(WORK / "standby-files", "restore_command", "")
+
+    def stop(self):
+        """Stops the writes. The primary sends all its WAL to the standbys before it ends."""
+        old = self.old
         self._record(stopped=time.time())
         try:
             old.stop()
         except Problem as problem:
             raise Problem(f"{problem}\nA consumer of a slot or the archiver may hold up the shutdown. See the server's log.") from problem
         require(old.control("Database cluster state") == "shut down", "The primary has not stopped cleanly.")
-        return dict(end=old.control("Latest checkpoint location"))
+        return dict(end=standbys.last_checkpoint(old))
 
     def convert(self, end):
-        old = self.old
-        if self.progress["is_primary"]:
-            self._restart_agent(self.progress["new_text"])
-            self._pg_upgrade("--jobs", os.cpu_count(), archive_mode="off")
-            self._await_agent()
+        if not self.progress["is_primary"]:
+            return dict(standby=self._stop_standby(end))
+        self._restart_agent(self.progress["new_text"])
+        self._pg_upgrade("--jobs", os.cpu_count(), archive_mode="off", synchronous_standby_names="")
+        self._await_agent()
+        return {}
+
+    def _stop_standby(self, end):
+        old, why_cloned = self.old, self.progress["why_cloned"]
+        if why_cloned:  # its old data are to be a way back
+            require(self._await(old, f"greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) > '{end['location']}'"),
+                    "This standby lacks the primary's last WAL.")
         else:
-            self._await(old, f"greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) > '{end}'", "This standby lacks the primary's last WAL.")
-            self._record(stopped=time.time())
-            old.stop()
-            old.disable()
+            self._await(old, f"pg_last_wal_replay_lsn() > '{end['location']}' or pg_is_wal_replay_paused()")
+        name = old.ask("select substring(current_setting('primary_conninfo'), $$application_name='?([^' ]+)$$)")
+        slot = old.ask("show primary_slot_name")
+        self._record(stopped=time.time())
+        old.stop()
+        # The new server never replays old WAL. A change that is missing now would be missing for ever, and nothing would notice.
+        if not why_cloned and standbys.last_checkpoint(old) != end:
+            why_cloned = f"it has not stopped at the primary's shutdown checkpoint {end['location']}"
+        old.disable()
+        return dict(why_cloned=why_cloned, name=name, slot=slot)
+
+    def pack(self, stopped):
+        """Runs on the primary. Chooses the standbys that are kept, and packs what they need."""
+        kept, rule = standbys.choose(stopped), self.progress["rule"]
+        clones = [f"{host} needs a clone, because {standby['why_cloned'] or 'its upstream does'}." for host, standby in stopped.items() if host not in kept]
+        count = sum(not rule or f'"{standby["name"]}"' in rule for standby in kept.values())
+        required = min(count, standbys.count_required(rule))
+        if stopped and (lack := checks.missing_standbys(rule, count)):
+            accept = self.progress["accept"]
+            require("standbys" in accept, "\n".join([*clones, lack, f"To go on in spite of that, add: -e accept={','.join([*accept, 'standbys'])}"]))
+            configuration.override(self.new.data, "synchronous_standby_names", f"ANY {required} {rule.split(None, 2)[2]}" if required else "")
+        self._record(required=required, slots=[standby["slot"] for standby in kept.values() if standby["slot"]], clones=clones)
+        if kept:
+            with as_root():
+                CATALOGS.touch(0o600)
+                output = CATALOGS.open("wb")
+            with output:
+                standbys.pack(self.old, self.new, output)
+        return dict(kept=list(kept))
+
+    def link(self):
+        """Runs on a standby that is kept."""
+        wal = self.progress["wal"]
+        standbys.unpack(self.old, self.new, CATALOGS, wal and Path(wal), WORK / "standby-files")
+        standbys.check_limits(self.new)
+        self._record(is_linked=True)
 
     def go_back(self):
         require(not self._has_passed(), "The new server has been started, so the old data of this node must not be used.")
@@ -115,6 +176,8 @@ class Steps:
             if not old.runs() and not (old.data / "primacy.token").exists():
                 old.start()
             self._record(stopped=None, gap=time.time() - self.progress["stopped"])
+        elif old.control_file.exists() and (old.data / "standby.signal").exists() and not old.runs() and self._is_observed(old):
+            old.start()  # it has crashed since the release, and would block the adoption
         if self.progress.get("has_restarted_agent"):
             self._restart_agent(self.progress["old_text"])
             self._await_agent()
@@ -130,26 +193,39 @@ class Steps:
         self._record(passed=True)
         if self.progress["pgbackrest"]:
             archive.point_pgbackrest_to(self.progress["pgbackrest"], old, new)
-        if self.progress["is_primary"] and not new.runs() and not (new.data / "primacy.token").exists():
-            new.start()
-        if "opened" in self.progress:
-            return {}
-        if self.progress["is_primary"]:
-            new.ask("select pg_current_xact_id()")
-        else:
-            # The agent puts these files into the clone, as after any replacement of its data.
-            delete(AGENT_STATE / "host-files")
-            shutil.copytree(WORK / "host-files", AGENT_STATE / "host-files", symlinks=True)
+        is_observed = self._is_observed(new)
+        is_converted = self.progress["is_primary"] or self.progress.get("is_linked")
+        if not self.progress["is_primary"] and "opened" not in self.progress and is_observed:
+            if not is_converted:
+                self._delete_new_data()
+                # The agent puts these files into the clone, as after any replacement of its data.
+                delete(AGENT_STATE / "host-files")
+                shutil.copytree(WORK / "host-files", AGENT_STATE / "host-files", symlinks=True)
             self._restart_agent(self.progress["new_text"])
-            self._await_agent()
-        opened = time.time()
+        if is_converted and is_observed:
+            if not new.runs():
+                new.start()
+            for slot in self.progress.get("slots", []):
+                new.ask(f"select pg_create_physical_replication_slot('{slot}', true) where '{slot}' not in (select slot_name from pg_replication_slots)")
+        if "opened" in self.progress:
+            return
         # Debian's tools then forget the old cluster. A purge of its package would delete its directory, with any new data below it.
         if old.config_file.with_name("start.conf").exists() and old.config_file.exists():
             rename(old.config_file, old.config_file.with_suffix(".conf.old"))
         self._write_delete_script()
-        self._record(opened=opened)
-        has_plain_archive = self.progress["is_primary"] and "PG_VERSION" in archive.command(new)
-        return dict(report=self._gap() + (["Now point backup.restore_command to the archive of the new version."] if has_plain_archive else []))
+        self._record(opened=True)
+
+    def await_commits(self):
+        """Runs on the primary, while PgBouncer still holds its clients. Rough statistics read a tenth of the rows."""
+        new, required = self.new, self.progress.get("required", 0)
+        if "ready" in self.progress or not self._is_primary_now():
+            return {}
+        self._vacuumdb(*["--missing-stats-only"] * (new.version() >= FIRST_THAT_KEEPS_STATISTICS), options="-c default_statistics_target=10")
+        require(self._await(new, f"(select count(*) from pg_stat_replication where state = 'streaming' and sync_priority > 0) >= {required}"),
+                f"Commits wait, because too few standbys stream. See {AGENT_STATE}/postgresql.log on their hosts.")
+        self._record(ready=time.time())
+        has_plain_archive = "PG_VERSION" in archive.command(new)
+        return dict(report=self._summary() + (["Now point backup.restore_command to the archive of the new version."] if has_plain_archive else []))
 
     def upgrade_stanza(self):
         if self.progress["pgbackrest"] and self._is_primary_now():
@@ -158,19 +234,11 @@ class Steps:
 
     def analyze(self):
         if self._is_primary_now():
-            command = ["vacuumdb", "--all", "--quiet", "--jobs", min(4, os.cpu_count())]
-            if self.new.version() >= FIRST_THAT_KEEPS_STATISTICS:
-                self.new.client(*command, "--analyze-in-stages", "--missing-stats-only")
-                self.new.client(*command, "--analyze-only")
-            else:
-                self.new.client(*command, "--analyze-in-stages")
+            self._vacuumdb()
 
     def finish(self):
-        report = self._gap()
+        report = self._summary()
         if self._is_primary_now():
-            first = self.new.ask("select extract(epoch from min(backend_start)) from pg_stat_replication where replay_lsn is not null")
-            if first:
-                report.append(f"The cluster had no standby for at most {float(first) - self.progress['stopped']:.0f} s.")
             if Path("/etc/systemd/system/primacy-backup-full.service").exists():
                 run("systemctl", "start", "--no-block", "primacy-backup-full", root=True)
                 report.append("A full backup has begun. See: journalctl -u primacy-backup-full")
@@ -178,12 +246,15 @@ class Steps:
                 report.append("Take a full backup now. The old ones restore nothing that was written after the upgrade.")
         if (WORK / "update_extensions.sql").exists():
             report.append(f"Some extensions have newer versions. To take them, run as postgres: psql -f {WORK}/update_extensions.sql")
+        if self.progress.get("is_linked"):
+            report.append("This standby was converted without a clone.")
         report += [*self.progress["notes"], f"The old data are in {self.old.data}, and cannot start. To delete them: {HOME}/delete-old-version"]
         self.forget()
         return dict(report=report)
 
     def forget(self):
         with as_root():
+            CATALOGS.unlink(missing_ok=True)
             PROGRESS.unlink()
 
     def _record(self, **changes):
@@ -195,13 +266,27 @@ class Steps:
         # Somebody may have started the new server by hand, after an interrupted run.
         return bool(self.progress.get("passed") or self.progress.get("stopped") and self.new.was_last_started_for_clients())
 
+    @staticmethod
+    def _is_observed(server):
+        """From the adoption on, only the agent starts the server."""
+        return (AGENT_STATE / "observed").exists() and not (server.data / "primacy.token").exists()
+
     def _is_primary_now(self):
         # A new clone has the primary's control file until its recovery has removed the label.
         has_own_state = self.new.runs() and not (self.new.data / "backup_label").exists()
         return has_own_state and self.new.control("Database cluster state") == "in production"
 
-    def _gap(self):
-        return [f"Writes stopped for {self.progress['opened'] - self.progress['stopped']:.1f} s."] if self.progress["is_primary"] else []
+    def _summary(self):
+        if "ready" not in self.progress:
+            return []
+        return [f"Writes stopped for about {self.progress['ready'] - self.progress['stopped']:.0f} s.",
+                "Commits wait for a standby, from the first one on." if self.progress.get("required") else "The first commits wait for no standby.",
+                *self.progress.get("clones", [])]
+
+    def _vacuumdb(self, *arguments, options=""):
+        # Statistics can be made again, so a missing standby must not hang the step.
+        self.new.client("vacuumdb", "--all", "--quiet", "--analyze-only", "--jobs", min(4, os.cpu_count()), *arguments,
+                        options=f"-c synchronous_commit=local {options}")
 
     def _initdb(self):
         old, new = self.old, self.new
@@ -273,8 +358,11 @@ class Steps:
         run("systemctl", "start", "primacy-agent", root=True)
 
     @staticmethod
-    def _await(server, condition, otherwise):
-        deadline = time.monotonic() + 20
+    def _await(server, condition):
+        """Returns whether the condition has come true in time."""
+        deadline = time.monotonic() + SECONDS
         while server.ask(f"select {condition}") != "t":
-            require(time.monotonic() < deadline, otherwise)
+            if time.monotonic() > deadline:
+                return False
             time.sleep(0.1)
+        return True

@@ -1,5 +1,5 @@
 ---
-# Restarted agents need a moment to connect, and restarted standbys to stream.
+# The command waits for restarted agents, but not for standbys that still connect or catch up.
 - name: Adopt the cluster
   ansible.builtin.shell:
     cmd: |

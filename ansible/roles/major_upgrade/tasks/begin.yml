@@ -1,4 +1,10 @@
 ---
+- name: Refuse to clone what is no standby
+  ansible.builtin.fail:
+    msg: "-e clone takes only standbys: {{ primacy_standbys | join(',') }}. Nothing was changed."
+  when: primacy_clones is not subset(primacy_standbys)
+  run_once: true
+
 - name: Ask whether the cluster is healthy
   ansible.builtin.command:
     cmd: "{{ primacy_command }} check --quiet --wait 30 --allow-pending-restart {{ primacy_cluster }}"
@@ -26,6 +32,8 @@
       new_file: "{{ primacy_new_text | from_yaml }}"
       new_text: "{{ primacy_new_text }}"
       is_primary: "{{ inventory_hostname == primacy_old_primary }}"
+      is_cloned: "{{ inventory_hostname in primacy_clones }}"
+      most_kept: "{{ primacy_standbys | difference(primacy_clones) | length if primacy_standbys else '' }}"
       accept: "{{ (accept | default('')).split(',') | select }}"
       oldest_pgbackrest: "{{ primacy_oldest_pgbackrest }}"
   register: primacy_checked
@@ -34,12 +42,13 @@
 
 - name: Say what follows
   ansible.builtin.debug:
-    msg:
+    msg: "{{ lines + primacy_report }}"
+  vars:
+    primacy_reporting_step: primacy_checked
+    lines:
       - All checks have passed. Reads and writes stop while pg_upgrade runs on {{ primacy_old_primary }}.
       - The last way back is just before PostgreSQL {{ primacy_postgresql_version }} starts there. Until then, a failure brings the old cluster back.
-      - >-
-        After that there is no standby and no failover until {{ primacy_checked.megabytes }} MB are cloned:
-        about {{ (primacy_checked.megabytes / 6000) | round(0, 'ceil') | int }} min at 100 MB/s.
+      - A converted standby is no way back after that. To keep the old data of one, add -e clone=HOST.
       - If the playbook is interrupted, run it again.
   when: not primacy_problems
   run_once: true
@@ -56,19 +65,37 @@
   delegate_to: localhost
   become: false
 
-# Writes wait for each task from here to the first one of complete.yml.
+- name: Prepare the shutdown
+  primacy.postgresql.major_upgrade_step:
+    step: prepare
+    given:
+      direct_standbys: "{{ primacy_standbys | length - primacy_status_of_cluster.nodes | map(attribute='upstream', default='') | select | list | length }}"
+  register: primacy_prepared
+  ignore_errors: true
+  ignore_unreachable: true
+  when: not ansible_check_mode and not primacy_problems
+
+# Writes wait for each task from here to resume.yml.
+- name: Let PgBouncer hold its clients
+  primacy.postgresql.major_upgrade_pgbouncer:
+    paused: true
+  delegate_to: "{{ item }}"
+  loop: "{{ primacy_pgbouncers }}"
+  register: primacy_held
+  ignore_errors: true
+  ignore_unreachable: true
+  when: not ansible_check_mode and not primacy_problems
+  run_once: true
+
 - name: Stop the old primary
   primacy.postgresql.major_upgrade_step:
     step: stop
-    given:
-      # The primary does not see cascading standbys.
-      standbys: "{{ ansible_play_hosts_all | length - 1 - primacy_status_of_cluster.nodes | map(attribute='upstream', default='') | select | list | length }}"
   register: primacy_stopped
   ignore_errors: true
   ignore_unreachable: true
   when: not ansible_check_mode and inventory_hostname == primacy_old_primary and not primacy_problems
 
-- name: Run pg_upgrade, and stop the standbys when they have all WAL
+- name: Run pg_upgrade, and stop the standbys at the shutdown checkpoint
   primacy.postgresql.major_upgrade_step:
     step: convert
     given:
@@ -79,3 +106,7 @@
   ignore_errors: true
   ignore_unreachable: true
   when: ends | length > 0
+
+- name: Convert the standbys
+  ansible.builtin.import_tasks: standbys.yml
+  when: not ansible_check_mode

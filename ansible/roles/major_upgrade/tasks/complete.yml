@@ -2,27 +2,52 @@
 - name: Pass the last way back, and start the new primary (after a failure from here on, run the playbook again)
   primacy.postgresql.major_upgrade_step:
     step: open
-  register: primacy_opened
+  when: inventory_hostname == primacy_old_primary
 
-- name: Say that writes go on
+# Only now, because a standby that misses its slot waits for 5 s. One that fails must not keep the clients waiting.
+- name: Start the standbys
+  primacy.postgresql.major_upgrade_step:
+    step: open
+  register: primacy_opened
+  ignore_errors: true
+  ignore_unreachable: true
+  when: inventory_hostname != primacy_old_primary
+
+- name: Make the first statistics, and wait until commits reach a standby
+  primacy.postgresql.major_upgrade_step:
+    step: await_commits
+  register: primacy_ready
+  ignore_errors: true
+  when: inventory_hostname == primacy_old_primary
+
+- name: Resume PgBouncer
+  ansible.builtin.import_tasks: resume.yml
+
+- name: Say whether writes go on
   ansible.builtin.debug:
-    msg: "{{ primacy_report + ['The new version takes writes. Until a standby is cloned, each commit is on one host only.'] }}"
+    msg: "{{ primacy_report + (primacy_problems or ['The new version takes writes.']) }}"
   vars:
-    primacy_reporting_step: primacy_opened
+    primacy_reporting_step: primacy_ready
   run_once: true
 
 - name: Tell pgBackRest about the new version
   primacy.postgresql.major_upgrade_step:
     step: upgrade_stanza
   register: primacy_stanza
-  ignore_errors: true # the clones must not wait for a repository
+  ignore_errors: true # the adoption must not wait for a repository
 
-- name: Let Primacy manage the new cluster, and clone the standbys
+- name: Let Primacy manage the new cluster, and clone the standbys that were not kept
   ansible.builtin.import_tasks: adopt.yml
   vars:
-    primacy_situation: The cluster has the new version, but no standby.
+    primacy_situation: The cluster has the new version.
 
-- name: Make the planner's statistics
+- name: Say what has failed since the last way back
+  ansible.builtin.fail:
+    msg: "{{ primacy_problems + ['The cluster has the new version, and Primacy manages it. Remove the cause, and run the playbook again.'] }}"
+  when: primacy_problems | length > 0
+  run_once: true
+
+- name: Make the full statistics
   primacy.postgresql.major_upgrade_step:
     step: analyze
 

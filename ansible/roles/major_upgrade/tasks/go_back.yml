@@ -6,6 +6,9 @@
   ignore_errors: true
   ignore_unreachable: true
 
+- name: Resume PgBouncer
+  ansible.builtin.import_tasks: resume.yml
+
 - name: Let Primacy manage the old cluster again
   ansible.builtin.import_tasks: adopt.yml
   vars:

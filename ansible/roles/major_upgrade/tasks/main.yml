@@ -17,6 +17,8 @@
 - name: Decide where to begin
   ansible.builtin.set_fact:
     primacy_earlier_run: "{{ 'passed' if primacy_looks | selectattr('passed') else 'begun' if primacy_looks | selectattr('begun') else 'none' }}"
+    primacy_old_primary: "{{ ansible_play_hosts_all | zip(primacy_looks) | selectattr('1.is_primary') | map('first') | join
+      or primacy_nodes_by_name.get(primacy_status_of_cluster.primary | default(''), '') }}"
     primacy_is_upgraded: "{{ not primacy_looks | selectattr('begun')
       and not primacy_looks | rejectattr('host_file', 'contains', 'bin_dir: ' ~ primacy_bin_dir) }}"
   run_once: true

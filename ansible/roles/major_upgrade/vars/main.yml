@@ -1,19 +1,34 @@
 ---
 primacy_looks: "{{ ansible_play_hosts_all | map('extract', hostvars, 'primacy_look') }}"
-primacy_old_primary: "{{ primacy_nodes_by_name[primacy_status_of_cluster.primary] }}"
+primacy_standbys: "{{ ansible_play_hosts_all | reject('eq', primacy_old_primary) }}"
+primacy_clones: "{{ (clone | default('')).split(',') | select }}"
+primacy_kept: "{{ hostvars[primacy_old_primary].primacy_packed.kept | default([]) }}"
+primacy_pgbouncers: "{{ primacy_cluster_hosts | select('in', groups['primacy_pgbouncer'] | default([])) }}"
 primacy_new_text: "{{ lookup('ansible.builtin.template', role_path ~ '/../host/templates/primacy.yaml.j2') }}"
 
-# Failures before the last way back. They are collected, because `rescue` would act neither on the other hosts nor for an unreachable one.
+# What each standby has said when it stopped, with the host of its upstream.
+primacy_stopped_standbys: >-
+  {%- set found = {} -%}
+  {%- set hosts = primacy_nodes_by_name -%}
+  {%- for node in primacy_status_of_cluster.nodes if node.name != primacy_status_of_cluster.primary -%}
+  {%- set host = hosts[node.name] -%}
+  {%- set _ = found.update({host: hostvars[host].primacy_converted.standby | combine({'upstream': hosts.get(node.upstream | default(''), '')})}) -%}
+  {%- endfor -%}
+  {{ found }}
+
+# The failures so far. They are collected, because `rescue` would act neither on the other hosts nor for an unreachable one.
 primacy_problems: >-
   {%- set lines = [] -%}
   {%- for host in ansible_play_hosts_all -%}
   {%- set variables = hostvars[host] -%}
-  {%- for step in ['primacy_checked', 'primacy_released', 'primacy_stopped', 'primacy_converted', 'primacy_gone_back'] if step in variables -%}
-  {%- set result = variables[step] -%}
-  {%- if result is failed or result is unreachable -%}
+  {%- for step in ['checked', 'released', 'prepared', 'held', 'stopped', 'converted', 'packed', 'transit', 'fetched', 'sent', 'linked', 'opened', 'ready',
+    'gone_back', 'resumed'] if 'primacy_' ~ step in variables -%}
+  {%- set whole = variables['primacy_' ~ step] -%}
+  {%- for result in whole.results | default([whole]) if result is failed or result is unreachable -%}
   {%- set said = result.stderr | default('') or result.stdout | default('') or result.module_stderr | default('') or result.msg | default('') or 'failed' -%}
-  {%- set _ = lines.extend(said.splitlines() | map('regex_replace', '^', '' if step == 'primacy_released' else host ~ ': ')) -%}
-  {%- endif -%}
+  {%- set said = said | trim ~ (' If its clients still wait, run there: systemctl restart primacy-pooler@pgbouncer' if step == 'resumed' else '') -%}
+  {%- set _ = lines.extend(said.splitlines() | map('regex_replace', '^', '' if step == 'released' else result.item | default(host) ~ ': ')) -%}
+  {%- endfor -%}
   {%- endfor -%}
   {%- endfor -%}
   {{ lines | unique }}

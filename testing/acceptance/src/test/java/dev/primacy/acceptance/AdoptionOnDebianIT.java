@@ -196,15 +196,28 @@ class AdoptionOnDebianIT extends OnFreshHosts {
 
   @Test
   @Order(12)
-  void upgradesWithoutLosingARow() throws IOException, InterruptedException, SQLException {
+  void upgradesWithoutACloneOrAClientError()
+      throws IOException, InterruptedException, SQLException {
     prepareNewVersion();
-    String _ = awaitSteady();
+    String primary = awaitSteady();
+    startPgBouncer(primary);
+    UpgradeClients clients = new UpgradeClients("secret");
     try (ChaosWriter writer = startWriter(SHOP)) {
-      assertThat(shell(majorUpgrade()))
-          .contains("The last way back is", "Writes stopped for", "had no standby for");
+      String said = shell(majorUpgrade());
+      System.out.println(said);
+      assertThat(said)
+          .contains(
+              "The last way back is",
+              "Writes stopped for",
+              "Commits wait for a standby, from the first one on");
       assertThat(writer.awaitMore(1, TIMEOUT)).isTrue();
       System.out.println("pauses: " + writer.gaps());
       assertNothingLost(writer);
+    }
+    String _ = shell("cp ansible/example-adopt.yml hosts.yml");
+    clients.stopAndVerify(primary);
+    for (String host : DebianHosts.NAMES) {
+      assertThat(UpgradeClients.isLinked(host)).as(host).isTrue();
     }
     assertThat(onEachHost(psql("show server_version_num") + " -c \"show work_mem\""))
         .matches("(18\\d{4}\n6MB\n){3}");
@@ -236,6 +249,25 @@ class AdoptionOnDebianIT extends OnFreshHosts {
       assertThat(awaitSteady()).isNotEqualTo(primary);
       assertNothingLost(writer);
     }
+  }
+
+  /** The playbook site would take much longer. {@link MajorUpgradeIT} uses it, with the adapter. */
+  private static void startPgBouncer(String primary) throws IOException, InterruptedException {
+    String _ =
+        shell(
+            """
+            echo 'primacy_pgbouncer: {hosts: {pg1: }}' >>hosts.yml
+            ssh pg1 sh -e <<'END'
+            cd /etc/pgbouncer
+            echo 'shop = host=%s' >orders.ini
+            echo '"app" "secret"' >userlist.txt
+            sed -i '/^.databases/a %%include /etc/pgbouncer/orders.ini' pgbouncer.ini
+            sed -i '/^.pgbouncer/a pool_mode = transaction' pgbouncer.ini
+            echo "ARGUMENTS=--socket /run/postgresql/.s.PGSQL.6432 --databases $PWD/orders.ini" >/etc/primacy/pooler-pgbouncer.env
+            systemctl restart pgbouncer
+            END
+            """
+                .formatted(DebianHosts.address(primary)));
   }
 
   private static void prepareNewVersion() throws IOException, InterruptedException {

@@ -1,0 +1,141 @@
+"""Converts a standby as pg_upgrade's manual does: it links its own tables into a copy of the primary's new catalogs (decision 0050)."""
+
+import collections
+import json
+import os
+import re
+import shutil
+import zipfile
+
+from . import configuration
+from .host import make_directory, require, run, write
+
+# Any segment of any fork. The first group names the relation.
+RELATION_FILE = re.compile(r"((?:base|global|pg_tblspc)/(?:.*/)?\d+)((?:_fsm|_vm|_init)?(?:\.\d+)?)")
+# A standby's copy of a logical slot would keep WAL for ever, and block the synchronization of that slot.
+PRIMARY_ONLY = ("pg_replslot/", "pg_stat/", "pg_log/", "pg_upgrade_output.d")
+# A standby does not start with less than its primary. pg_controldata writes xact for transaction.
+LIMITS = ("max_connections", "max_worker_processes", "max_wal_senders", "max_prepared_transactions", "max_locks_per_transaction")
+INDEX = "index.json"
+CONTROL = "global/pg_control"
+
+
+def last_checkpoint(server):
+    """Two servers that have stopped cleanly at the same shutdown checkpoint have the same rows."""
+    if server.control("Database cluster state") not in ("shut down", "shut down in recovery"):
+        return {}
+    return dict(system=server.control("Database system identifier"), timeline=server.control("Latest checkpoint's TimeLineID"),
+                location=server.control("Latest checkpoint location"))
+
+
+def choose(standbys):
+    """Returns those that have the proof, and a server to follow. An upstream that is cloned comes only after the adoption."""
+    def is_kept(name):
+        return name not in standbys or not standbys[name]["why_cloned"] and is_kept(standbys[name]["upstream"])
+    return {name: standby for name, standby in standbys.items() if is_kept(name)}
+
+
+def count_required(rule):
+    """Takes synchronous_standby_names, as Primacy writes it."""
+    return int(rule.split()[1]) if rule else 0
+
+
+def walk(server):
+    """Returns the names of the directories and files, below the data directory. It follows the links to the WAL and the tablespaces."""
+    roots = [entry for entry in server.data.iterdir() if configuration.is_data(entry) and entry.name != "pg_tblspc"]
+    directories, files = ["pg_tblspc"], ["PG_VERSION"]
+    for root in [*roots, *server.data.glob(f"pg_tblspc/*/PG_{server.version()}_*")]:
+        for directory, _, names in os.walk(root, followlinks=True, onerror=_raise):
+            directories.append(os.path.relpath(directory, server.data))
+            files += [f"{directories[-1]}/{name}" for name in names]
+    return [[name for name in names if not name.startswith(PRIMARY_ONLY)] for names in (directories, files)]
+
+
+def _raise(error):
+    if not error.filename.endswith("/lost+found"):
+        raise error
+
+
+def _relations(files):
+    """Returns the suffixes of each relation's files."""
+    suffixes = collections.defaultdict(list)
+    for found in filter(None, map(RELATION_FILE.fullmatch, files)):
+        suffixes[found[1]].append(found[2])
+    return suffixes
+
+
+def _inode(file):
+    status = file.stat()
+    return status.st_dev, status.st_ino
+
+
+def pack(old, new, output):
+    """Writes the files that pg_upgrade has made, and only the names of the relations that it has linked."""
+    origins = {_inode(old.data / name): name for name, suffixes in _relations(walk(old)[1]).items() if "" in suffixes}
+    directories, files = walk(new)
+    links, left_out = {}, set()
+    for name, suffixes in _relations(files).items():
+        if "_init" in suffixes:  # of an unlogged relation, a standby has only this fork
+            left_out.update(name + suffix for suffix in suffixes if suffix != "_init")
+        elif "" in suffixes and (origin := origins.get(_inode(new.data / name))):
+            links[name] = origin
+            # A map that pg_upgrade has written in a new format is not linked. The standby's own one would have the old format.
+            require(all((new.data / (name + suffix)).stat().st_nlink > 1 for suffix in suffixes),
+                    f"pg_upgrade has linked only a part of {name}, so no standby can be converted. Name them all in: -e clone=HOST,HOST")
+            left_out.update(name + suffix for suffix in suffixes)
+    with zipfile.ZipFile(output, "w", zipfile.ZIP_DEFLATED, compresslevel=1) as catalogs:
+        catalogs.writestr(INDEX, json.dumps(dict(directories=directories, links=links)))
+        for name in files:
+            if name not in left_out:
+                catalogs.write(new.data / name, name)
+    require(not new.was_last_started_for_clients(), f"Somebody has started {new.data} before the standbys were converted.")
+
+
+def unpack(old, new, source, wal, own_files):
+    """Makes the new data directory. No old file changes before the new server starts."""
+    mode = old.data.stat().st_mode & 0o750
+    make_directory(new.data, mode)
+    new.data.chmod(mode)
+    before = os.umask(0o777 ^ mode)
+    try:
+        _link_disks(old, new, wal, mode)
+        shutil.copytree(own_files, new.data, symlinks=True, dirs_exist_ok=True)
+        (new.data / "standby.signal").touch()
+        with zipfile.ZipFile(source) as catalogs:
+            index = json.loads(catalogs.read(INDEX))
+            for name in index["directories"]:
+                (new.data / name).mkdir(parents=True, exist_ok=True)
+            catalogs.extractall(new.data, [name for name in catalogs.namelist() if name not in (INDEX, CONTROL)])
+            _link_relations(old, new, index["links"])
+            run(new.bin / "initdb", "--sync-only", new.data)
+            # It comes last, so that incomplete data cannot start.
+            write(new.control_file, catalogs.read(CONTROL).decode("utf-8", "surrogateescape"), mode & 0o640)
+    finally:
+        os.umask(before)
+
+
+def check_limits(new):
+    """The upgrade brings a setting into effect that has waited for a restart of the primary."""
+    for name in LIMITS:
+        needed = new.control(name.replace("transaction", "xact") + " setting")
+        own = run(new.bin / "postgres", "-C", name, "-D", new.data, "-c", f"config_file={new.config_file}")
+        require(int(own) >= int(needed), f"This standby would not start, because {name} is {own}, and {needed} on the new primary. Raise it here.")
+
+
+def _link_disks(old, new, wal, mode):
+    (new.data / "pg_tblspc").mkdir()
+    for link in old.data.glob("pg_tblspc/*"):  # pg_upgrade keeps their OIDs
+        if link.is_symlink():
+            (new.data / "pg_tblspc" / link.name).symlink_to(link.parent / os.readlink(link))
+    if wal:
+        make_directory(wal, mode)
+        (new.data / "pg_wal").symlink_to(wal)
+
+
+def _link_relations(old, new, links):
+    """Takes all forks from this node, because a visibility map is only true for the pages beside it. Their sizes may differ from the primary's."""
+    own = _relations(walk(old)[1])
+    for name, origin in links.items():
+        require("" in own[origin], f"This standby lacks {old.data / origin}, which the primary has. Replace its data with: primacy reinit")
+        for suffix in own[origin]:
+            os.link(old.data / (origin + suffix), new.data / (name + suffix))

@@ -1,0 +1,162 @@
+package dev.primacy.acceptance;
+
+import static dev.primacy.acceptance.UpgradeClients.awaitRow;
+import static dev.primacy.acceptance.UpgradeClients.isLinked;
+import static dev.primacy.acceptance.UpgradeClients.query;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
+
+/**
+ * Runs the playbook of docs/guides/major-upgrade.md with faults, while one pgbench must see no
+ * error. The playbook site has made the cluster, with other paths on each host. {@link
+ * AdoptionOnDebianIT} has the upgrade without a fault.
+ */
+@Tag("nightly")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class MajorUpgradeIT extends OnFreshHosts {
+
+  // The blocks of commands in the guide.
+  private static final int CHECK = 0;
+  private static final int UPGRADE = 1;
+
+  private String primary;
+  private String good;
+  private String bad;
+  private UpgradeClients clients;
+
+  @BeforeAll
+  void install() throws IOException, InterruptedException {
+    Files.createSymbolicLink(directory.resolve("ansible"), Path.of("../../ansible").toRealPath());
+    String _ =
+        shell(
+            """
+            ansible-galaxy collection install --force ./ansible
+            sed '/^primacy_haproxy/,$d' ansible/example.yml >hosts.yml
+            mkdir group_vars
+            cat >group_vars/primacy_nodes.yml <<END
+            primacy_postgresql_version: 15
+            primacy_data_dir: /var/lib/postgresql/{{ inventory_hostname }}-15
+            primacy_postgres: {wal_dir: "/var/lib/postgresql/wal-{{ inventory_hostname }}"}
+            primacy_pgbouncer_settings: {query_wait_timeout: 600}
+            END
+            for host in pg1 pg2 pg3; do ssh $host "ln -s %s /usr/lib/postgresql/18; install -d -o postgres /var/lib/postgresql/wal-$host"; done
+            ansible-playbook -i hosts.yml primacy.postgresql.site
+            sed -i s/15/18/ group_vars/primacy_nodes.yml
+            """
+                .formatted(DebianHosts.NEWEST_POSTGRESQL));
+    primary = awaitSteady();
+    List<String> standbys =
+        DebianHosts.NAMES.stream().filter(host -> !host.equals(primary)).toList();
+    good = standbys.getFirst();
+    bad = standbys.getLast();
+    clients = new UpgradeClients(Files.readString(directory.resolve("app.password")).strip());
+  }
+
+  @Test
+  @Order(1)
+  void theCheckNamesAPlannedClone() throws IOException, InterruptedException {
+    assertThat(shell(readGuide(CHECK) + " -e clone=" + bad))
+        .contains("All checks have passed", bad + ": This standby will be cloned");
+  }
+
+  @Test
+  @Order(2)
+  void goesBackIfNoStandbyHasTheShutdownCheckpoint() throws IOException, InterruptedException {
+    pauseReplayAfterTheRelease(good);
+    pauseReplayAfterTheRelease(bad);
+    assertThat(shell("! " + readGuide(UPGRADE)))
+        .contains("-e accept=standbys", "The old cluster runs");
+    clients.awaitCommits();
+  }
+
+  @Test
+  @Order(3)
+  void goesBackAfterOneStandbyWasConverted() throws IOException, InterruptedException {
+    String file = query(primary, "create table lost (); select pg_relation_filepath('lost')");
+    // PostgreSQL would crash if it still had to sync the file.
+    String _ = query(primary, "checkpoint; alter table lost rename to synced");
+    awaitRow(bad, "select to_regclass('synced')");
+    String _ = query(bad, "checkpoint");
+    String _ = shell("ssh %1$s rm /var/lib/postgresql/%1$s-15/%2$s".formatted(bad, file));
+    assertThat(shell("! " + readGuide(UPGRADE)))
+        .contains(bad + ": This standby lacks", "The old cluster runs");
+    clients.awaitCommits();
+    assertThat(isLinked(good)).isFalse();
+    String _ = query(primary, "drop table synced");
+  }
+
+  @Test
+  @Order(4)
+  void clonesOnlyTheStandbyWithoutProofAndSurvivesAnInterruption()
+      throws IOException, InterruptedException {
+    pauseReplayAfterTheRelease(bad);
+    // The first run cannot start the converted standby, and is killed there.
+    String _ =
+        shell(
+            """
+            ssh %1$s 'mkfifo /run/gate; printf "#!/bin/sh\\ntouch /run/arrived; cat /run/gate; rm \\$0; exit 1" | install /dev/stdin /usr/local/bin/systemd-run'
+            setsid %2$s >first.log 2>&1 &
+            until ssh %1$s test -e /run/arrived; do kill -0 $! || { cat first.log; exit 1; }; sleep 2; done
+            kill -KILL -$!
+            ssh %1$s 'echo >/run/gate'
+            ssh %3$s 'sudo -iu postgres psql -h /run/postgresql -c "create table first ()" shop >/dev/null 2>&1 &'
+            """
+                .formatted(good, readGuide(UPGRADE), primary));
+    awaitRow(
+        primary,
+        "select 1 from pg_stat_activity where wait_event = 'SyncRep' and query like '%first%' and version() like 'PostgreSQL 18%'");
+
+    String said = shell(readGuide(UPGRADE));
+    System.out.println(said);
+    clients.stopAndVerify(primary);
+    assertThat(said)
+        .contains(
+            bad
+                + " needs a clone, because it has not stopped at the primary's shutdown checkpoint");
+    assertThat(isLinked(good)).isTrue();
+    assertThat(isLinked(bad)).isFalse();
+    assertThat(shell("ssh %1$s readlink /var/lib/postgresql/%1$s-18/pg_wal".formatted(good)))
+        .contains("/wal-" + good);
+  }
+
+  @Test
+  @Order(5)
+  void theConvertedStandbyCanBePrimary() throws IOException, InterruptedException {
+    String _ =
+        shell(
+            "ssh %1$s /var/lib/primacy/major-upgrade/delete-old-version; primacy switchover --yes --to %1$s"
+                .formatted(good));
+    assertThat(awaitSteady()).isEqualTo(good);
+    assertThat(query(good, "insert into cache default values; select count(*) from cache"))
+        .isEqualTo("1");
+  }
+
+  /** The standby goes on receiving WAL, and acknowledging commits. */
+  private static void pauseReplayAfterTheRelease(String host)
+      throws IOException, InterruptedException {
+    String _ =
+        shell(
+            """
+            ssh %1$s sudo -iu postgres sh <<'END'
+            (while [ -e %1$s-15/primacy.token ]; do sleep 0.2; done; psql -h /run/postgresql -c 'select pg_wal_replay_pause()') >/dev/null 2>&1 &
+            END
+            """
+                .formatted(host));
+  }
+
+  private static String readGuide(int block) throws IOException {
+    return commands(Path.of("../../docs/guides/major-upgrade.md")).get(block).strip();
+  }
+}
