@@ -24,7 +24,7 @@ final class PatroniStandbySite implements AutoCloseable {
 
   private static final String PASSWORD = "of-the-source";
   private static final List<String> CLIENT_RULES =
-      List.of("local all all peer", "host replication replicator 127.0.0.1/32 scram-sha-256");
+      List.of("local all all peer", "hostssl replication replicator 127.0.0.1/32 scram-sha-256");
 
   private final ChaosCluster cluster;
   private final List<Integer> sourcePorts = List.of(TestPorts.reserve(), TestPorts.reserve());
@@ -40,6 +40,7 @@ final class PatroniStandbySite implements AutoCloseable {
     source(0).initdb();
     run("mkdir", archive().toString());
     Files.write(source(0).dataDir().resolve("pg_hba.conf"), CLIENT_RULES);
+    createCertificate();
     startSourceServer(0);
     executeAtSource(
         "create role replicator replication login password '%s'; create table t (n serial)"
@@ -47,9 +48,22 @@ final class PatroniStandbySite implements AutoCloseable {
     executeAtSource("select pg_create_physical_replication_slot('west')");
     source(1)
         .copyFrom(
-            "host=127.0.0.1 user=replicator password=%s port=%d"
+            "host=127.0.0.1 user=replicator sslcert=/none password=%s port=%d"
                 .formatted(PASSWORD, sourcePorts.getFirst()));
     startSourceServer(1);
+  }
+
+  /** All servers share it, because they copy the first one's settings. */
+  private void createCertificate() throws IOException {
+    String command =
+        "openssl req -x509 -days 365 -newkey rsa:2048 -nodes -subj /CN=localhost -addext subjectAltName=IP:127.0.0.1,DNS:localhost -keyout %1$s.key -out %1$s.crt"
+            .formatted(file(0, "server"));
+    run(command.split(" "));
+    Files.writeString(
+        source(0).dataDir().resolve("postgresql.conf"),
+        "ssl = on\nssl_key_file = '%1$s.key'\nssl_cert_file = '%1$s.crt'\nssl_ca_file = '%1$s.crt'\n"
+            .formatted(file(0, "server")),
+        APPEND);
   }
 
   private void startSourceServer(int index) throws IOException {

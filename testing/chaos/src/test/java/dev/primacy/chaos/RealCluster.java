@@ -136,9 +136,12 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
    * Only the managers run. The test makes the servers, creates the cluster and starts the agents.
    */
   static RealCluster withoutServers(int nodes) {
-    RealCluster cluster = of(nodes);
-    cluster.startsNodes = false;
-    return cluster;
+    return of(nodes).withoutServers();
+  }
+
+  RealCluster withoutServers() {
+    startsNodes = false;
+    return this;
   }
 
   static RealCluster on(LoopDisks disks, int nodes) {

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("nightly")
 class StandbyClusterAdoptionIT {
 
-  @RegisterExtension static final RealCluster CLUSTER = RealCluster.withoutServers(3);
+  @RegisterExtension static final RealCluster CLUSTER = RealCluster.withTls(3).withoutServers();
 
   private static final List<NodeId> NODES =
       List.of(new NodeId("n1"), new NodeId("n2"), new NodeId("n3"));
@@ -51,6 +51,7 @@ class StandbyClusterAdoptionIT {
       run(0, "config set demo --yes source.hosts=" + site.formatSourceHosts());
       site.failSourceOver();
       awaitFollowing();
+      assertThat(sql(findLeader(), "show primary_conninfo")).contains("verify-full");
       assertThat(listPostmasters()).isEqualTo(postmasters);
 
       refuseOtherCommands();
@@ -77,7 +78,7 @@ class StandbyClusterAdoptionIT {
     run(0, "config apply demo --yes --file " + files.getFirst());
     run(0, "config set demo --yes failover.delay=2s");
     run(0, "status");
-    run(0, "check --wait 30s");
+    awaitNoProblem();
   }
 
   private void adopt() {
@@ -136,7 +137,7 @@ class StandbyClusterAdoptionIT {
     assertThat(NODES).map(node -> sql(node, SLOTS)).containsOnly("");
     adopt();
     assertThat(listPostmasters()).isEqualTo(postmasters);
-    run(0, "check --wait 30s");
+    awaitNoProblem();
   }
 
   private void joinWithOwnData() throws IOException {
@@ -179,6 +180,17 @@ class StandbyClusterAdoptionIT {
                 CLUSTER.primary(),
                 "select count(*) from t; insert into t default values; show synchronous_standby_names"))
         .startsWith(rows + "\nANY 1 (");
+  }
+
+  /** The certificates of a local cluster are so short-lived that the check always names them. */
+  private void awaitNoProblem() {
+    await()
+        .atMost(RealCluster.SOON)
+        .pollInterval(Duration.ofMillis(500))
+        .untilAsserted(() ->
+            assertThat(Run.of(cluster, "check").out())
+                .isNotEmpty()
+                .noneMatch(line -> line.startsWith("problem") && !line.contains(" expires in ")));
   }
 
   private void awaitFollowing() {
