@@ -259,7 +259,7 @@ final class RealSites implements AfterEachCallback {
   static String runOnPrimary(ChaosCluster site, String commands) {
     PlannedNode node = site.plan().node(site.findPrimary());
     String host =
-        "cd %s; export PATH=%s:$PATH PGHOST=$PWD/socket PGPORT=%d PGDATABASE=postgres\n"
+        "cd %s; export HOME=$PWD PATH=%s:$PATH PGHOST=$PWD/socket PGPORT=%d PGDATABASE=postgres\n"
             .formatted(node.directory(), site.plan().binDir(), node.postgres().port());
     ProgramRunner.Ended ended =
         ProgramRunner.run(

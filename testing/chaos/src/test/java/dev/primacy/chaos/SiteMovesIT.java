@@ -76,7 +76,10 @@ class SiteMovesIT {
             "cp " + wal + "/%f %p",
             "backup.verify_command",
             "cp -a " + file(from, "base") + "/. %d"));
-    runOnPrimary(from, "pg_basebackup -c fast -D " + file(from, "base"));
+    runOnPrimary(
+        from,
+        "PGPASSWORD=$(cat ../secrets/replication) pg_basebackup -h %s -U primacy_replication -c fast -D ../base"
+            .formatted(from.plan().node(from.findPrimary()).postgres().host()));
     Path settings = Files.writeString(file(to, "demo.yaml"), requireSuccess(from, "config show"));
     requireSuccess(
         to, "cluster create demo --file %s source.hosts=%s".formatted(settings, formatHosts(from)));
