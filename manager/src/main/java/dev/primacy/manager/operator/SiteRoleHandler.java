@@ -51,7 +51,11 @@ record SiteRoleHandler(
       }
       return SiteChangeResponse.getDefaultInstance();
     }
-    ReplicatedCommand command = requirePassed(view, check(view, request));
+    Result result = check(view, request);
+    if (request.hasHandover() && result.equals(new Result.Refused(Obstacle.LACKS_WAL))) {
+      throw refuse(Reason.TOO_EARLY, "the last WAL of the old site has not arrived yet");
+    }
+    ReplicatedCommand command = requirePassed(view, result);
     return request.getDryRun() ? toDryRun(describePromotion(view)) : apply(view.state(), command);
   }
 
