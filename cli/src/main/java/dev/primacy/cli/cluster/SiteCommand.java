@@ -101,7 +101,7 @@ public final class SiteCommand implements Runnable {
         context
             .out()
             .println(
-                "%s is primary, and this site takes writes. When the other site is back, type for it: primacy site follow %s"
+                "%s is primary, and this site takes writes. When the other site is back, type for it: primacy site follow %s -c ITS_FILE --source THIS_SITES_FILE"
                     .formatted(site.status().getPrimary(), site.cluster()));
       }
     }

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -88,12 +89,15 @@ final class SiteFollowCommand extends RemoteCommand {
             request.addAllSourceHosts(other.getAddressesList()).setLineage(other.getLineage()));
     SiteChangeResponse plan = site.send(o -> o.followSite(request.setDryRun(true).build()));
     // The record of a standby cluster also knows the source's own number.
-    int deadTimeline = site.last().getLastTimeline() - (site.isStandbyCluster() ? 1 : 0);
-    Optional<SiteClient> toRestart = source.filter(other -> readTimeline(other) <= deadTimeline);
+    int ofSource = site.isStandbyCluster() ? 1 : 0;
+    Predicate<SiteClient> isOvertaken =
+        other -> readTimeline(other) <= site.last().getLastTimeline() - ofSource;
     List<String> consequences = new ArrayList<>(plan.getConsequencesList());
-    toRestart.ifPresent(_ ->
-        consequences.add(
-            "a restore from a shared archive would follow this site's timeline, so the writable site's primary is restarted at the end, to take a higher one; writes stop for a moment"));
+    source
+        .filter(isOvertaken)
+        .ifPresent(_ ->
+            consequences.add(
+                "a restore from a shared archive would follow this site's timeline, so the writable site's primary is restarted at the end, to take a higher one; writes stop for a moment"));
     if ((consent.dryRun || !consequences.isEmpty())
         && !consent.ask(
             context,
@@ -106,6 +110,9 @@ final class SiteFollowCommand extends RemoteCommand {
       var _ = site.send(o -> o.followSite(request.setDryRun(false).build()));
     }
     awaitNoPrimary(site);
+    // A site that has just started may have taken a timeline while the question was open.
+    Optional<SiteClient> toRestart = source.filter(isOvertaken);
+    int deadTimeline = site.last().getLastTimeline() - ofSource;
     site.awaitStreaming();
     if (toRestart.isPresent()) { // not earlier, because it would interrupt the rewinds
       toRestart.get().awaitPrimary();

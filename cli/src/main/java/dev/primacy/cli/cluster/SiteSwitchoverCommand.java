@@ -130,7 +130,8 @@ final class SiteSwitchoverCommand implements Runnable {
     if (from.isStandbyCluster() && to.isStandbyCluster() && !from.handsOverTo(to)) {
       throw SiteClient.refuse(
           "both sites are standby clusters, and neither has handed the writes over to the other. If they follow each other, promote one: "
-              + formatPromotion(to, toFile));
+              + formatPromotion(to, toFile)
+              + " --force");
     }
   }
 

@@ -32,6 +32,9 @@ public final class OperationProblemText {
       case OPERATION_PROBLEM_KIND_TARGET_NOT_STREAMING ->
           target.equals(primary)
               ? "too few synchronous standbys were ready"
+                  + (operation.getPlanned().hasSuccessor()
+                      ? ", or the other site did not stream"
+                      : "")
               : "%s did not stream from %s".formatted(target, primary);
       case OPERATION_PROBLEM_KIND_TARGET_NOT_REACHED ->
           "other nodes could not connect to PostgreSQL on %s: check firewall and address"

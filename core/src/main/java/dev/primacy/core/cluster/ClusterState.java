@@ -323,8 +323,7 @@ public record ClusterState(
       case Register c -> draft.registerNode(c);
       case UpdateSettings c when nodes.find(c.node()).isPresent() -> draft.updateSettings(c);
       case ChangeConfiguration c when changesConfiguration(c) -> draft.configure(c);
-      case Bootstrap(NodeId node)
-          when !hasHadPrimary() && !isObserved() && !isStandbyCluster() && isStandby(node) ->
+      case Bootstrap(NodeId node) when !isManaged() && !isObserved() && isStandby(node) ->
           draft.bootstrap(node);
       case Bootstrapped(long id) when operation instanceof Bootstrapping ->
           draft.completeBootstrap(id);
@@ -459,7 +458,12 @@ public record ClusterState(
 
   /** The node that streams from the other site; empty unless this is a standby cluster. */
   public Optional<NodeId> standbyLeader() {
-    return operation instanceof Following following ? following.leader() : Optional.empty();
+    return following().flatMap(Following::leader);
+  }
+
+  /** Present if this is a standby cluster. */
+  public Optional<Following> following() {
+    return operation instanceof Following following ? Optional.of(following) : Optional.empty();
   }
 
   public SourceSettings source() {
@@ -872,8 +876,7 @@ public record ClusterState(
       generation = c.generation();
       lastGrant += generations * GRANTS_LEFT_FREE;
       resumeFailovers(); // an operator has just looked at this cluster
-      if (c.gone().isEmpty()
-          || !(before.hasHadPrimary() || before.isObserved() || before.isStandbyCluster())) {
+      if (c.gone().isEmpty() || !(before.isManaged() || before.isObserved())) {
         return;
       }
       epoch = new Epoch(epoch.number() + generations * EPOCHS_LEFT_FREE);

@@ -25,9 +25,7 @@ public record StandbyCluster(ClusterView view, Following following) {
   private static final long MOST_REWOUND_BYTES = 64L << 20;
 
   public static Optional<StandbyCluster> of(ClusterView view) {
-    return view.state().operation() instanceof Following following
-        ? Optional.of(new StandbyCluster(view, following))
-        : Optional.empty();
+    return view.state().following().map(following -> new StandbyCluster(view, following));
   }
 
   Optional<ReplicatedCommand> decide() {
@@ -140,12 +138,15 @@ public record StandbyCluster(ClusterView view, Following following) {
                 best, view.findFreshReport(best).orElseThrow().facts().systemId().orElseThrow()));
   }
 
-  /** Sorts the better leaders first. */
+  /**
+   * Sorts the better leaders first. Only the leader has the logical slots, so it should be the next
+   * primary.
+   */
   private Comparator<NodeId> compareFitness() {
     return Comparator.comparing((NodeId id) -> findSourcePrimary(id).isEmpty())
         .thenComparing(id -> findFork(id).isPresent() || isOffNewestHistory(id))
         .thenComparing(view::isDelayed)
-        .thenComparing(id -> !view.state().nodes().mayBePromoted(id));
+        .thenComparing(id -> view.state().nodes().find(id).orElseThrow().settings().promotion());
   }
 
   /** Without a primary at the source, such a leader could not fetch the WAL of a handover. */

@@ -38,7 +38,9 @@ public final class SwitchoverSteps {
    */
   static Decision prepare(ClusterView view, PreparingSwitchover switchover) {
     NodeId target = switchover.request().to();
-    Optional<OperationProblem> firstProblem = SwitchoverPreflight.findFirstProblem(view, target);
+    Optional<OperationProblem> firstProblem =
+        SwitchoverPreflight.findFirstProblem(view, target)
+            .or(() -> findProblemOfSuccessor(view, switchover));
     if (firstProblem.isPresent()) {
       // Clients notice nothing of this wait, so a target that runs gets as long as the checkpoint.
       boolean runs =
@@ -58,6 +60,15 @@ public final class SwitchoverSteps {
         ? new Commit(
             new ReplicatedCommand.CancelSwitchover(OperationProblem.of(Kind.CHECKPOINT_TOO_SLOW)))
         : new Hold(NoActionReason.WAITING_FOR_CHECKPOINT);
+  }
+
+  /** A checkpoint may take long. After a handover to a site that is gone, nobody takes writes. */
+  private static Optional<OperationProblem> findProblemOfSuccessor(
+      ClusterView view, PreparingSwitchover switchover) {
+    return switchover.request().successor().isEmpty()
+            || view.runningPrimary().filter(ObservedServer.Primary::streamsToOtherSite).isPresent()
+        ? Optional.empty()
+        : Optional.of(OperationProblem.of(Kind.TARGET_NOT_STREAMING));
   }
 
   private static Duration preparationTimeout(ClusterView view) {

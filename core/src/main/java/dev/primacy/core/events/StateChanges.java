@@ -54,7 +54,7 @@ final class StateChanges {
     after.nodes().ids().forEach(id -> logPause(Optional.of(id)));
     logAdoption();
     logStandbyCluster();
-    if (!before.hasHadPrimary() && !before.isObserved() && !before.isStandbyCluster()) {
+    if (!before.isManaged() && !before.isObserved()) {
       logFirstPrimary();
     }
     for (OperationRecord operation : after.history()) {

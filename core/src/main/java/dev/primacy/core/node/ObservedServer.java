@@ -213,6 +213,10 @@ public sealed interface ObservedServer {
       return findWalsenders(applicationName).findFirst();
     }
 
+    public boolean streamsToOtherSite() {
+      return findWalsenders(Upstream.STANDBY_LEADER).anyMatch(Walsender::streaming);
+    }
+
     public boolean hasLoaded(long rule) {
       return loaded.filter(l -> l.rule() == rule).isPresent();
     }

@@ -43,6 +43,8 @@ public record SitePreflight(ClusterView view) {
     SOURCE_TAKES_WRITES,
     /** A server of the source runs, but refuses the agents. So its role is unknown. */
     SOURCE_REFUSES,
+    /** Standbys of the source answer. Its primary may only stall, or be replaced in a moment. */
+    SOURCE_HAS_STANDBYS,
     /** The handover names another site, or an earlier time in which this one followed. */
     HANDOVER_NOT_VALID,
     /** No node holds the WAL of the handover yet. */
@@ -66,11 +68,11 @@ public record SitePreflight(ClusterView view) {
   public Optional<Handover> findHandover() {
     List<AgentReport> reports =
         listReports().filter(r -> !view.state().isOutOfService(r.node())).toList();
-    return view.state().operation() instanceof Operation.Following following
-            && !reports.isEmpty()
-            && reports.stream().allMatch(r -> r.hasPromised(view.state()))
-        ? following.handover()
-        : Optional.empty();
+    return view.state()
+        .following()
+        .flatMap(Operation.Following::handover)
+        .filter(
+            _ -> !reports.isEmpty() && reports.stream().allMatch(r -> r.hasPromised(view.state())));
   }
 
   /** Checks the second half of a planned move. */
@@ -79,7 +81,7 @@ public record SitePreflight(ClusterView view) {
     if (obstacle.isPresent()) {
       return new Result.Refused(obstacle.get());
     }
-    if (findFollowing().orElseThrow().id() != handover.successor()) {
+    if (view.state().following().orElseThrow().id() != handover.successor()) {
       return new Result.Refused(Obstacle.HANDOVER_NOT_VALID);
     }
     // An operator has promoted the stopped site again. An older answer may still show its old
@@ -125,6 +127,9 @@ public record SitePreflight(ClusterView view) {
     if (!force && lacksHandedOverWal(furthest)) {
       return new Result.Refused(Obstacle.LACKS_WAL);
     }
+    if (!force && listSourceServers().findAny().isPresent()) {
+      return new Result.Refused(Obstacle.SOURCE_HAS_STANDBYS);
+    }
     // A successor counts on from this site's own numbers.
     long epoch =
         listStandbys()
@@ -141,7 +146,8 @@ public record SitePreflight(ClusterView view) {
 
   /** An operator takes a move back while the node with the last commits is still starting. */
   private boolean lacksHandedOverWal(Standby standby) {
-    return findFollowing()
+    return view.state()
+        .following()
         .flatMap(Operation.Following::handover)
         .filter(own -> standby.end().isBefore(new Position(own.lineage().current(), own.end())))
         .isPresent();
@@ -153,7 +159,7 @@ public record SitePreflight(ClusterView view) {
     if (state.isPaused()) {
       return new Result.Refused(Obstacle.PAUSED);
     }
-    if (!state.hasHadPrimary() && !state.isStandbyCluster()) {
+    if (!state.isManaged()) {
       return new Result.Refused(Obstacle.NOT_MANAGED);
     }
     return findSourceObstacle()
@@ -186,7 +192,8 @@ public record SitePreflight(ClusterView view) {
 
   /** Whether this site has handed the writes over, and has seen no WAL of its successor since. */
   public boolean hasOpenHandover() {
-    return findFollowing()
+    return view.state()
+        .following()
         .flatMap(Operation.Following::handover)
         .filter(own ->
             listStandbys().noneMatch(s -> own.lineage().current().isBelow(s.end().timeline())))
@@ -215,7 +222,7 @@ public record SitePreflight(ClusterView view) {
     if (operation instanceof Operation.StoppingPrimary stopping) {
       return stopping.request().successor();
     }
-    return findFollowing().flatMap(Operation.Following::handover).stream()
+    return view.state().following().flatMap(Operation.Following::handover).stream()
         .mapToLong(Handover::successor)
         .findFirst();
   }
@@ -248,7 +255,7 @@ public record SitePreflight(ClusterView view) {
         view.state().nodes().ids().stream()
             .flatMap(id -> view.runningStandby(id).flatMap(source::findFork).stream());
     Stream<Lsn> accepted =
-        findFollowing().stream().flatMap(following -> following.acceptedForks().stream());
+        view.state().following().stream().flatMap(following -> following.acceptedForks().stream());
     return Stream.concat(accepted, Stream.concat(logged, seen)).distinct().sorted().toList();
   }
 
@@ -310,12 +317,6 @@ public record SitePreflight(ClusterView view) {
             holder.end().lsn(),
             takenTimeline,
             handedOver));
-  }
-
-  private Optional<Operation.Following> findFollowing() {
-    return view.state().operation() instanceof Operation.Following following
-        ? Optional.of(following)
-        : Optional.empty();
   }
 
   /**

@@ -9,6 +9,7 @@ import static dev.primacy.core.given.Texts.lsn;
 import static dev.primacy.core.given.Texts.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.given.ClusterBuilder;
@@ -16,11 +17,14 @@ import dev.primacy.core.given.FactsBuilder;
 import dev.primacy.core.given.Sites;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.operation.OperationProblem;
+import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.preflight.ForcedFailoverPreflight;
 import dev.primacy.core.view.NoActionReason;
 import dev.primacy.core.wal.Lineage;
 import java.util.List;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -138,6 +142,37 @@ final class StandbyClusterTest {
   void aSlowSuccessorIsNotStoppedLikeAnOldPrimary() {
     ClusterBuilder site = beginPromotion().sees("a", new ObservedServer.Unresponsive("busy"));
     assertThat(NodeGoals.computeGoal(site.view(), node("a"))).contains(new Goal.Detached());
+  }
+
+  @Test
+  void theNodeThatAPromotionPrefersLeadsSoThatItHasTheLogicalSlots() {
+    ClusterBuilder site =
+        withSource(aStandbyCluster(), "x primary 1")
+            .promotion("c", PromotionPriority.PREFER)
+            .given(v -> v.operationMillis(60_000));
+
+    assertThat(decide(site))
+        .isEqualTo(
+            new Decision.Commit(
+                new ReplicatedCommand.ChooseStandbyLeader(node("c"), FactsBuilder.SYSTEM_ID)));
+  }
+
+  @Test
+  void aMoveIsCancelledIfTheOtherSiteNoLongerStreams() {
+    ClusterBuilder site =
+        Sites.aWritableSite()
+            .apply(
+                new ReplicatedCommand.PrepareSwitchover(
+                    new Switchover(node("a"), node("a"), "an operator", OptionalLong.of(7))));
+
+    assertThat(decide(site.given(v -> v.operationMillis(600_000))))
+        .isEqualTo(
+            new Decision.Commit(
+                new ReplicatedCommand.CancelSwitchover(
+                    OperationProblem.of(OperationProblem.Kind.TARGET_NOT_STREAMING))));
+    site.given(v -> v.operationMillis(0))
+        .primary(p -> p.walsender(ObservedServer.Upstream.STANDBY_LEADER, 100));
+    assertThat(decide(site)).isEqualTo(new Decision.Hold(NoActionReason.WAITING_FOR_CHECKPOINT));
   }
 
   private static ClusterBuilder beginPromotion() {

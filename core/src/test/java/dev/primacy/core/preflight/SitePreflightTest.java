@@ -83,12 +83,15 @@ final class SitePreflightTest {
   @Test
   void aPromotionKeepsTheMostWalAndLeavesNumbersFree() {
     withSource(site, "x standby 1:150 3").sees("c", aStandby().at("1:120").marker(30).build());
-    assertThat(check(site).checkPromotion(false)).isEqualTo(promotion(41, 120, 13, false));
+    assertThat(check(site).checkPromotion(true)).isEqualTo(promotion(41, 120, 13, false));
   }
 
   @Test
   void aPromotionNeedsForceWhileTheSourceMayTakeWrites() {
     assertRefused(check(aStandbyCluster()).checkPromotion(false), Obstacle.SOURCE_NOT_ASKED);
+    assertRefused(
+        check(withSource(aStandbyCluster(), "x standby 1")).checkPromotion(false),
+        Obstacle.SOURCE_HAS_STANDBYS);
     site.facts(
         "b",
         facts ->

@@ -17,7 +17,6 @@ import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.decision.DisplayedNode;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.preflight.FailoverReadiness;
@@ -187,10 +186,7 @@ record SiteMoveHandler(
         throw refuse(Reason.TOO_EARLY, Diagnostics.describe(warning));
       }
     }
-    if (view.runningPrimary()
-        .orElseThrow()
-        .findWalsenders(ObservedServer.Upstream.STANDBY_LEADER)
-        .noneMatch(ObservedServer.Walsender::streaming)) {
+    if (!view.runningPrimary().orElseThrow().streamsToOtherSite()) {
       throw refuse(
           Reason.TOO_EARLY,
           "no standby cluster streams from %s; check source.hosts at the other site"

@@ -252,6 +252,10 @@ record SiteRoleHandler(
               Reason.NOT_READY,
               "a server of the source runs, and may take writes; stop it, or add --force. Its role is unknown, because "
                   + describeSource(view));
+      case SOURCE_HAS_STANDBYS ->
+          refuse(
+              Reason.TOO_EARLY,
+              "standbys of the source still answer, so it may take writes again at any moment; stop its servers, or add --force");
       case HANDOVER_NOT_VALID ->
           refuse(
               Reason.NOT_READY,
