@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -156,7 +157,11 @@ public final class BacklogKeeper implements AutoCloseable {
       throws IOException, SQLException {
     if (state.mode().equals("on") && now.primary()) {
       asStandby.close();
-      return asPrimary.advance(view, state, nodes);
+      // After a move, only the other site may have what its archiver has left.
+      return asPrimary.advance(
+          view,
+          state,
+          Stream.concat(nodes.stream(), instance.config().source().hosts().stream()).toList());
     }
     asPrimary.withdrawFindings();
     if (!state.mode().equals("on")) {

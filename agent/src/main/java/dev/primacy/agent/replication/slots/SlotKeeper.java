@@ -419,7 +419,8 @@ public final class SlotKeeper implements AutoCloseable {
 
     private boolean protectDisk(SlotFacts facts, SlotEditor editor, SuperuserSession open)
         throws SQLException, IOException {
-      List<SlotChange.GiveUp> made = editor.apply(SlotPlan.planDiskProtection(facts), () -> over);
+      List<SlotChange.GiveUp> made =
+          editor.apply(SlotPlan.planDiskProtection(facts, instance.config().source()), () -> over);
       made.forEach(slot -> postponed.put(slot.name(), Deadline.after(AFTER_GIVING_UP)));
       // Only a checkpoint removes the WAL.
       return !made.isEmpty()

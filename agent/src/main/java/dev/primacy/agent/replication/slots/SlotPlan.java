@@ -11,6 +11,7 @@ import dev.primacy.agent.replication.slots.SlotChange.GiveUp;
 import dev.primacy.agent.replication.slots.SlotChange.Reset;
 import dev.primacy.agent.replication.slots.SlotChange.TerminateWalsender;
 import dev.primacy.agent.replication.slots.UpstreamSlots.Originals;
+import dev.primacy.core.cluster.SourceSettings;
 import dev.primacy.core.wal.Lsn;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -76,10 +77,12 @@ final class SlotPlan {
   }
 
   /** Spares the slots of other programs, which a lower {@code max_slot_wal_keep_size} would hit. */
-  static List<GiveUp> planDiskProtection(SlotFacts facts) {
+  static List<GiveUp> planDiskProtection(SlotFacts facts, SourceSettings source) {
     return facts.slots().stream()
-        .filter(
-            slot -> facts.isMadeByPrimacy(slot) && slot.keptBytes() > facts.server().diskBytes())
+        .filter(slot ->
+            facts.isMadeByPrimacy(slot)
+                || (source.isConfigured() && slot.name().equals(source.slot())))
+        .filter(slot -> slot.keptBytes() > facts.server().diskBytes())
         .map(slot -> new GiveUp(slot.name(), slot.keptBytes()))
         .toList();
   }

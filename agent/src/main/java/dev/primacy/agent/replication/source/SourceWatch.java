@@ -146,20 +146,21 @@ public final class SourceWatch implements AutoCloseable {
     return switch (answer) {
       case SourceHost.Refused refused when refused.hasOtherVersion() ->
           Optional.of(refused.reason());
-      case SourceHost.Found found when found.server().primary() -> compareWith(found.server());
+      case SourceHost.Found found -> compareWith(found.server());
       default -> Optional.empty();
     };
   }
 
-  private Optional<String> compareWith(ObservedSource.Server primary) {
-    long own = systemId.orElse(primary.systemId());
-    if (own != primary.systemId()) {
+  private Optional<String> compareWith(ObservedSource.Server server) {
+    long own = systemId.orElse(server.systemId());
+    if (own != server.systemId()) {
       return Optional.of(
           "it has another database (system identifier %s, not %s); correct the host, or create a new standby cluster for it"
-              .formatted(Long.toUnsignedString(primary.systemId()), Long.toUnsignedString(own)));
+              .formatted(Long.toUnsignedString(server.systemId()), Long.toUnsignedString(own)));
     }
     return follower
-        .flatMap(primary::findFork)
+        .filter(_ -> server.primary())
+        .flatMap(server::findFork)
         .map(
             "its history lacks this site's WAL after %s; correct the host, or see docs/reference/source.md to give up that WAL"
                 ::formatted);

@@ -3,6 +3,7 @@ package dev.primacy.agent.replication.slots;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.agent.replication.slots.UpstreamSlots.Originals;
+import dev.primacy.core.cluster.SourceSettings;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.postgres.gate.AgentMode;
 import java.util.ArrayList;
@@ -124,16 +125,19 @@ class SlotPlanTest {
   @Test
   void givesUpOnlyWhatPrimacyHasMade() {
     String slots = "_b@10:active _c@20 barman@10 mine@10";
-    assertThat(format(SlotPlan.planDiskProtection(facts(false, slots, ""))))
+    assertThat(format(SlotPlan.planDiskProtection(facts(false, slots, ""), SourceSettings.NONE)))
         .isEqualTo("GiveUp _b 90");
-    assertThat(format(SlotPlan.planDiskProtection(facts(true, slots, ""))))
+    assertThat(format(SlotPlan.planDiskProtection(facts(true, slots, ""), SourceSettings.NONE)))
         .isEqualTo("GiveUp _b 90, GiveUp barman 90");
+    SourceSettings otherSite = new SourceSettings(List.of("x:1"), false, "mine");
+    assertThat(format(SlotPlan.planDiskProtection(facts(false, slots, ""), otherSite)))
+        .isEqualTo("GiveUp _b 90, GiveUp mine 90");
   }
 
   @Test
   void aPauseAllowsOnlyWhatProtectsTheDisk() {
     SlotFacts facts = facts(true, "_c@10:rows", "");
-    List<SlotChange> all = new ArrayList<>(SlotPlan.planDiskProtection(facts));
+    List<SlotChange> all = new ArrayList<>(SlotPlan.planDiskProtection(facts, SourceSettings.NONE));
     all.addAll(new SlotPlan(facts, Optional.of(originals("-", "")), goal("")).changes());
     assertThat(all).hasSize(5);
     all.removeIf(change -> !change.kind().isAllowedIn(AgentMode.PAUSED));
