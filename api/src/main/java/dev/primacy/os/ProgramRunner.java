@@ -67,7 +67,7 @@ public final class ProgramRunner {
    * variables, PostgreSQL would report that the agent's unit is ready, or that it stops.
    */
   private static boolean isForThisProcessOnly(String variable) {
-    return variable.startsWith("PG")
+    return (variable.startsWith("PG") && !variable.startsWith("PGBACKREST_"))
         || variable.startsWith("WATCHDOG_")
         || variable.equals("NOTIFY_SOCKET");
   }

@@ -44,14 +44,21 @@ final class ProgramRunnerTest {
         .environment()
         .putAll(
             Map.of(
-                "NOTIFY_SOCKET", "/run/systemd/notify",
-                "WATCHDOG_USEC", "1000",
-                "WATCHDOG_PID", "1",
-                "PGDATA", "/data",
-                "FOR_ALL", "1"));
+                "NOTIFY_SOCKET",
+                "/run/systemd/notify",
+                "WATCHDOG_USEC",
+                "1000",
+                "WATCHDOG_PID",
+                "1",
+                "PGDATA",
+                "/data",
+                "FOR_ALL",
+                "1",
+                "PGBACKREST_STANZA",
+                "main"));
     try (var output = agent.redirectErrorStream(true).start().getInputStream()) {
       assertThat(new String(output.readAllBytes(), StandardCharsets.UTF_8))
-          .contains("FOR_ALL=1")
+          .contains("FOR_ALL=1", "PGBACKREST_STANZA=main")
           .doesNotContain("NOTIFY_SOCKET", "WATCHDOG_", "PGDATA");
     }
   }
