@@ -7,6 +7,7 @@ import dev.primacy.api.v1.GetSiteResponse;
 import dev.primacy.api.v1.HandOverSiteRequest;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.PromoteSiteRequest;
+import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.SiteChangeResponse;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.RemoteOptions;
@@ -92,7 +93,8 @@ final class SiteSwitchoverCommand implements Runnable {
       context.printMessage(
           to.isStandbyCluster()
               ? "this move has begun already, and only its remaining steps are left"
-              : "the writes have moved already");
+              : "the site of %s has the writes already; to move them away from there, swap --from and --to"
+                  .formatted(toFile));
       if (consent.dryRun) {
         return;
       }
@@ -158,7 +160,7 @@ final class SiteSwitchoverCommand implements Runnable {
             o -> o.handOverSite(request.setSuccessor(target.getId()).setDryRun(true).build()));
     if (!consent.ask(
         context,
-        plan.getConsequencesList(),
+        Stream.concat(plan.getConsequencesList().stream(), describeArchiveRisks(target)).toList(),
         "Move the writes from %s to %s? They stop for some seconds, and open transactions are cancelled."
             .formatted(fromFile, toFile))) {
       return false;
@@ -177,6 +179,17 @@ final class SiteSwitchoverCommand implements Runnable {
                     .build()));
     lastSeenWritable = OptionalLong.of(System.nanoTime());
     return true;
+  }
+
+  private Stream<String> describeArchiveRisks(GetSiteResponse target) {
+    return target.getStatus().getNodesList().stream()
+        .filter(node ->
+            node.getDetails().getFindingsList().stream()
+                .anyMatch(f ->
+                    f.getKind() == ServerFindingKind.SERVER_FINDING_KIND_UNARCHIVED_WAL_NOT_KEPT))
+        .map(node ->
+            "%s of %s lacks WAL that is not archived yet, so the archive may get a hole; let the archiver catch up first"
+                .formatted(node.getName(), toFile));
   }
 
   private void awaitReady(SiteClient from, SiteClient to) {
