@@ -21,11 +21,11 @@ CONTROL = "global/pg_control"
 
 
 def last_checkpoint(server):
-    """Two servers that have stopped cleanly at the same shutdown checkpoint have the same rows."""
+    """Two servers that have stopped cleanly at the same shutdown checkpoint have the same rows. Only one of them may have checksums."""
     if server.control("Database cluster state") not in ("shut down", "shut down in recovery"):
         return {}
     return dict(system=server.control("Database system identifier"), timeline=server.control("Latest checkpoint's TimeLineID"),
-                location=server.control("Latest checkpoint location"))
+                location=server.control("Latest checkpoint location"), checksums=server.control("Data page checksum version"))
 
 
 def choose(standbys):

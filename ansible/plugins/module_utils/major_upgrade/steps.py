@@ -111,6 +111,7 @@ class Steps:
     def convert(self, end):
         if not self.progress["is_primary"]:
             return dict(standby=self._stop_standby(end))
+        require(standbys.last_checkpoint(self.old) == end, "Somebody has started the primary since its stop, so the standbys may lack changes.")
         self._restart_agent(self.progress["new_text"])
         self._pg_upgrade("--jobs", os.cpu_count(), archive_mode="off", synchronous_standby_names="")
         self._await_agent()
@@ -129,7 +130,8 @@ class Steps:
         old.stop()
         # The new server never replays old WAL. A change that is missing now would be missing for ever, and nothing would notice.
         if not why_cloned and standbys.last_checkpoint(old) != end:
-            why_cloned = f"it has not stopped at the primary's shutdown checkpoint {end['location']}"
+            why_cloned = ("it differs from the primary in its data checksums" if old.control("Data page checksum version") != end["checksums"]
+                          else f"it has not stopped at the primary's shutdown checkpoint {end['location']}")
         old.disable()
         return dict(why_cloned=why_cloned, name=name, slot=slot)
 
@@ -220,7 +222,9 @@ class Steps:
         new, required = self.new, self.progress.get("required", 0)
         if "ready" in self.progress or not self._is_primary_now():
             return {}
-        self._vacuumdb(*["--missing-stats-only"] * (new.version() >= FIRST_THAT_KEEPS_STATISTICS), options="-c default_statistics_target=10")
+        # Direct clients are back already, and may hold a lock for long.
+        self._vacuumdb("--skip-locked", *["--missing-stats-only"] * (new.version() >= FIRST_THAT_KEEPS_STATISTICS),
+                       options="-c default_statistics_target=10 -c lock_timeout=10s")
         require(self._await(new, f"(select count(*) from pg_stat_replication where state = 'streaming' and sync_priority > 0) >= {required}"),
                 f"Commits wait, because too few standbys stream. See {AGENT_STATE}/postgresql.log on their hosts.")
         self._record(ready=time.time())

@@ -1,5 +1,5 @@
 ---
-- name: Pass the last way back, and start the new primary (after a failure from here on, run the playbook again)
+- name: Pass the last way back, and start the new primary (after a failure from here on, run the playbook again, which resumes PgBouncer)
   primacy.postgresql.major_upgrade_step:
     step: open
   when: inventory_hostname == primacy_old_primary
@@ -18,6 +18,7 @@
     step: await_commits
   register: primacy_ready
   ignore_errors: true
+  ignore_unreachable: true
   when: inventory_hostname == primacy_old_primary
 
 - name: Resume PgBouncer
