@@ -170,7 +170,9 @@ public record StandbyCluster(ClusterView view, Following following) {
     if (findStandby(leader).isPresent()) {
       boolean onlyMissedAnAnswer =
           findSourcePrimary(leader).isEmpty()
-              && (hasJustHeardUpstream(leader) || holdsAllSeenBy(leader, best));
+              && (hasJustHeardUpstream(leader)
+                  || holdsAllSeenBy(leader, best)
+                  || reachesPrimarySeenBy(leader, best));
       return (compareFitness().compare(best, leader) < 0 || isStuckBehind(leader, best))
           && !onlyMissedAnAnswer
           && view.hasOperationLasted(view.times().stuck());
@@ -207,6 +209,14 @@ public record StandbyCluster(ClusterView view, Following following) {
         .filter(primary ->
             primary.findFork(standby).isEmpty() && !primary.end().isAfter(standby.end().lsn()))
         .isPresent();
+  }
+
+  /** The agents ask at different moments, so the leader may still know that server as a standby. */
+  private boolean reachesPrimarySeenBy(NodeId leader, NodeId other) {
+    Optional<String> address = findSourcePrimary(other).map(ObservedSource.Server::address);
+    return view.findFreshReport(leader).flatMap(r -> r.facts().source()).stream()
+        .flatMap(source -> source.servers().stream())
+        .anyMatch(server -> !server.primary() && address.equals(Optional.of(server.address())));
   }
 
   private boolean hasJustHeardUpstream(NodeId id) {

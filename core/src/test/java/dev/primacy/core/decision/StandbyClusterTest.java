@@ -175,6 +175,16 @@ final class StandbyClusterTest {
     assertThat(decide(site)).isEqualTo(new Decision.Hold(NoActionReason.WAITING_FOR_CHECKPOINT));
   }
 
+  @Test
+  void aLeaderStaysThatLearnsOfTheSourcesFailoverAMomentLater() {
+    ClusterBuilder site =
+        withSource(aStandbyCluster(), "y primary 1:150 2")
+            .facts("a", facts -> facts.source(Sites.parseSource("y standby 1")))
+            .given(v -> v.operationMillis(60_000));
+
+    assertThat(decide(site)).isEqualTo(HOLD);
+  }
+
   private static ClusterBuilder beginPromotion() {
     return aStandbyCluster()
         .apply(

@@ -125,6 +125,14 @@ public final class SiteDiagnostics {
         view.state().isStandbyCluster()
             ? "; to take the writes here, see: primacy site promote %s --dry-run".formatted(cluster)
             : "";
+    if (preflight.hasOpenHandover()) {
+      return Optional.of(
+          SOURCE_WITHOUT_PRIMARY.create(
+              "this site has handed the writes over, and sees no primary at the other one yet",
+              "if the move was interrupted, complete it: primacy site switchover %s --from THIS_SITES_FILE --to THE_OTHER_FILE"
+                      .formatted(cluster)
+                  + promote));
+    }
     return Optional.of(
         preflight.listSourceServers().findAny().isEmpty()
             ? SOURCE_UNREACHABLE.create(
