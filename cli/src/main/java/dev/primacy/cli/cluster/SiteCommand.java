@@ -40,7 +40,10 @@ public final class SiteCommand implements Runnable {
     boolean ask(CommandContext context, List<String> consequences, String question) {
       consequences.forEach(context.out()::println);
       if (dryRun) {
-        context.printMessage("all checks have passed; nothing was changed");
+        context.printMessage(
+            consequences.isEmpty()
+                ? "all checks have passed; nothing was changed"
+                : "nothing was changed; the command would go on, so read the lines above first");
       } else {
         ConfirmationPrompt.ask(context, yes, question);
       }
@@ -101,7 +104,7 @@ public final class SiteCommand implements Runnable {
         context
             .out()
             .println(
-                "%s is primary, and this site takes writes. When the other site is back, type for it: primacy site follow %s -c ITS_FILE --source THIS_SITES_FILE"
+                "%s is primary, and this site takes writes. When the other site is back, type for it: primacy site follow %s -c SITE_TO_GIVE_UP --source SITE_TO_KEEP"
                     .formatted(site.status().getPrimary(), site.cluster()));
       }
     }

@@ -102,7 +102,7 @@ public final class StatusText {
   private void addCluster(ClusterStatus cluster, List<Diagnostic> ofManagers) {
     lines.add(formatHeadline(cluster, ofManagers));
     if (cluster.getPhase() == Phase.PHASE_FOLLOWING) {
-      lines.add("  takes no writes, and follows " + describeSource(cluster.getSite()));
+      lines.add("  takes no writes, and " + describeSource(cluster.getSite()));
     } else if (!ObservedClusterDiagnostics.isObserved(cluster)) {
       lines.add("  " + describeDurability(cluster));
     }
@@ -132,11 +132,11 @@ public final class StatusText {
 
   private static String describeSource(SiteStatus site) {
     if (site.getSourceHostsCount() == 0) {
-      return "the archive";
+      return "follows the archive";
     }
     return site.getSourcePrimary().isEmpty()
-        ? String.join(" or ", site.getSourceHostsList())
-        : site.getSourcePrimary();
+        ? "waits for a primary at " + String.join(" or ", site.getSourceHostsList())
+        : "follows " + site.getSourcePrimary();
   }
 
   private String formatHeadline(ClusterStatus cluster, List<Diagnostic> ofManagers) {

@@ -45,7 +45,9 @@ final class ClusterDiagnostics {
     cluster.getDiagnosticsList().stream()
         .filter(each -> !ArchiverDiagnostics.isSaidByFinding(cluster, each.getMessage()))
         .forEach(found::add);
-    BackupDiagnostics.addTo(found, cluster);
+    if (cluster.getPhase() != Phase.PHASE_FOLLOWING) { // only the writable site can verify a backup
+      BackupDiagnostics.addTo(found, cluster);
+    }
     addPoolers(found, cluster);
     cluster.getNodesList().forEach(node -> addNode(found, cluster, node));
     ZoneDiagnostics.addTo(found, cluster, status.getManagersList());

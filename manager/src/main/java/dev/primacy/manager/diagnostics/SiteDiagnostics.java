@@ -98,7 +98,7 @@ public final class SiteDiagnostics {
             BOTH_SITES_WRITABLE.create(
                 "the other site takes writes too, on %s, so the commits of one site will be lost"
                     .formatted(server.address()),
-                "keep applications away from the site that was replaced, probably %s one, and type for it: primacy site follow %s -c ITS_FILE --source THE_OTHER_FILE"
+                "keep applications away from the site that was replaced, probably %s one, and type for it: primacy site follow %s -c SITE_TO_GIVE_UP --source SITE_TO_KEEP"
                     .formatted(
                         preflight.hasReplaced(server.lineage()) ? "the other" : "this", cluster)));
   }

@@ -183,14 +183,15 @@ record SiteRoleHandler(
         .primary()
         .ifPresent(node ->
             lines.add(
-                "the primary %s is stopped, and this site takes no more writes".formatted(node)));
+                "the primary %s would be stopped, and this site would take no more writes"
+                    .formatted(node)));
     view.state()
         .nodes()
         .ids()
         .forEach(id ->
             lines.add(
                 id
-                    + " gives up "
+                    + " would give up "
                     + view.runningStandby(id)
                         .map(s -> describeOwnWal(source, s.lineage(), s.end()))
                         .or(() ->
@@ -199,7 +200,7 @@ record SiteRoleHandler(
                                 .map(p -> describeOwnWal(source, p.lineage(), p.walEnd())))
                         .orElse("an unknown amount of WAL, because it does not answer")));
     lines.add(
-        "the commits in that WAL are lost; each node keeps its files in *.primacy-quarantine, beside its data directory");
+        "the commits in that WAL would be lost; each node keeps its files in *.primacy-quarantine, beside its data directory");
     return lines;
   }
 
