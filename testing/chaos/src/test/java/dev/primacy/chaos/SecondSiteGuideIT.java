@@ -181,7 +181,7 @@ class SecondSiteGuideIT {
     assertThat(requireRefusal(paris, "site follow --yes"))
         .contains("run the command for the other site");
 
-    assertThat(runNextBlock()).contains("gives up", "this site follows");
+    assertThat(runNextBlock()).contains("would give up", "this site follows");
     var _ = sites.awaitFollowing(berlin);
     for (PlannedNode node : berlin.plan().nodes()) {
       assertThat(
