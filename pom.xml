@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>dev.primacy</groupId>
   <artifactId>primacy</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>0.1.0</version>
   <packaging>pom</packaging>
   <name>Primacy</name>
   <description>Failover manager for PostgreSQL: makes sure that a cluster has exactly one primary.</description>
