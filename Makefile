@@ -51,5 +51,12 @@ format: ## rewrite every Java file in the house format
 check: ## format, Error Prone, NullAway and house rules
 	$(MVN) -q clean test -Pfull -Dtest='HouseRulesTest,*ArchitectureTest' $(ONE)
 
+MKDOCS_HOME ?= /opt/mkdocs
+
+.PHONY: site
+site: ## the documentation as a site, in target/site; installs MkDocs in MKDOCS_HOME
+	MKDOCS_HOME=$(MKDOCS_HOME) .ci/install-mkdocs
+	NO_MKDOCS_2_WARNING=1 $(MKDOCS_HOME)/bin/python -B -m mkdocs build
+
 demo: ## three managers and three PostgreSQL nodes on this machine
 	./primacy playground

@@ -19,6 +19,7 @@ final class DocumentLinksTest {
       Pattern.compile("(?:\\]\\(|src=\")(?![a-z]+:)([^)\"]+)");
   private static final Pattern DOCS_PATH =
       Pattern.compile("\\b(docs/[\\w/-]+\\.(md|yml|json|py)(#[\\w-]+)?)");
+  private static final Pattern NAV_ENTRY = Pattern.compile("(?m) (\\S+\\.md)$");
   private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)");
 
   @Test
@@ -48,12 +49,12 @@ final class DocumentLinksTest {
   }
 
   @Test
-  void everyPageIsInAnIndex() throws IOException {
-    Path main = ROOT.resolve("docs/README.md");
-    List<Path> listed = new ArrayList<>(List.of(main));
-    for (Path index : List.of(main, ROOT.resolve("docs/design/decisions/README.md"))) {
-      find(RELATIVE_LINK, index).forEach(link -> listed.add(index.resolveSibling(link)));
-    }
+  void everyPageIsInTheNavigationOfTheSite() throws IOException {
+    List<Path> listed = new ArrayList<>();
+    find(NAV_ENTRY, ROOT.resolve("mkdocs.yml"))
+        .forEach(page -> listed.add(ROOT.resolve("docs").resolve(page)));
+    Path decisions = ROOT.resolve("docs/design/decisions/README.md");
+    find(RELATIVE_LINK, decisions).forEach(link -> listed.add(decisions.resolveSibling(link)));
     assertThat(pages(ROOT.resolve("docs"))).isSubsetOf(listed);
   }
 
