@@ -127,18 +127,17 @@ public class LocalCluster implements AutoCloseable {
             "the managers to elect a leader",
             MANAGERS_UP,
             status -> findLeader(status).isPresent());
-    progress.accept("creating cluster " + plan.cluster());
     create(settings);
     int nodes = plan.nodes().size();
     progress.accept(
         nodes == 1
-            ? "starting a node with its agent"
-            : "starting %d nodes with their agents".formatted(nodes));
+            ? "starting a PostgreSQL node"
+            : "starting %d PostgreSQL nodes: one creates the database, and each standby copies it"
+                .formatted(nodes));
     processes.startAgents();
   }
 
-  protected final void createApplicationDatabase(Consumer<String> progress) {
-    progress.accept("creating role and database " + LocalClusterLayout.APPLICATION);
+  protected final void createApplicationDatabase() {
     server(findPrimary()).createApplicationDatabase();
   }
 

@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -96,8 +97,8 @@ public final class Playground {
     writeDiscoveryFile(cluster);
     cluster.startNodes(Map.of(), progress);
     writeDiscoveryFile(cluster);
-    cluster.awaitSteady(STEADY, progress);
-    cluster.createApplicationDatabase(progress);
+    awaitNodes(cluster, progress);
+    cluster.createApplicationDatabase();
     try {
       WriterHistory history = new WriterHistory(cluster.connectionString(), BETWEEN_ROWS);
       writer = Optional.of(history);
@@ -105,6 +106,19 @@ public final class Playground {
     } catch (SQLException e) {
       throw new CommandFailure(
           Exit.FAILED, "the writer cannot reach the primary: " + e.getMessage());
+    }
+  }
+
+  /** The states on the way look like faults, so they are shown only if the start fails. */
+  private void awaitNodes(LocalCluster cluster, Consumer<String> progress) {
+    List<String> states = new ArrayList<>();
+    try {
+      cluster.awaitSteady(STEADY, states::add);
+    } catch (CommandFailure e) {
+      if (!isStopping()) {
+        states.forEach(progress);
+      }
+      throw e;
     }
   }
 

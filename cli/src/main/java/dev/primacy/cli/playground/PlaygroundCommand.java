@@ -11,13 +11,13 @@ import dev.primacy.cli.output.PlaygroundView;
 import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.localcluster.ClusterReadinessCheck;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.OsUser;
 import dev.primacy.localcluster.Playground;
 import dev.primacy.localcluster.PlaygroundCleaner;
 import dev.primacy.localcluster.PlaygroundDiscoveryDirectory;
-import dev.primacy.localcluster.StartupCacheTraining;
 import dev.primacy.localcluster.WriterHistory;
 import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.operatorclient.CommandFailure;
@@ -88,7 +88,7 @@ public final class PlaygroundCommand implements Runnable {
     try {
       LocalCluster cluster = playground.prepare(() -> buildSpec(programs, user));
       print(
-          "the files are in %s; the processes run as user %s"
+          "data and logs are in %s; the processes run as user %s"
               .formatted(cluster.plan().directory(), user.name()));
       startAndWatch(playground, cluster);
     } catch (CommandFailure e) {
@@ -119,6 +119,11 @@ public final class PlaygroundCommand implements Runnable {
   private void announce(LocalCluster cluster, Duration took) {
     NodeId primary = cluster.findPrimary();
     print("connect: psql \"" + cluster.connectionString() + "\"");
+    suggestFailover(cluster, primary);
+    print("ready after %d s: primary %s; Ctrl-C stops it".formatted(took.toSeconds(), primary));
+  }
+
+  private void suggestFailover(LocalCluster cluster, NodeId primary) {
     cluster
         .server(primary)
         .findPostmaster()
@@ -126,19 +131,13 @@ public final class PlaygroundCommand implements Runnable {
             print(
                 "try: kill -9 %d (the postmaster of %s, the primary); then: %s explain"
                     .formatted(postmaster.pid(), primary, formatCommandPrefix())));
-    if (StartupCacheTraining.isWanted() && !StartupCacheTraining.isDone()) {
-      print(
-          "the first failover is slow; to make it faster in the next playground: %s rehearse"
-              .formatted(formatCommandPrefix()));
-    }
-    print("ready after %d s: primary %s; Ctrl-C stops it".formatted(took.toSeconds(), primary));
   }
 
   private void watch(Playground playground, LocalCluster cluster, WriterHistory writer) {
     if (context.isTerminal()) {
       context.out().print(ALTERNATE_SCREEN);
     }
-    EpochAnnouncer epochs = new EpochAnnouncer();
+    EpochAnnouncer epochs = new EpochAnnouncer(new ClusterReadinessCheck(nodes, async));
     List<String> delays = List.of();
     while (!playground.isStopping()) {
       List<WriterHistory.Failover> fresh = writer.collectNewFailovers();
@@ -148,19 +147,26 @@ public final class PlaygroundCommand implements Runnable {
       } else {
         restarted.forEach(name -> print(name + " exited and was restarted"));
         epochs.describeNewEpochs(cluster).forEach(this::print);
-        delays = announceDelays(cluster, delays);
         fresh.forEach(
             failover -> print("writer: " + PlaygroundView.describeFailover(failover, style)));
+        List<ClusterStatus> status =
+            cluster.fetchStatus().map(StatusResponse::getClustersList).orElse(List.of());
+        epochs
+            .describeRecovery(status)
+            .ifPresent(recovery -> {
+              print(recovery);
+              suggestFailover(cluster, new NodeId(status.getFirst().getPrimary()));
+            });
+        delays = announceDelays(status, delays);
       }
       sleepOneFrame();
     }
   }
 
   /** Says what the next failure will lead to, if that has changed; returns what was said last. */
-  private List<String> announceDelays(LocalCluster cluster, List<String> said) {
+  private List<String> announceDelays(List<ClusterStatus> status, List<String> said) {
     List<String> now =
-        cluster.fetchStatus().stream()
-            .flatMap(status -> status.getClustersList().stream())
+        status.stream()
             .filter(c -> c.getFailoverBudget().getPrimaryUp())
             .map(c ->
                 c.getDiagnosticsList().stream()

@@ -12,10 +12,12 @@ import picocli.CommandLine.Mixin;
 
 /**
  * The {@code rehearse} command: creates start-up caches for the JVM, which make the first failover
- * faster. Operators run it once after each upgrade of Primacy or Java.
+ * faster. The list of commands leaves it out: the packages run it, and a manager or an agent names
+ * it if its cache is missing.
  */
 @Command(
     name = "rehearse",
+    hidden = true,
     mixinStandardHelpOptions = true,
     description = {
       "Makes the first failover of managers and agents faster.",

@@ -53,7 +53,7 @@ public final class ChaosCluster extends LocalCluster {
     startManagers(progress);
     startNodes(settings, progress);
     awaitReady.run();
-    createApplicationDatabase(progress);
+    createApplicationDatabase();
   }
 
   /** Returns the variables with which a command finds the managers and its certificate. */
