@@ -42,9 +42,26 @@ nav:
       - What Primacy is: overview.md
       - changelog.md
   - On call:
-      - guides/monitoring.md
-      - guides/logs.md
+      - runbooks/first-steps.md
+      - runbooks/symptoms.md
       - reference/diagnostics.md
+      - Runbooks:
+          - runbooks/writes.md
+          - runbooks/failover.md
+          - runbooks/standbys.md
+          - runbooks/nodes.md
+          - runbooks/managers.md
+          - runbooks/disk.md
+          - runbooks/logical-slots.md
+          - runbooks/archive.md
+          - runbooks/certificates.md
+          - runbooks/settings.md
+          - runbooks/clients.md
+          - runbooks/pause.md
+          - runbooks/sites.md
+      - Prepare:
+          - guides/monitoring.md
+          - guides/logs.md
   - Guides:
       - Try and install:
           - guides/playground.md

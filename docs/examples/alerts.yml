@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. docs/reference/metrics.md explains each alert and what to do.
+# Alert rules for Prometheus. docs/guides/monitoring.md shows how to install them, with links to your copy of the site.
 # The managers decide what is wrong (docs/reference/diagnostics.md). These rules say how long it may last, and how urgent it is.
 #
 # Only the leading manager exports the metrics of a whole cluster. `max by` keeps an alert stable when another
@@ -12,6 +12,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.cluster }} has no primary: writes fail"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/writes.md#no-primary"
 
       - alert: PrimacyPrimaryInDoubt
         expr: max by (cluster) (primacy_diagnostic{code="primary_in_doubt"})
@@ -19,6 +20,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "the managers cannot tell whether {{ $labels.cluster }} accepts writes, and do not fail over: run primacy check"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/writes.md#the-primary-is-in-doubt"
 
       - alert: PrimacyNoLeader
         expr: absent(primacy_manager_role{role="leader"})
@@ -26,12 +28,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "the managers have no leader: there is no automatic failover"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/managers.md#no-leader"
 
       - alert: PrimacyControllerFailed
         expr: max by (cluster) (primacy_controller_failed) == 1
         labels: {severity: critical}
         annotations:
           summary: "a bug has interrupted a manager's work for {{ $labels.cluster }}: a failover may not work"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/managers.md#a-bug-interrupts-a-manager"
 
       - alert: PrimacyCommitsWait
         expr: max by (cluster) (primacy_diagnostic{code="commits_wait"})
@@ -39,6 +43,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "commits in {{ $labels.cluster }} hang: too few standbys acknowledge them"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/writes.md#commits-wait"
 
       - alert: PrimacyDurabilityDegraded
         expr: max by (cluster) (primacy_diagnostic{code="durability_reduced"})
@@ -46,6 +51,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "commits in {{ $labels.cluster }} wait for fewer standbys than its policy requires"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/failover.md#commits-have-fewer-copies"
 
       - alert: PrimacyUnprotectedWriter
         expr: max by (cluster) (primacy_diagnostic{code="unprotected_writer"})
@@ -53,6 +59,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "a failover of {{ $labels.cluster }} may lose commits that wait for no standby: run primacy check"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/failover.md#a-writer-waits-for-no-standby"
 
       - alert: PrimacyZonePromiseBroken
         expr: max by (cluster) (primacy_diagnostic{code="zone_promise_broken"})
@@ -60,12 +67,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "commits in {{ $labels.cluster }} wait for no other zone, although synchronous.other_zone is set"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/failover.md#a-zone-is-a-risk"
 
       - alert: PrimacyFailover
         expr: time() - max by (cluster) (primacy_cluster_last_confirmed_timestamp_seconds{kind="failover"}) < 900
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.cluster }} had a failover in the last 15 minutes"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/failover.md#a-failover-has-happened"
 
       - alert: PrimacyBackupNotVerified
         expr: max by (cluster) (primacy_diagnostic{code=~"backup_verify_failed|backup_verify_overdue"})
@@ -73,6 +82,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "a restore of {{ $labels.cluster }} may not work: run primacy check"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/archive.md#no-backup-is-verified"
 
       - alert: PrimacyUnexpectedPrimary
         expr: max by (cluster) (primacy_diagnostic{code="unexpected_primary"}) unless max by (cluster) (primacy_cluster_paused) == 1
@@ -80,6 +90,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.cluster }} may have two primaries: run primacy status"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/writes.md#two-primaries"
 
       - alert: PrimacyAdoptionStuck
         expr: max by (cluster) (primacy_diagnostic{code="adoption_waits"})
@@ -87,6 +98,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "the adoption of {{ $labels.cluster }} does not finish, so there is no failover: run primacy status"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/pause.md#a-cluster-or-node-is-only-observed"
 
       - alert: PrimacyPauseForgotten
         expr: >-
@@ -96,6 +108,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.cluster }} {{ $labels.node }} is still paused: run primacy status"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/pause.md#a-pause-goes-on"
 
       - alert: PrimacyFailoverWouldBeSlow
         expr: max by (cluster) (primacy_diagnostic{code=~"failover_slow|failover_time_unknown"})
@@ -103,6 +116,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "a failover of {{ $labels.cluster }} would stop writes for a long or unknown time: run primacy check"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/standbys.md#replay-is-behind"
 
       - alert: PrimacyNoFailoverPossible
         expr: max by (cluster) (primacy_diagnostic{code=~"failover_impossible|managers_on_primary"})
@@ -110,12 +124,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.cluster }} would have no failover if the primary failed now: run primacy check"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/failover.md#no-failover-is-possible"
 
       - alert: PrimacyFailoversUsedUp
         expr: max by (cluster) (primacy_diagnostic{code="failover_delayed"})
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.cluster }} had many failovers in a row, and the next may wait up to a minute: run primacy history"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/failover.md#many-failovers-in-a-row"
 
       - alert: PrimacyReplicationLag
         expr: max by (cluster, node) (primacy_node_lag_bytes{stage="replay"}) > 256 * 1024 * 1024
@@ -123,6 +139,15 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "standby {{ $labels.node }} of {{ $labels.cluster }} is {{ $value | humanize1024 }}B behind the primary"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/standbys.md#replay-is-behind"
+
+      - alert: PrimacyReplayPaused
+        expr: max by (cluster, node) (primacy_diagnostic{code="replay_paused"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "replay is paused on standby {{ $labels.node }} of {{ $labels.cluster }}: its readers see old rows"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/standbys.md#replay-is-behind"
 
       - alert: PrimacyStandbyNotReady
         expr: max by (cluster, node) (primacy_diagnostic{code=~"standby_not_ready|standby_not_streaming|observed_node_not_ready"})
@@ -130,6 +155,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "standby {{ $labels.node }} of {{ $labels.cluster }} does not stream, or could not take over: run primacy check"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/standbys.md#a-standby-is-not-ready"
 
       - alert: PrimacyAgentSilent
         expr: max by (cluster, node) (primacy_node_heard) == 0
@@ -137,6 +163,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "no manager receives reports from the agent of {{ $labels.node }} in {{ $labels.cluster }}"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/nodes.md#an-agent-is-silent"
 
       - alert: PrimacyNodeInTrouble
         expr: max by (cluster, node) (primacy_diagnostic{code=~"node_error|role_change_failed"})
@@ -144,12 +171,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.node }} of {{ $labels.cluster }} has a problem: run primacy status to see it"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/nodes.md#an-agent-reports-an-error"
 
       - alert: PrimacyDiskFull
         expr: max by (cluster, node) (primacy_diagnostic{code="disk_full"})
         labels: {severity: critical}
         annotations:
           summary: "a disk of {{ $labels.node }} in {{ $labels.cluster }} is full, or nearly so: run primacy check"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/disk.md#a-disk-is-nearly-full"
 
       - alert: PrimacyDiskLow
         expr: max by (cluster, node) (primacy_diagnostic{code="disk_low"})
@@ -157,6 +186,22 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "a disk of {{ $labels.node }} in {{ $labels.cluster }} has little free space: run primacy check"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/disk.md#a-disk-is-nearly-full"
+
+      - alert: PrimacySlotKeepsWal
+        expr: max by (cluster, node) (primacy_diagnostic{code=~"unread_slot|slot_near_limit"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "a replication slot keeps much WAL on {{ $labels.node }} of {{ $labels.cluster }}: run primacy check"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/disk.md#a-slot-keeps-wal"
+
+      - alert: PrimacyLogicalSlotLost
+        expr: max by (cluster, node) (primacy_diagnostic{code="logical_slot_lost"})
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.cluster }} has lost a logical slot: its consumer misses changes"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/logical-slots.md#a-failover-has-lost-a-slot"
 
       - alert: PrimacyArchiverBehind
         expr: max by (cluster) (primacy_diagnostic{code=~"archiver_fails|archiver_lags|archived_file_differs|archived_file_not_compared"})
@@ -164,6 +209,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "WAL of {{ $labels.cluster }} does not reach the archive in time: run primacy check"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/archive.md#the-archiver-fails-or-lags"
 
       - alert: PrimacyRestoreAtRisk
         expr: max by (cluster) (primacy_diagnostic{code=~"archive_not_readable|archive_hole|history_not_archived|foreign_timeline|timeline_clash",severity="problem"})
@@ -171,6 +217,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "a restore of {{ $labels.cluster }} may fail or end early: run primacy check"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/archive.md#a-restore-is-at-risk"
 
       - alert: PrimacyArchiverOff
         expr: max by (cluster, node) (primacy_diagnostic{code="archiver_off",severity="problem"})
@@ -178,6 +225,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.node }} of {{ $labels.cluster }} archives no WAL as a primary: run primacy check"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/archive.md#a-node-does-not-archive"
 
       - alert: PrimacyBothSitesWritable
         expr: max by (cluster) (primacy_diagnostic{code="both_sites_writable"})
@@ -185,6 +233,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "both sites of {{ $labels.cluster }} take writes: run primacy check"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/sites.md#both-sites-take-writes"
 
       - alert: PrimacySourceWithoutPrimary
         expr: max by (cluster) (primacy_diagnostic{code="source_without_primary"})
@@ -192,6 +241,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "neither site of {{ $labels.cluster }} seems to take writes: run primacy check"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/sites.md#the-source-has-no-primary"
 
       - alert: PrimacySiteBehind
         expr: >-
@@ -201,6 +251,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "a promotion of the standby cluster {{ $labels.cluster }} would lose many commits: run primacy check"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/sites.md#the-standby-cluster-falls-behind"
 
       - alert: PrimacyProblemRemains
         # Every problem that has no alert of its own, except for a restart that is pending.
@@ -211,11 +262,12 @@ groups:
           code!~"controller_failed|disk_full|failover_delayed|failover_impossible|failover_slow|foreign_timeline|history_not_archived",
           code!~"manager_outside_group|manager_unreachable|managers_on_primary|no_primary|node_error|observed_node_not_ready",
           code!~"pause_overdue|paused|pooler_error|primary_in_doubt|restart_pending|role_change_failed|both_sites_writable|source_without_primary",
-          code!~"standby_not_ready|timeline_clash|unexpected_primary|unprotected_writer|zone_promise_broken"})
+          code!~"slot_near_limit|standby_not_ready|timeline_clash|unexpected_primary|unprotected_writer|unread_slot|zone_promise_broken"})
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.cluster }} has the problem {{ $labels.code }}: run primacy check"
+          runbook_url: "file:///usr/share/primacy/docs/reference/diagnostics.md#{{ $labels.code }}"
 
       - alert: PrimacyManagerUnreachable
         expr: max by (node) (primacy_diagnostic{code=~"manager_unreachable|manager_outside_group"})
@@ -223,18 +275,21 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "manager {{ $labels.node }} does not take part: run primacy managers"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/managers.md#a-manager-is-missing"
 
       - alert: PrimacyCloneGivenUp
         expr: primacy_agent_clone_given_up == 1
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.node }} of {{ $labels.cluster }} has stopped trying to clone the primary"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/standbys.md#a-clone-fails"
 
       - alert: PrimacyCertificateExpires
         expr: max by (cluster, node) (primacy_diagnostic{code="certificate_expires"})
         labels: {severity: warning}
         annotations:
           summary: "the certificate of {{ $labels.node }} expires within 30 days: run primacy check"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/certificates.md#a-certificate-expires"
 
       - alert: PrimacyPoolerInTrouble
         expr: max by (cluster) (primacy_diagnostic{code="pooler_error"})
@@ -242,6 +297,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "a pooler of {{ $labels.cluster }} may not follow the primary: run primacy check to see why"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/clients.md#a-pooler-does-not-follow-the-primary"
 
       - alert: PrimacyPoolerGone
         # min_over_time: an adapter that connects again can count twice for some seconds.
@@ -252,3 +308,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.cluster }} has fewer adapters of poolers than earlier in the last hour"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/clients.md#a-pooler-does-not-follow-the-primary"

@@ -20,7 +20,7 @@ tests:
           - {labels: '{alertname="PrimacyArchiverBehind", cluster="down"}', value: 1}
           - {labels: '{alertname="PrimacyArchiverBehind", cluster="hangs"}', value: 1}
           - {labels: '{alertname="PrimacyRestoreAtRisk", cluster="drops"}', value: 1}
-          - {labels: '{alertname="PrimacyProblemRemains", cluster="slot"}', value: 1}
+          - {labels: '{alertname="PrimacySlotKeepsWal", cluster="slot"}', value: 1}
           - {labels: '{alertname="PrimacyUnprotectedWriter", cluster="subscriber"}', value: 1}
           - {labels: '{alertname="PrimacyArchiverOff", cluster="uneven"}', value: 1}
           - {labels: '{alertname="PrimacyZonePromiseBroken", cluster="one-zone"}', value: 1}
@@ -62,3 +62,23 @@ tests:
         exp_samples:
           - {labels: '{cluster="forgotten"}', value: 1}
           - {labels: '{cluster="overdue"}', value: 1}
+  - interval: 1m
+    input_series:
+      - {series: 'primacy_diagnostic{severity="problem", code="prevents_start", cluster="orders"}', values: '1+0x12'}
+      - {series: 'primacy_diagnostic{severity="warning", code="replay_paused", cluster="paused"}', values: '1+0x12'}
+      - {series: 'primacy_diagnostic{severity="warning", code="replay_behind", cluster="delayed"}', values: '1+0x12'}
+      - {series: 'primacy_diagnostic{severity="warning", code="logical_slot_lost", cluster="lost"}', values: '1+0x12'}
+    promql_expr_test:
+      - expr: count by (alertname, cluster) (ALERTS{cluster!="", alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="PrimacyReplayPaused", cluster="paused"}', value: 1}
+          - {labels: '{alertname="PrimacyLogicalSlotLost", cluster="lost"}', value: 1}
+    alert_rule_test:
+      - alertname: PrimacyProblemRemains
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: orders, code: prevents_start}
+            exp_annotations:
+              summary: "orders has the problem prevents_start: run primacy check"
+              runbook_url: file:///usr/share/primacy/docs/reference/diagnostics.md#prevents_start

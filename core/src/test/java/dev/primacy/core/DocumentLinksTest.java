@@ -20,6 +20,7 @@ final class DocumentLinksTest {
   private static final Pattern DOCS_PATH =
       Pattern.compile("\\b(docs/[\\w/-]+\\.(md|yml|json|py)(#[\\w-]+)?)");
   private static final Pattern NAV_ENTRY = Pattern.compile("(?m) (\\S+\\.md)$");
+  private static final Pattern ID = Pattern.compile("<a id=\"(\\w+)");
   private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)");
 
   @Test
@@ -61,7 +62,10 @@ final class DocumentLinksTest {
   private static boolean resolves(Path from, String link) throws IOException {
     String[] parts = link.split("#", 2);
     Path file = parts[0].isEmpty() ? from : from.resolveSibling(parts[0]);
-    return Files.exists(file) && (parts.length == 1 || anchors(file).contains(parts[1]));
+    return Files.exists(file)
+        && (parts.length == 1
+            || anchors(file).contains(parts[1])
+            || find(ID, file).contains(parts[1]));
   }
 
   /** Derives the anchors from the headings as GitHub does. */

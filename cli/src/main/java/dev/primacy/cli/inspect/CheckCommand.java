@@ -115,6 +115,9 @@ public final class CheckCommand implements Callable<Integer> {
     if (!result.getPassed() && !quiet) {
       context.printMessage("problems were found; for the state of each node: primacy status");
     }
+    if (format == Format.TABLE && !quiet) {
+      DiagnosticText.formatRunbooks(result.getDiagnosticsList()).ifPresent(context::printMessage);
+    }
     return result.getPassed() ? Exit.DONE.code() : Exit.FAILED.code();
   }
 

@@ -5,6 +5,7 @@ import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.FormattedCommand;
 import dev.primacy.cli.command.Seconds;
+import dev.primacy.cli.output.DiagnosticText;
 import dev.primacy.cli.output.Format;
 import dev.primacy.cli.output.StatusText;
 import dev.primacy.manager.diagnostics.Diagnostics;
@@ -71,6 +72,9 @@ public final class StatusCommand extends FormattedCommand {
     print(
         status,
         () -> StatusText.format(status, remote.terminalCapabilities(), context.isTerminal()));
+    if (format == Format.TABLE) {
+      DiagnosticText.formatRunbooks(Diagnostics.listAll(status)).ifPresent(context::printMessage);
+    }
   }
 
   /**

@@ -11,6 +11,7 @@ import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.cli.terminal.TerminalCapabilities.Tone;
 import dev.primacy.manager.diagnostics.Diagnostics;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Formats the managers' diagnostics for a terminal. */
@@ -38,6 +39,21 @@ public final class DiagnosticText {
     return lines
         .map(line -> style.colorize(tone, style.replaceUnsupportedCharacters(line)))
         .toList();
+  }
+
+  /** Says where the runbooks are; empty if there is neither a problem nor a warning. */
+  public static Optional<String> formatRunbooks(List<Diagnostic> found) {
+    List<String> codes =
+        found.stream()
+            .filter(each -> each.getSeverity() != SEVERITY_OK)
+            .map(Diagnostic::getCode)
+            .distinct()
+            .toList();
+    return codes.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            "for runbooks, search the documentation or /usr/share/primacy/docs/runbooks for: "
+                + String.join(", ", codes));
   }
 
   public static String formatCluster(Diagnostic found) {

@@ -23,6 +23,15 @@ final class CheckCommandTest extends CommandFixture {
     assertThat(err()).contains("for the state of each node: primacy status");
   }
 
+  @ParameterizedTest
+  @CsvSource({"check --wait 0", "status"})
+  void leadsToTheRunbooks(String command) {
+    var _ = run(command.split(" "));
+    assertThat(err())
+        .containsPattern("docs/runbooks for: .*manager_unreachable")
+        .doesNotContain("primary_serves");
+  }
+
   @Test
   void printsOnlyProblemsForCron() {
     assertThat(run("check", "--quiet", "--wait", "0")).isEqualTo(1);

@@ -79,8 +79,10 @@ public enum DiagnosticCode {
   STANDBY_NOT_STREAMING(SEVERITY_WARNING),
   /** A delayed standby replays its WAL before it connects again. */
   DELAYED_STANDBY_REPLAYS(SEVERITY_WARNING),
-  /** A standby's replay is slow, delayed or paused. */
+  /** A standby's replay is slow or delayed. */
   REPLAY_BEHIND(SEVERITY_WARNING),
+  /** A standby's replay is paused. */
+  REPLAY_PAUSED(SEVERITY_WARNING),
   /** An action of the agent has failed, or it cannot use its server. */
   NODE_ERROR(SEVERITY_PROBLEM),
   /** An agent gets no orders: it was replaced, is a copy, or has foreign data. */

@@ -4,6 +4,7 @@ import static dev.primacy.manager.diagnostics.DiagnosticCode.DELAYED_STANDBY_REP
 import static dev.primacy.manager.diagnostics.DiagnosticCode.FAILOVER_SLOW;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.FAILOVER_TIME_UNKNOWN;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.REPLAY_BEHIND;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.REPLAY_PAUSED;
 
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Diagnostic;
@@ -102,7 +103,10 @@ public final class WriteGapDiagnostics {
     ReplayPace pace = node.getDetails().getReplayPace();
     if (pace.getPaused()) {
       return buildDiagnostic(
-          node, ", and replay is paused", "to continue, run there: select pg_wal_replay_resume()");
+              node,
+              ", and replay is paused",
+              "to continue, run there: select pg_wal_replay_resume()")
+          .map(found -> found.toBuilder().setCode(REPLAY_PAUSED.label()).build());
     }
     if (pace.getDelayMillis() > 0) {
       return buildDiagnostic(

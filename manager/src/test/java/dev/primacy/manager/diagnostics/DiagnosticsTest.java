@@ -64,6 +64,14 @@ final class DiagnosticsTest {
   }
 
   @Test
+  void anAlertCanTellAPausedReplayFromAnIntendedDelay() {
+    cluster.getNodesBuilder(2).getDetailsBuilder().getReplayPaceBuilder().setDelayMillis(60_000);
+    assertThat(listCodes()).contains("replay_behind").doesNotContain("replay_paused");
+    cluster.getNodesBuilder(2).getDetailsBuilder().getReplayPaceBuilder().setPaused(true);
+    assertThat(listCodes()).contains("replay_paused");
+  }
+
+  @Test
   void promisesNoFailoverWithoutALeader() {
     status.getManagersBuilder(1).setRole(ManagerRole.MANAGER_ROLE_FOLLOWER);
     assertThat(listCodes()).containsExactly("no_leader", "primary_serves");
