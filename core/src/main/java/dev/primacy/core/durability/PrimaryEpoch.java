@@ -60,7 +60,7 @@ public record PrimaryEpoch(
 
   /**
    * Every rule by which the primary may have acknowledged a commit: the {@link #rules}, and their
-   * mixture if that allows more than they do (protocol: Order of change).
+   * mixture if that allows more than they do (protocol: Durability rules).
    *
    * @param primaryEpochs all since the last confirmed one. A reinstated primary changes from the
    *     rules of its earlier primary epoch
