@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 final class ConfigurationDocumentTest {
 
   private static final Path DOCUMENT = Path.of("../docs/reference/configuration.md");
-  private static final Pattern ROW = Pattern.compile("(?m)^\\| `([a-z_.]+)` \\| `([A-Z_]+)` \\|");
+  private static final Pattern ROW = Pattern.compile("(?m)^\\| `([a-z_.]+)` \\|");
 
   private static String example() throws IOException {
     String text = Files.readString(DOCUMENT);
@@ -49,8 +49,7 @@ final class ConfigurationDocumentTest {
     // Those of one peer stand in the row of the list; those of one setting are PostgreSQL's.
     read.removeIf(name -> name.matches("PRIMACY_MANAGER_PEERS_.*|.*_PARAMETERS_.*"));
     List<MatchResult> rows = ROW.matcher(Files.readString(DOCUMENT)).results().toList();
-    assertThat(rows.stream().map(row -> row.group(2))).containsExactlyInAnyOrderElementsOf(read);
-    assertThat(rows)
-        .allMatch(row -> EnvironmentOverrides.toVariableName(row.group(1)).equals(row.group(2)));
+    assertThat(rows.stream().map(row -> EnvironmentOverrides.toVariableName(row.group(1))))
+        .containsExactlyInAnyOrderElementsOf(read);
   }
 }

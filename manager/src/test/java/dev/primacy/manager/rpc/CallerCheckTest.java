@@ -44,6 +44,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -256,30 +257,36 @@ class CallerCheckTest {
     }
   }
 
+  /** Puts the methods of a service that have the same rules into one row. */
   private static String table() {
-    StringBuilder table = new StringBuilder("| method |");
-    for (CertificateRole role : CertificateRole.values()) {
-      table.append(" ").append(role.label()).append(" |");
-    }
-    table.append(" limited to clusters | read-only |\n|").append(" --- |".repeat(7)).append("\n");
+    StringBuilder table =
+        new StringBuilder("| service | methods | roles | limited to clusters | read-only |\n|");
+    table.append(" --- |".repeat(5)).append("\n");
     for (BindableService service : SERVICES) {
+      String name = service.bindService().getServiceDescriptor().getName().replaceAll(".*\\.", "");
+      Map<String, String> byRules = new LinkedHashMap<>();
       for (MethodDescriptor<?, ?> method : methods(service.bindService())) {
-        table.append("| `").append(method.getFullMethodName()).append("` |");
-        for (CertificateRole role : CertificateRole.values()) {
-          boolean allowed = CallRules.of(method).allowed().contains(role);
-          table.append(allowed ? " yes |" : " |");
-        }
-        CallRules rules = CallRules.of(method);
-        boolean isOpen = rules.allowed().stream().anyMatch(CertificateRole::canBeLimited);
-        table.append(isOpen && rules.scope() != CallRules.Scope.ALL_CLUSTERS ? " yes |" : " |");
-        table.append(
-            switch (rules.readers()) {
-              case NEVER -> " |\n";
-              case DRY_RUN -> " dry run |\n";
-              case ALWAYS -> " yes |\n";
-            });
+        byRules.merge(
+            formatCells(CallRules.of(method)),
+            "`" + method.getBareMethodName() + "`",
+            "%s, %s"::formatted);
       }
+      byRules.forEach(
+          (cells, names) -> table.append("| `%s` | %s | %s |\n".formatted(name, names, cells)));
     }
     return table.toString();
+  }
+
+  private static String formatCells(CallRules rules) {
+    boolean isOpen = rules.allowed().stream().anyMatch(CertificateRole::canBeLimited);
+    return String.join(
+        " | ",
+        String.join(", ", rules.allowed().stream().sorted().map(CertificateRole::label).toList()),
+        isOpen && rules.scope() != CallRules.Scope.ALL_CLUSTERS ? "yes" : "no",
+        switch (rules.readers()) {
+          case NEVER -> "no";
+          case DRY_RUN -> "dry run";
+          case ALWAYS -> "yes";
+        });
   }
 }
