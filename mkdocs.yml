@@ -69,6 +69,7 @@ nav:
           - guides/ansible.md
           - guides/security.md
       - Move in and out:
+          - patroni.md
           - guides/move-from-patroni.md
           - guides/adopt.md
           - guides/release.md
