@@ -105,6 +105,7 @@ nav:
           - reference/configuration.md
           - reference/cluster-configuration.md
           - reference/metrics.md
+          - reference/http.md
           - reference/access.md
           - reference/files.md
       - Behaviour:

@@ -4,6 +4,8 @@ import dev.primacy.agent.adoption.othertools.OtherToolsWatch;
 import dev.primacy.agent.archive.verify.BackupVerifier;
 import dev.primacy.agent.clients.health.AgentPorts;
 import dev.primacy.agent.clients.health.HealthChecks;
+import dev.primacy.agent.clients.health.PatroniApi;
+import dev.primacy.agent.clients.health.PatroniNode;
 import dev.primacy.agent.clients.role.RoleWatch;
 import dev.primacy.agent.clients.virtualip.VirtualIpNotes;
 import dev.primacy.agent.config.AgentSettings;
@@ -224,12 +226,27 @@ public final class Agent implements AutoCloseable {
             settings.health(),
             postgres.dataDir(),
             checks,
+            createPatroniApi(),
             metrics);
     control =
         Thread.ofPlatform()
             .name("control")
             .uncaughtExceptionHandler((_, e) -> ended.completeExceptionally(e))
             .unstarted(loop);
+  }
+
+  private PatroniApi createPatroniApi() {
+    return new PatroniApi(
+        checks,
+        new PatroniNode(
+            settings.cluster(),
+            settings.node(),
+            () ->
+                lastReport
+                    .map(AgentGauges.TimedReport::details)
+                    .orElse(ServerDetails.getDefaultInstance())),
+        () -> PatroniNode.queryServer(server.settings()),
+        () -> ManagerLink.requestStatus(links.all(), settings.cluster()));
   }
 
   /** Repeats the report, because a renewed certificate does not show on an open connection. */

@@ -2,9 +2,9 @@ package dev.primacy.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.primacy.agent.clients.health.AgentPages;
-import dev.primacy.agent.clients.health.HealthChecks;
 import dev.primacy.agent.managers.ManagerLink;
 import dev.primacy.api.v1.Hello;
 import dev.primacy.api.v1.ServerDetails;
@@ -154,7 +154,7 @@ final class AgentGaugesTest {
             new Address("127.0.0.1", 0),
             Optional.empty(),
             new ClusterId("orders"),
-            new HealthChecks(() -> {}),
+            HttpExchange::close,
             metrics);
     try (HttpClient client = HttpClient.newHttpClient()) {
       URI uri = URI.create("http://127.0.0.1:" + http.getAddress().getPort() + "/metrics");

@@ -6,19 +6,25 @@ import dev.primacy.api.v1.AgentMessage;
 import dev.primacy.api.v1.AgentReport;
 import dev.primacy.api.v1.AgentServiceGrpc;
 import dev.primacy.api.v1.CertificateStatus;
+import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.HandOverRequest;
 import dev.primacy.api.v1.HandoverServiceGrpc;
 import dev.primacy.api.v1.Hello;
 import dev.primacy.api.v1.KeptRecord;
 import dev.primacy.api.v1.ManagerMessage;
+import dev.primacy.api.v1.ManagerRole;
+import dev.primacy.api.v1.OperatorServiceGrpc;
 import dev.primacy.api.v1.PeerProbed;
 import dev.primacy.api.v1.ReportsReceived;
+import dev.primacy.api.v1.StatusRequest;
+import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.order.Order;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.FailureText;
+import dev.primacy.os.TaskSupervisor;
 import dev.primacy.wire.OrderMapper;
 import dev.primacy.wire.ReportEncoder;
 import io.grpc.ChannelCredentials;
@@ -31,6 +37,7 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -48,6 +55,7 @@ public final class ManagerLink implements AutoCloseable {
 
   private static final Duration KEEP_ALIVE = Duration.ofSeconds(10);
   private static final long HANDOVER_SECONDS = 3;
+  private static final long STATUS_SECONDS = 3;
   private static final long SHORTEST_BACKOFF_MILLIS = 50;
   private static final long LONGEST_BACKOFF_MILLIS = 500;
   private static final long REVOKED_BACKOFF_MILLIS = 3000;
@@ -192,6 +200,38 @@ public final class ManagerLink implements AutoCloseable {
       }
     }
     return List.of("no manager answers");
+  }
+
+  /**
+   * Returns the cluster's status from the first manager that reaches a leader. What any other one
+   * knows may be old. All are asked at once, so that a stalled host delays nothing.
+   */
+  public static Optional<ClusterStatus> requestStatus(List<ManagerLink> links, ClusterId cluster) {
+    CompletableFuture<Optional<ClusterStatus>> first = new CompletableFuture<>();
+    CompletableFuture<?>[] calls =
+        links.stream()
+            .map(link ->
+                TaskSupervisor.supplyAsync("status-request", () -> link.readStatus(cluster))
+                    .thenAccept(status -> status.ifPresent(_ -> first.complete(status))))
+            .toArray(CompletableFuture<?>[]::new);
+    var _ = CompletableFuture.allOf(calls).whenComplete((_, _) -> first.complete(Optional.empty()));
+    return first.join();
+  }
+
+  private Optional<ClusterStatus> readStatus(ClusterId cluster) {
+    try {
+      StatusResponse answer =
+          OperatorServiceGrpc.newBlockingStub(channel)
+              .withDeadlineAfter(STATUS_SECONDS, TimeUnit.SECONDS)
+              .status(StatusRequest.newBuilder().setCluster(cluster.name()).build());
+      boolean reachesLeader =
+          answer.getManagersList().stream()
+              .anyMatch(each -> each.getRole() == ManagerRole.MANAGER_ROLE_LEADER);
+      return answer.getClustersList().stream().findFirst().filter(_ -> reachesLeader);
+    } catch (StatusRuntimeException e) {
+      LOGGER.debug("manager={} gives no status", manager, e);
+      return Optional.empty();
+    }
   }
 
   @Override

@@ -50,7 +50,7 @@ final class OtherKeys {
               "the agent needs the key without a passphrase: openssl pkey -in KEY -out NEW; name that in agent.health_tls.key_file"),
           adviseUnsupported(
               "restapi.(verify_client|cafile|ciphers|https?_extra_headers)",
-              "the health port asks for no certificate, and has fixed ciphers and headers; it tells only the role, but a firewall can close it"),
+              "the health port asks for no certificate, and has fixed ciphers and headers; it tells anybody the nodes, their roles and their lag, so close it with a firewall"),
           adviseNeedless(
               "restapi|ctl",
               "the health port takes no commands; operators log in to the managers with a certificate"),

@@ -94,7 +94,7 @@ class AnsibleIT extends OnFreshHosts {
     String primary = awaitSteady();
     assertTimerActsOn(primary, "diff");
     assertThat(withoutCertificate("pg1", "/primary")).isEqualTo(primary.equals("pg1") ? 200 : 503);
-    assertThat(withoutCertificate("pg1", "/metrics")).isNotEqualTo(200);
+    assertThat(withoutCertificate("pg1", "/patroni")).isEqualTo(200);
     for (String host : DebianHosts.NAMES) {
       assertThat(
               shell(

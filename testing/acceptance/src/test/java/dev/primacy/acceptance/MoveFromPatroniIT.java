@@ -3,6 +3,11 @@ package dev.primacy.acceptance;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import com.google.gson.JsonPrimitive;
 import dev.primacy.chaos.ChaosWriter;
 import dev.primacy.core.id.Address;
 import dev.primacy.operatorclient.ConnectionString;
@@ -21,6 +26,8 @@ import java.util.EnumMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.FutureTask;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -51,6 +58,7 @@ class MoveFromPatroniIT extends OnFreshHosts {
   void movesWithoutAClientErrorFailsOverAndMovesBack() throws Exception {
     String primary = patroniAfterASwitchover();
     String postmasters = postmasters();
+    Set<String> ofPatroni = listMonitoredFields();
     startPgbench();
     run(Step.IMPORT, Step.OBSERVE);
     await()
@@ -69,6 +77,18 @@ class MoveFromPatroniIT extends OnFreshHosts {
         .until(() ->
             sql(primary, "select slot_name from pg_replication_slots where slot_name like 'pg_'")
                 .isBlank());
+
+    ofPatroni.removeIf(field ->
+        field.matches(".*(api_url|cluster_unlocked:|logger_|failsafe|tags|pending_restart:).*"));
+    assertThat(ofPatroni)
+        .contains(
+            "pg2/patroni.xlog.location: number",
+            "pg2/cluster.members.role: text",
+            "patroni_primary");
+    await("Patroni's monitoring finds its fields")
+        .atMost(TIMEOUT)
+        .pollInterval(Duration.ofSeconds(1))
+        .untilAsserted(() -> assertThat(listMonitoredFields()).containsAll(ofPatroni));
 
     startPatroniByMistake();
     String next = failOver(primary);
@@ -107,14 +127,46 @@ class MoveFromPatroniIT extends OnFreshHosts {
     return primary;
   }
 
-  private static List<String> upInHaproxy() throws IOException {
-    try (InputStream page = request("pg1", "7000/;csv").getInputStream()) {
-      return Pattern.compile("(?m)^(\\w+,pg\\d),.*,UP")
-          .matcher(new String(page.readAllBytes(), StandardCharsets.UTF_8))
-          .results()
-          .map(row -> row.group(1))
-          .toList();
+  /** Lists the metrics, and the JSON fields with their types, of the primary and of a standby. */
+  private static Set<String> listMonitoredFields() throws IOException {
+    Set<String> fields = new TreeSet<>();
+    for (String host : List.of("pg2", "pg3")) {
+      for (String path : List.of("/patroni", "/cluster")) {
+        addFields(host + path, JsonParser.parseString(readPage(host, "8008" + path)), fields);
+      }
+      readPage(host, "8008/metrics")
+          .lines()
+          .filter(line -> line.startsWith("patroni_"))
+          .forEach(line -> fields.add(line.replaceAll("\\{.*", "")));
     }
+    return fields;
+  }
+
+  private static void addFields(String path, JsonElement value, Set<String> fields) {
+    switch (value) {
+      case JsonObject object ->
+          object.asMap().forEach((key, each) -> addFields(path + "." + key, each, fields));
+      case JsonArray array -> array.forEach(each -> addFields(path, each, fields));
+      case JsonPrimitive known when !known.getAsString().equals("unknown") ->
+          fields.add(
+              path + (known.isNumber() ? ": number" : known.isBoolean() ? ": boolean" : ": text"));
+      default -> {}
+    }
+  }
+
+  private static String readPage(String host, String portAndPath) throws IOException {
+    try (InputStream page = request(host, portAndPath).getInputStream()) {
+      return new String(page.readAllBytes(), StandardCharsets.UTF_8);
+    }
+  }
+
+  private static List<String> upInHaproxy() throws IOException {
+
+    return Pattern.compile("(?m)^(\\w+,pg\\d),.*,UP")
+        .matcher(readPage("pg1", "7000/;csv"))
+        .results()
+        .map(row -> row.group(1))
+        .toList();
   }
 
   /** It rewrites the server's files, and then ends, because the agent keeps the port. */

@@ -106,9 +106,18 @@ class ApplicationsIT {
           CLUSTER.testbed().partition(old.id(), HostNetworkNamespaces.Direction.OTHER_HOSTS);
       try {
         NodeId next = awaitSuccessor(old.id());
-        assertThat(WebAnswer.to("GET", old.http() + "/primary", ""))
-            .isEqualTo(new WebAnswer(503, "{\"state\": \"primary\"}\n"));
+        WebAnswer ofOld = WebAnswer.to("GET", old.http() + "/primary", "");
+        assertThat(ofOld.status()).isEqualTo(503);
+        assertThat(ofOld.body()).contains("\"role\":\"primary\"");
         awaitProxyLeadsTo(next);
+        await()
+            .atMost(RealCluster.SOON)
+            .untilAsserted(() -> {
+              assertThat(
+                      WebAnswer.to("GET", cluster.plan().node(next).http() + "/cluster", "").body())
+                  .contains("\"name\":\"%s\",\"role\":\"leader\"".formatted(next));
+              assertThat(WebAnswer.to("GET", old.http() + "/cluster", "").status()).isEqualTo(503);
+            });
       } finally {
         repair.apply();
       }

@@ -1,6 +1,5 @@
 package dev.primacy.agent.clients.health;
 
-import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 import dev.primacy.core.id.Address;
@@ -13,30 +12,18 @@ import dev.primacy.tls.HttpPort;
 import dev.primacy.tls.TlsFiles;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 import javax.net.ssl.SSLContext;
 
-/**
- * Serves the agent's HTTP pages: metrics, and the health checks of {@link PatroniChecks}. A check
- * answers 200 or 503, with the server's state as one word.
- */
+/** Serves the agent's HTTP pages: its metrics, and the {@link PatroniApi}. */
 public final class AgentPages {
-
-  private static final int UP = 200;
-  private static final int NOT_UP = 503;
-  private static final int NO_BODY = -1;
 
   private AgentPages() {}
 
-  /** Serves the metrics and the health checks. */
+  /** Serves the metrics and Patroni's pages. */
   public static HttpServer serve(
-      Address address,
-      Optional<TlsFiles> tls,
-      ClusterId cluster,
-      HealthChecks checks,
-      Metrics metrics)
+      Address address, Optional<TlsFiles> tls, ClusterId cluster, HttpHandler api, Metrics metrics)
       throws IOException {
     try {
       HttpServer http = HttpPort.open(new InetSocketAddress(address.host(), address.port()), tls);
@@ -44,19 +31,18 @@ public final class AgentPages {
           page ->
               HttpPort.guardAgainstRevoked(tls, HttpPort.restrictToCluster(cluster.name(), page));
       http.createContext(MetricsPage.PATH, guarded.apply(new MetricsPage(metrics)));
-      return start(http, guarded.apply(exchange -> answer(exchange, checks)));
+      return start(http, guarded.apply(api));
     } catch (IOException e) {
       throw buildListenFailure(address, "agent.http", e);
     }
   }
 
-  /** Serves only the health checks, to callers without a certificate. */
-  static HttpServer serveHealth(Address address, Optional<SSLContext> tls, HealthChecks checks)
+  /** Serves only Patroni's pages, to callers without a certificate. */
+  static HttpServer serveHealth(Address address, Optional<SSLContext> tls, HttpHandler api)
       throws IOException {
     try {
       return start(
-          HttpPort.openToAll(new InetSocketAddress(address.host(), address.port()), tls),
-          exchange -> answer(exchange, checks));
+          HttpPort.openToAll(new InetSocketAddress(address.host(), address.port()), tls), api);
     } catch (IOException e) {
       throw buildListenFailure(address, "agent.health", e);
     }
@@ -74,22 +60,6 @@ public final class AgentPages {
         "cannot listen on %s: %s; stop the program that uses this port, or choose another port (%s)"
             .formatted(address, cause.getMessage(), key),
         cause);
-  }
-
-  private static void answer(HttpExchange exchange, HealthChecks checks) throws IOException {
-    try (exchange) {
-      int status = checks.passes(exchange.getRequestURI()) ? UP : NOT_UP;
-      if (!exchange.getRequestMethod().equals("GET")) {
-        exchange.sendResponseHeaders(status, NO_BODY);
-        return;
-      }
-      String stateName =
-          checks.findRecentReport().map(report -> stateName(report.server())).orElse("unknown");
-      byte[] body = ("{\"state\": \"" + stateName + "\"}\n").getBytes(StandardCharsets.UTF_8);
-      exchange.getResponseHeaders().set("Content-Type", "application/json");
-      exchange.sendResponseHeaders(status, body.length);
-      exchange.getResponseBody().write(body);
-    }
   }
 
   public static String stateName(ObservedServer server) {

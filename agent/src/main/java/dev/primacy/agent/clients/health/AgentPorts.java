@@ -1,5 +1,6 @@
 package dev.primacy.agent.clients.health;
 
+import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 import dev.primacy.agent.adoption.othertools.LocalPatroni;
 import dev.primacy.api.v1.ServerFinding;
@@ -49,6 +50,7 @@ public final class AgentPorts implements AutoCloseable {
   private final BackgroundTask task = BackgroundTask.create("health-port");
   private final Findings findings = new Findings();
   private final HealthChecks checks;
+  private final HttpHandler api;
   private final LocalPatroni patroni;
   private final HealthAddress forChecks;
   private final int sharedPort; // 0 without a Patroni
@@ -67,9 +69,11 @@ public final class AgentPorts implements AutoCloseable {
       Optional<HealthAddress> health,
       Path dataDir,
       HealthChecks checks,
+      HttpHandler api,
       Metrics metrics)
       throws IOException {
     this.checks = checks;
+    this.api = api;
     forChecks = health.orElse(new HealthAddress(http, Optional.empty()));
     patroni = new LocalPatroni(dataDir);
     expectsPatroni = patroni.isRunning() || patroni.startsAtBoot();
@@ -77,7 +81,7 @@ public final class AgentPorts implements AutoCloseable {
         expectsPatroni || patroni.hasLeftTrace()
             ? patroni.port().orElse(health.isPresent() ? forChecks.address().port() : USUAL_PORT)
             : 0;
-    add(new Port(http, true, () -> AgentPages.serve(http, tls, cluster, checks, metrics)));
+    add(new Port(http, true, () -> AgentPages.serve(http, tls, cluster, api, metrics)));
     if (health.isPresent()) {
       add(createHealthPort(forChecks.address(), true));
     }
@@ -99,7 +103,7 @@ public final class AgentPorts implements AutoCloseable {
     Optional<PostgresTls.KeyFiles> files = forChecks.tls();
     Optional<SSLContext> tls =
         files.isPresent() ? Optional.of(createSslContext(files.get())) : Optional.empty();
-    return new Port(address, isRequired, () -> AgentPages.serveHealth(address, tls, checks));
+    return new Port(address, isRequired, () -> AgentPages.serveHealth(address, tls, api));
   }
 
   private static SSLContext createSslContext(PostgresTls.KeyFiles files) throws IOException {

@@ -5,7 +5,8 @@ import dev.primacy.postgres.datadir.PostgresTls;
 import java.util.Optional;
 
 /**
- * Where an agent answers health checks alone, to callers without a certificate.
+ * Where an agent answers Patroni's health checks and monitoring pages, to callers without a
+ * certificate.
  *
  * @param tls the certificate that it presents; without one, it speaks plain HTTP
  */

@@ -5,6 +5,7 @@ import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
+import dev.primacy.os.WallClock;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Optional;
@@ -31,6 +32,7 @@ public final class HealthChecks {
   private volatile NodeStanding lastHeard = NodeStanding.getDefaultInstance();
   private volatile boolean hadStandbys;
   private volatile long handoverAt;
+  private volatile long managersHeardAtSeconds;
 
   /**
    * @param requestCommit begins a test commit, whose success is passed to {@link #onCommit}
@@ -70,6 +72,7 @@ public final class HealthChecks {
 
   public void onConfirmation(NodeStanding standing) {
     evidence.onConfirmation(standing);
+    managersHeardAtSeconds = WallClock.now().getEpochSecond();
     lastHeard = evidence.nodeStatus().orElse(standing);
     hadStandbys = hasStandbys() || (hadStandbys && isWithin(HANDOVER, handoverAt));
   }
@@ -93,13 +96,19 @@ public final class HealthChecks {
   }
 
   /** Empty while the agent knows nothing recent about its server. */
-  Optional<AgentReport> findRecentReport() {
-    return latest.filter(last -> isWithin(REPORT_IS_OLD, last.at())).map(Timed::value);
+  Optional<PatroniChecks> findRecentChecks() {
+    return latest
+        .filter(last -> isWithin(REPORT_IS_OLD, last.at()))
+        .map(last -> buildChecks(last.value()));
+  }
+
+  /** When a manager last confirmed this agent's reports, in seconds since 1970; 0 if none has. */
+  long managersHeardAtSeconds() {
+    return managersHeardAtSeconds;
   }
 
   boolean passes(URI request) {
-    return findRecentReport()
-        .map(this::buildChecks)
+    return findRecentChecks()
         .filter(checks -> checks.passes(request) || passedBeforeHandover(checks, request))
         .isPresent();
   }

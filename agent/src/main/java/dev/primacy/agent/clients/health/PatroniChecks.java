@@ -14,10 +14,11 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Answers the health checks that load balancers know from Patroni, with Patroni's meaning
- * (docs/guides/applications.md).
+ * (docs/reference/http.md).
  *
  * @param nodeStatus what the managers say about this node; empty while they are silent
  * @param isCurrent whether the primary of an epoch was not replaced; this may take a moment
@@ -30,29 +31,54 @@ record PatroniChecks(
   // Patroni's default for maximum_lag_on_failover.
   private static final String READY_LAG = "1MB";
 
-  /** Returns whether the answer is 200. An unknown path or an unreadable filter gets 503. */
+  private interface Check {
+    boolean passes(PatroniChecks node, Map<String, String> query);
+  }
+
+  static String readPath(URI request) {
+    return request.getPath().replaceAll("^/|/$", "");
+  }
+
+  static boolean isCheck(URI request) {
+    return findCheck(request) != null;
+  }
+
+  /** Returns whether the answer is 200. An unreadable filter gets 503. */
   boolean passes(URI request) {
     Map<String, String> query = new TreeMap<>();
     for (String pair : Objects.requireNonNullElse(request.getQuery(), "").split("&", -1)) {
       String[] parts = pair.split("=", 2);
       query.put(parts[0], parts.length == 2 ? parts[1] : "");
     }
-    return switch (request.getPath().replaceAll("^/|/$", "")) {
-      case "", "primary", "master", "read-write" -> isPrimary();
-      case "leader" -> isStandbyLeader() || isPrimary();
-      case "standby-leader", "standby_leader" -> isStandbyLeader();
-      case "replica" -> isReplica(query);
-      case "read-only" -> isReplica(query) || isStandbyLeader() || isPrimary();
-      case "sync", "synchronous", "quorum" -> isReplica(query) && isSynchronous(true);
-      case "async", "asynchronous" -> isReplica(query) && isSynchronous(false);
+    Check check = findCheck(request);
+    return check != null && check.passes(this, query);
+  }
+
+  private static @Nullable Check findCheck(URI request) {
+    return switch (readPath(request)) {
+      case "", "primary", "master", "read-write" -> (node, _) -> node.isPrimary();
+      case "leader" -> (node, _) -> node.isStandbyLeader() || node.isPrimary();
+      case "standby-leader", "standby_leader" -> (node, _) -> node.isStandbyLeader();
+      case "replica" -> (node, query) -> node.isReplica(query);
+      case "read-only" ->
+          (node, query) -> node.isReplica(query) || node.isStandbyLeader() || node.isPrimary();
+      case "sync", "synchronous", "quorum" ->
+          (node, query) -> node.isReplica(query) && node.isSynchronous(true);
+      case "async", "asynchronous" ->
+          (node, query) -> node.isReplica(query) && node.isSynchronous(false);
       case "read-only-sync", "read-only-synchronous", "read-only-quorum" ->
-          (isReplica(query) && isSynchronous(true)) || isStandbyLeader() || isPrimary();
+          (node, query) ->
+              (node.isReplica(query) && node.isSynchronous(true))
+                  || node.isStandbyLeader()
+                  || node.isPrimary();
       case "health" ->
-          report.server() instanceof ObservedServer.Primary
-              || report.server() instanceof ObservedServer.Standby;
-      case "liveness" -> true;
-      case "readiness" -> isReady(query) || isStandbyLeader() || isPrimary();
-      default -> false;
+          (node, _) ->
+              node.report.server() instanceof ObservedServer.Primary
+                  || node.report.server() instanceof ObservedServer.Standby;
+      case "liveness" -> (_, _) -> true;
+      case "readiness" ->
+          (node, query) -> node.isReady(query) || node.isStandbyLeader() || node.isPrimary();
+      default -> null;
     };
   }
 
@@ -70,7 +96,7 @@ record PatroniChecks(
         && isCurrent.test(report.memory().accepted().epoch());
   }
 
-  private boolean isStandbyLeader() {
+  boolean isStandbyLeader() {
     return report.server() instanceof ObservedServer.Standby standby
         && (report.memory().goal() instanceof Goal.FollowSource
             || ((servesByRealRole() || isPausedWith(Goal.Paused.Serving.READS))
@@ -102,7 +128,7 @@ record PatroniChecks(
     return report.memory().goal().equals(new Goal.Paused(serving));
   }
 
-  private boolean isSynchronous(boolean wanted) {
+  boolean isSynchronous(boolean wanted) {
     return nodeStatus.filter(s -> s.getSyncStandby() == wanted).isPresent();
   }
 

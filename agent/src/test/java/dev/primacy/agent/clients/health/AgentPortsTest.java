@@ -6,6 +6,7 @@ import static dev.primacy.agent.clients.health.HealthChecksTest.OBSERVE;
 import static dev.primacy.agent.clients.health.HealthChecksTest.report;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.net.httpserver.HttpExchange;
 import dev.primacy.agent.adoption.othertools.IdleProgram;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
@@ -100,6 +101,7 @@ final class AgentPortsTest {
         Optional.of(new HealthAddress(new Address(HOST, port), Optional.empty())),
         data,
         checks,
+        HttpExchange::close,
         Metrics.ofAgent("c", "b"));
   }
 
