@@ -56,7 +56,7 @@ MKDOCS_HOME ?= /opt/mkdocs
 .PHONY: site
 site: ## the documentation as a site, in target/site; installs MkDocs in MKDOCS_HOME
 	MKDOCS_HOME=$(MKDOCS_HOME) .ci/install-mkdocs
-	NO_MKDOCS_2_WARNING=1 $(MKDOCS_HOME)/bin/python -B -m mkdocs build
+	NO_MKDOCS_2_WARNING=1 $(MKDOCS_HOME)/bin/python -B -m mkdocs build $(if $(SITE),--site-dir $(SITE))
 
 demo: ## three managers and three PostgreSQL nodes on this machine
 	./primacy playground
