@@ -81,9 +81,9 @@ public record LeaderPlacement(
   private static boolean isQuiet(ClusterView view) {
     return switch (view.state().operation()) {
       case Created _, Following _ -> true;
+      case Observing _ -> view.hasOperationLasted(QUIET);
       case Steady _ -> view.hasVerdict(Verdict.HEALTHY) && view.hasOperationLasted(QUIET);
       case Bootstrapping _,
-          Observing _,
           Adopting _,
           PreparingSwitchover _,
           StoppingPrimary _,

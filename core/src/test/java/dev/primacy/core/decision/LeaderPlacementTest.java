@@ -79,6 +79,15 @@ final class LeaderPlacementTest {
   }
 
   @Test
+  void anObservedClusterDoesNotHoldUpTheOthers() {
+    ClusterView observed = quiet("b").apply(new ReplicatedCommand.Release(Optional.empty())).view();
+
+    assertThat(observed.state().isObserved()).isTrue();
+    assertThat(settled().findBetterLeader(List.of(quiet("a").view(), observed), ViewBuilder.NOW))
+        .isPresent();
+  }
+
+  @Test
   void notWhileThePrimaryIsInDoubt() {
     ClusterView view = quiet("a").given(v -> v.judged(Verdict.SUSPECTED)).view();
 
