@@ -314,7 +314,7 @@ final class ClusterImport {
           ofHost.put("recovery_min_apply_delay", value);
           remarks.addDifference(
               delay,
-              "a delayed standby should be a fourth node, with agent.tags.acknowledge: false; see docs/reference/postgresql.md");
+              "a delayed standby should be a fourth node, with agent.tags.acknowledge: false; see docs/guides/standbys.md");
         });
     if (!ofCluster.isEmpty()) {
       document.put("parameters", ofCluster);
