@@ -5,7 +5,7 @@ MVN ?= mvn -B
 ONE  = -Dsurefire.failIfNoSpecifiedTests=false -Dmaven.test.redirectTestOutputToFile=false
 
 .DEFAULT_GOAL := help
-.PHONY: help test verify full nightly it packages simulate fuzz approve format check demo
+.PHONY: help test verify full nightly it packages release simulate fuzz approve format check demo
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## / { printf "  %-10s%s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -28,6 +28,9 @@ it: ## one integration test (IN=agent TEST=StandbyPromoterIT)
 
 packages: ## the Debian package, the RPM and the archive
 	$(MVN) -pl packages -am package -DskipTests
+
+release: ## all files of a release, in target/release
+	$(MVN) -pl packages -am clean verify -Prelease -Dmaven.test.skip
 
 simulate: ## search seeds (SEEDS=20000 FIRST=1), or replay one (SEED=42)
 	$(MVN) -q -pl testing/simulation -am test -Dtest=SimulationTest $(ONE) \

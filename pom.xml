@@ -39,6 +39,9 @@
     <!-- Release for the modules that run inside applications (api, client). -->
     <application.release>17</application.release>
 
+    <!-- The phase in which the files of a release are made, after the packages. The profiles `release` and `full` set it. -->
+    <release.phase>none</release.phase>
+
     <ratis.version>3.3.0</ratis.version>
     <postgresql.version>42.7.14</postgresql.version>
     <checker-qual.version>3.55.1</checker-qual.version>
@@ -278,6 +281,18 @@
           <version>3.5.1</version>
         </plugin>
         <plugin>
+          <artifactId>maven-source-plugin</artifactId>
+          <version>3.3.1</version>
+          <executions>
+            <execution>
+              <phase>${release.phase}</phase>
+              <goals>
+                <goal>jar-no-fork</goal>
+              </goals>
+            </execution>
+          </executions>
+        </plugin>
+        <plugin>
           <artifactId>maven-resources-plugin</artifactId>
           <version>3.3.1</version>
         </plugin>
@@ -398,6 +413,7 @@
       </modules>
       <properties>
         <it.tags>!nightly</it.tags>
+        <release.phase>pre-integration-test</release.phase>
         <test.totalsOnly>false</test.totalsOnly>
         <!-- check, apply or skip -->
         <format>check</format>
@@ -500,6 +516,16 @@
       <modules>
         <module>packages</module>
       </modules>
+    </profile>
+    <profile>
+      <!-- For `make release`. -->
+      <id>release</id>
+      <modules>
+        <module>packages</module>
+      </modules>
+      <properties>
+        <release.phase>pre-integration-test</release.phase>
+      </properties>
     </profile>
     <profile>
       <!-- For `make fuzz`. -->

@@ -1,9 +1,9 @@
-# An inventory for servers that run already. Copy this file to the root of the source tree, and change the names.
+# An inventory for servers that run already. Copy this file beside the release's files, and change the names.
 all:
   vars:
     ansible_user: root
     ansible_pipelining: true # faster
-    primacy_package: "{{ inventory_dir }}/packages/target/primacy.deb"
+    primacy_package: "{{ inventory_dir }}/primacy_0.1.0_amd64.deb"
     primacy_cluster: orders
 
 # The hosts that decide about failovers: three or five. They can be other hosts than the nodes.

@@ -1,6 +1,6 @@
 namespace: primacy
 name: postgresql
-version: 1.0.0
+version: 0.1.0 # noqa: galaxy[version-incorrect]
 readme: README.md
 authors:
   - Primacy

@@ -8,10 +8,11 @@
   </parent>
   <artifactId>primacy-packages</artifactId>
   <name>Primacy packages</name>
-  <description>The package for Debian and Ubuntu, with systemd units and a Java runtime of its own.</description>
+  <description>The Debian package, the RPM and the archive, with systemd units and a Java runtime of their own.</description>
   <properties>
     <installation>${project.build.directory}/primacy</installation>
     <rpm.architecture>${os.arch}</rpm.architecture>
+    <maven.build.timestamp.format>yyyyMMddHHmmss</maven.build.timestamp.format>
   </properties>
   <dependencies>
     <dependency>
@@ -62,6 +63,17 @@
                 <argument>${installation}</argument>
                 <argument>${project.version}</argument>
               </arguments>
+            </configuration>
+          </execution>
+          <execution>
+            <id>release</id>
+            <phase>${release.phase}</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <executable>sh</executable>
+              <commandlineArgs>src/release ${project.version}</commandlineArgs>
             </configuration>
           </execution>
         </executions>
@@ -129,6 +141,8 @@
             <configuration>
               <packageName>primacy</packageName>
               <outputFileName>primacy.rpm</outputFileName>
+              <!-- A snapshot is X.Y.Z-0.TIME, which sorts before the release X.Y.Z-1. -->
+              <snapshotBuildId>${maven.build.timestamp}</snapshotBuildId>
               <summary>Automatic failover for PostgreSQL</summary>
               <description>The manager, the agent and the commands, with a Java runtime of their own.</description>
               <architecture>${rpm.architecture}</architecture>

@@ -35,12 +35,11 @@ class AdoptionOnDebianIT extends OnFreshHosts {
   /** On pg3, the server runs in a unit of the operator's own. */
   @BeforeAll
   static void makeClusterByHand() throws IOException, InterruptedException {
-    Files.createSymbolicLink(directory.resolve("ansible"), Path.of("../../ansible").toRealPath());
     String _ =
         shell(
             """
-            ansible-galaxy collection install --force ./ansible
-            cp ansible/example-adopt.yml hosts.yml
+            ansible-galaxy collection install primacy-postgresql-*.tar.gz
+            tar -xOf primacy-postgresql-*.tar.gz example-adopt.yml >hosts.yml
             for host in pg1 pg2 pg3; do ssh $host timeout 300 sh -s pg1 <'%s' & all="$all $!"; done
             for one in $all; do wait $one; done
             ssh pg3 'cat >/etc/systemd/system/own.service && systemctl stop postgresql@15-main && systemctl start own' <<END
@@ -214,7 +213,7 @@ class AdoptionOnDebianIT extends OnFreshHosts {
       System.out.println("pauses: " + writer.gaps());
       assertNothingLost(writer);
     }
-    String _ = shell("cp ansible/example-adopt.yml hosts.yml");
+    String _ = shell("tar -xOf primacy-postgresql-*.tar.gz example-adopt.yml >hosts.yml");
     clients.stopAndVerify(primary);
     for (String host : DebianHosts.NAMES) {
       assertThat(UpgradeClients.isLinked(host)).as(host).isTrue();

@@ -48,7 +48,6 @@ class AnsibleIT extends OnFreshHosts {
 
   @BeforeAll
   static void writeVariables() throws IOException, InterruptedException {
-    Files.createSymbolicLink(directory.resolve("ansible"), Path.of("../../ansible").toRealPath());
     // HAProxy checks pg1 without TLS, and the others with it.
     String _ =
         shell(
@@ -335,7 +334,7 @@ class AnsibleIT extends OnFreshHosts {
 
   /** Makes a package with another checksum, as a new build does. */
   private static void changePackage() throws IOException {
-    Path built = directory.resolve("packages/target/primacy.deb");
+    Path built = findPackage();
     Path next = Files.copy(built, directory.resolve("next.deb"));
     Files.writeString(next, "\n", StandardOpenOption.APPEND);
     Files.move(next, built, StandardCopyOption.REPLACE_EXISTING);

@@ -19,7 +19,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Unpacks the package, and tests what an installed host would have. */
 final class DebianPackageIT {
 
-  private static final Path PACKAGE = Path.of("../../packages/target/primacy.deb").toAbsolutePath();
   private static final Pattern LIBRARY = Pattern.compile("(.+?)-(\\d.*)\\.jar");
   private static final Pattern LICENSED = Pattern.compile("(?m)^.*(usr/share/primacy/lib/\\S+)$");
   private static final Pattern PAGE = Pattern.compile("(primacy\\\\-[a-z\\\\-]+)\\(1\\)");
@@ -28,7 +27,7 @@ final class DebianPackageIT {
 
   @BeforeAll
   static void unpack() throws IOException, InterruptedException {
-    run("dpkg-deb", "--raw-extract", PACKAGE.toString(), host.toString());
+    run("dpkg-deb", "--raw-extract", ReleaseFiles.find("*.deb").toString(), host.toString());
   }
 
   private static String run(String... command) throws IOException, InterruptedException {
@@ -64,7 +63,7 @@ final class DebianPackageIT {
         "sh",
         "-c",
         "rpm2archive -n - <%s | tar -x -C %s"
-            .formatted(PACKAGE.resolveSibling("primacy.rpm"), other));
+            .formatted(ReleaseFiles.find("*.rpm"), other));
     assertThat(run(other.resolve("usr/bin/primacy").toString(), "version"))
         .isEqualTo(run(host.resolve("usr/bin/primacy").toString(), "version"));
     assertThat(other.resolve("usr/share/primacy/runtime/bin/java")).isExecutable();
@@ -74,9 +73,17 @@ final class DebianPackageIT {
   @Test
   void theArchiveRunsWhereverItIsUnpacked(@TempDir Path other)
       throws IOException, InterruptedException {
-    run("tar", "-xf", PACKAGE.resolveSibling("primacy.tar.gz").toString(), "-C", other.toString());
+    run("tar", "-xf", ReleaseFiles.find("*-linux-*.tar.gz").toString(), "-C", other.toString());
     assertThat(run(other.resolve("primacy/primacy").toString(), "version")).contains("(Java 25");
     assertThat(other.resolve("primacy/system/lib/systemd/system/primacy-agent.service")).exists();
+  }
+
+  @Test
+  void thePersonOnCallFindsTheDocumentsOnTheHost() {
+    Path documents = host.resolve("usr/share/doc/primacy");
+    assertThat(documents.resolve("runbooks")).isDirectoryContaining("glob:**.md");
+    assertThat(documents.resolve("examples/alerts.yml")).isNotEmptyFile();
+    assertThat(documents.resolve("examples/grafana.json")).isNotEmptyFile();
   }
 
   @Test
@@ -89,9 +96,9 @@ final class DebianPackageIT {
 
   @Test
   void aLaterCommitGivesAHigherVersionForThisMachine() throws IOException, InterruptedException {
-    assertThat(run("dpkg-deb", "--field", PACKAGE.toString(), "Version"))
+    assertThat(run("dpkg-deb", "--field", ReleaseFiles.find("*.deb").toString(), "Version"))
         .matches("\\d+\\.\\d+\\.\\d+(~snapshot20\\d{12})?\\n");
-    assertThat(run("dpkg-deb", "--field", PACKAGE.toString(), "Architecture"))
+    assertThat(run("dpkg-deb", "--field", ReleaseFiles.find("*.deb").toString(), "Architecture"))
         .isEqualTo(run("dpkg", "--print-architecture"));
   }
 

@@ -24,14 +24,13 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("nightly")
 class InstallationIT extends OnFreshHosts {
-  private static final Path PACKAGE = Path.of("../../packages/target/primacy.deb");
 
   @BeforeAll
   static void install() throws IOException, InterruptedException {
     List<String> blocks = commands(Path.of("../../docs/guides/installation.md"));
     // With -Dprevious.package=FILE, the hosts begin with an older build, and are upgraded to this
     // one.
-    usePackage(Path.of(System.getProperty("previous.package", PACKAGE.toString())));
+    usePackage(Path.of(System.getProperty("previous.package", ReleaseFiles.find("*.deb").toString())));
     // One host makes its start-up caches, as all hosts of an operator do.
     String _ = shell("ssh pg1 'mv /etc/environment . && touch /etc/environment'");
     System.out.println(
@@ -173,14 +172,14 @@ class InstallationIT extends OnFreshHosts {
    * {@link AnsibleIT} upgrades the other kind.
    */
   private static void upgrade(String primary) throws IOException, InterruptedException {
-    usePackage(PACKAGE);
+    usePackage(ReleaseFiles.find("*.deb"));
     List<String> names =
         System.getProperty("previous.package") == null ? List.of("pg1") : DebianHosts.NAMES;
     for (String name : names.stream().sorted(Comparator.comparing(primary::equals)).toList()) {
       System.out.println(
           shell(
               """
-              scp packages/target/primacy.deb %1$s:
+              scp primacy_*.deb %1$s:primacy.deb
               ssh %1$s 'dpkg -i primacy.deb && systemctl restart primacy-manager primacy-agent'
               """
                   .formatted(name)));
@@ -227,7 +226,7 @@ class InstallationIT extends OnFreshHosts {
   }
 
   private static void usePackage(Path file) throws IOException {
-    Path link = directory.resolve("packages/target/primacy.deb");
+    Path link = findPackage();
     Files.delete(link);
     Files.createSymbolicLink(link, file.toRealPath());
   }

@@ -38,12 +38,11 @@ class MajorUpgradeIT extends OnFreshHosts {
 
   @BeforeAll
   void install() throws IOException, InterruptedException {
-    Files.createSymbolicLink(directory.resolve("ansible"), Path.of("../../ansible").toRealPath());
     String _ =
         shell(
             """
-            ansible-galaxy collection install --force ./ansible
-            sed '/^primacy_haproxy/,$d' ansible/example.yml >hosts.yml
+            ansible-galaxy collection install primacy-postgresql-*.tar.gz
+            tar -xOf primacy-postgresql-*.tar.gz example.yml | sed '/^primacy_haproxy/,$d' >hosts.yml
             mkdir group_vars
             cat >group_vars/primacy_nodes.yml <<END
             primacy_postgresql_version: 15

@@ -21,8 +21,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Gives a test three fresh hosts, and a directory for an operator's commands. It looks like the
- * source tree after the package was built.
+ * Gives a test three fresh hosts, and a directory for an operator's commands. It has only the
+ * files of the release, with the archive unpacked.
  */
 abstract class OnFreshHosts {
 
@@ -42,11 +42,15 @@ abstract class OnFreshHosts {
     assertThat(DebianHosts.obstacle()).isEmpty();
     hosts = Optional.of(new DebianHosts(directory));
     assertThat(hosts.orElseThrow().haveSystemd()).as("systemd runs in the containers").isTrue();
-    Path target = Files.createDirectories(directory.resolve("packages/target"));
-    for (String name : List.of("primacy", "primacy.deb")) {
-      Files.createSymbolicLink(
-          target.resolve(name), Path.of("../../packages/target", name).toRealPath());
+    for (Path file : ReleaseFiles.list("*")) {
+      Files.createSymbolicLink(directory.resolve(file.getFileName()), file);
     }
+    String _ = shell(commands(Path.of("../../docs/guides/installation.md")).getFirst());
+  }
+
+  /** Returns the operator's link to the Debian package, which a test may replace. */
+  static Path findPackage() throws IOException {
+    return directory.resolve(ReleaseFiles.find("*.deb").getFileName());
   }
 
   @AfterAll
@@ -55,7 +59,7 @@ abstract class OnFreshHosts {
     hosts = Optional.empty();
   }
 
-  /** Returns the commands of a page, block by block. The first block builds the package. */
+  /** Returns the commands of a page, block by block. */
   static List<String> commands(Path page) throws IOException {
     return COMMANDS.matcher(Files.readString(page)).results().map(m -> m.group(1)).toList();
   }
@@ -71,7 +75,7 @@ abstract class OnFreshHosts {
         .environment()
         .merge(
             "PATH",
-            all.bin() + ":" + directory.resolve("packages/target/primacy"),
+            all.bin() + ":" + directory.resolve("primacy"),
             (old, own) -> own + ":" + old);
     builder.environment().put("PRIMACY_JAVA_OPTS", "-Djdk.net.hosts.file=" + all.addresses());
     // Commands find the managers by the client file alone, and see no playground of another test.

@@ -1,0 +1,90 @@
+# Builds the files of a release for a tag, and attaches them to a draft. CONTRIBUTING.md has the procedure.
+name: Release
+
+on:
+  push:
+    tags: ["v*"]
+
+permissions:
+  contents: read
+
+defaults:
+  run:
+    shell: bash
+
+jobs:
+  build:
+    strategy:
+      matrix:
+        include:
+          - {architecture: amd64, runner: ubuntu-24.04}
+          - {architecture: arm64, runner: ubuntu-24.04-arm}
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+
+      # The packages contain this JDK's runtime. Ubuntu's own would need a newer glibc than Rocky 9 and Debian 12 have.
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: "25"
+          check-latest: true
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: ${{ runner.temp }}/bin/micromamba
+          init-shell: none
+
+      - name: Compare the tag with the version
+        run: |
+          version=$(sed -n 's|^  <version>\(.*\)</version>|\1|p' pom.xml)
+          if [[ $GITHUB_REF_NAME != "v$version" || ! $version =~ ^[0-9]+\.[0-9]+\.[0-9]+$ ]]; then
+            echo "::error::The tag is $GITHUB_REF_NAME, and pom.xml says $version. A release needs vX.Y.Z and X.Y.Z."
+            exit 1
+          fi
+
+      - name: Build
+        run: |
+          sudo apt-get update
+          sudo apt-get install -y --no-install-recommends ansible-core maven rpm
+          PATH=$RUNNER_TEMP/bin:$PATH MKDOCS_HOME=$RUNNER_TEMP/mkdocs make release
+
+      - name: Install and start the packages on the oldest supported systems
+        run: |
+          try() { docker run --rm --volume "$PWD/target/release:/release:ro" "$1" sh -ec "$2; primacy version"; }
+          try debian:12 'dpkg --install /release/*.deb'
+          try rockylinux/rockylinux:9 'dnf install -y /release/*.rpm'
+
+      - uses: actions/upload-artifact@v4
+        with:
+          name: ${{ matrix.architecture }}
+          path: target/release/
+          if-no-files-found: error
+
+  draft:
+    needs: build
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@v4
+
+      - name: Join the files of both architectures
+        run: |
+          for directory in amd64 arm64; do (cd "$directory" && sha256sum --check SHA256SUMS && rm SHA256SUMS); done
+          mv amd64 release
+          mv arm64/*.deb arm64/*.rpm arm64/*-linux-arm64.tar.gz release
+          (cd release && sha256sum -- *) >SHA256SUMS
+
+      - name: Make a draft, with this version's part of the changelog
+        env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}
+        run: |
+          version=${GITHUB_REF_NAME#v}
+          tar -xOf release/*-linux-amd64.tar.gz primacy/CHANGELOG.md |
+            awk -v version="$version" '/^## / { wanted = $2 == version; next } wanted' >notes.md
+          gh release create "$GITHUB_REF_NAME" --draft --verify-tag --title "Primacy $version" --notes-file notes.md release/* SHA256SUMS
