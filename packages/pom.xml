@@ -149,6 +149,9 @@
               <evalHostname>false</evalHostname>
               <skipSigning>true</skipSigning>
               <attach>false</attach>
+              <requires>
+                <require><name>glibc</name><version>2.34</version><greaterOrEqual/></require>
+              </requires>
               <defaultRuleset>programs</defaultRuleset>
               <rulesets>
                 <ruleset>
@@ -170,7 +173,8 @@
               <afterInstallation><script>sh /usr/share/primacy/lib/after-install</script></afterInstallation>
               <beforeRemoval><script>[ "$1" != 0 ] || systemctl disable --now primacy-agent primacy-manager || true
 [ "$1" != 0 ] || systemctl stop 'primacy-pooler@*' 'primacy-virtual-ip@*' || true</script></beforeRemoval>
-              <afterRemoval><script>[ "$1" != 0 ] || rm -rf /usr/share/primacy</script></afterRemoval>
+              <afterRemoval><script>[ "$1" != 0 ] || rm -rf /usr/share/primacy /usr/share/doc/primacy
+[ ! -d /run/systemd/system ] || systemctl daemon-reload</script></afterRemoval>
             </configuration>
           </execution>
         </executions>

@@ -6,6 +6,7 @@ on:
   pull_request:
   schedule:
     - cron: "17 2 * * *"
+  workflow_dispatch:
 
 permissions:
   contents: read
@@ -58,3 +59,38 @@ jobs:
           path: |
             */target/*-reports/
             testing/*/target/*-reports/
+
+  rocky:
+    name: the RPM and Ansible on Rocky 9
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: "25"
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: ${{ runner.temp }}/bin/micromamba
+          init-shell: none
+
+      - name: Make the image of a host
+        env:
+          PGDG_REPOSITORY_RPM: ${{ vars.PGDG_REPOSITORY_RPM }}
+        run: |
+          : "${PGDG_REPOSITORY_RPM:?set this variable of the repository, as CONTRIBUTING.md says}"
+          docker build --build-arg PGDG_REPOSITORY_RPM --tag primacy-rocky-host - <testing/acceptance/src/rpm-host/rocky.Dockerfile
+
+      # The hosts run in the runner's Docker engine, which has the image.
+      - name: Install, fail over, upgrade and adopt
+        run: |
+          docker run --rm --init --privileged --network host --volume /var/run/docker.sock:/var/run/docker.sock \
+            --volume "$JAVA_HOME:/usr/lib/jvm/temurin-25:ro" \
+            --volume "$RUNNER_TEMP/bin/micromamba:/usr/local/bin/micromamba:ro" \
+            --volume "$PWD:/src" --workdir /src --env LANG=C.UTF-8 --env DOCKER_API_VERSION=1.44 \
+            debian:12 .ci/run -Pnightly -Drpm.host=primacy-rocky-host -Dit.test='Rpm*IT' -Dtest=none \
+            -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false

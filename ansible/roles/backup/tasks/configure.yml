@@ -1,6 +1,7 @@
 ---
 - name: Install pgBackRest
-  ansible.builtin.apt:
+  ansible.builtin.package:
+    use: "{{ primacy_system.manager }}"
     name: pgbackrest
     update_cache: true
   when: "'/usr/bin/pgbackrest' not in primacy_found.stdout_lines"

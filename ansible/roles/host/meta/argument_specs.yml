@@ -4,7 +4,7 @@ argument_specs:
     short_description: Installs PostgreSQL and Primacy, and writes the configuration of the host.
     options:
       primacy_package:
-        description: The package of Primacy, primacy.deb, on your machine.
+        description: The package of Primacy on your machine. With an RPM, the roles use dnf and the paths of PostgreSQL's own RPMs.
         type: path
         required: true
       primacy_cluster:
@@ -19,13 +19,13 @@ argument_specs:
         type: str
         default: the name in the inventory
       primacy_postgresql_version:
-        description: The major version of PostgreSQL. It must be in Debian's package sources of the host. An adopted cluster has its own default.
+        description: The major version of PostgreSQL. It must be in the package sources of the host. An adopted cluster has its own default.
         type: int
         default: 15
       primacy_data_dir:
         description: PostgreSQL's data directory.
         type: path
-        default: that of the adopted server, or /var/lib/postgresql/CLUSTER
+        default: that of the adopted server, or /var/lib/postgresql/CLUSTER, or with an RPM /var/lib/pgsql/CLUSTER
       primacy_scratch_dir:
         description: A directory of the user postgres, in which `primacy backup verify` restores its copy.
         type: str

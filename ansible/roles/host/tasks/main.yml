@@ -5,8 +5,10 @@
     cmd: >-
       getent ahosts {{ primacy_address | quote }};
       ls /etc/primacy/tls/roots.pem /usr/bin/primacy /usr/bin/arping /etc/postgresql-common/createcluster.d/primacy.conf
-      {{ primacy_bin_dir }}/postgres /usr/lib/postgresql/*/bin/psql /usr/bin/pg_lsclusters
-      /usr/sbin/pgbouncer /usr/sbin/haproxy /etc/primacy/operator/roots.pem /usr/bin/pgbackrest /etc/primacy/is_primary.py;
+      {{ primacy_bin_dir }}/postgres /usr/lib/postgresql/*/bin/psql /usr/bin/pg_lsclusters /usr/bin/{{ primacy_system.manager }}
+      {{ primacy_system.pgbouncer }} /usr/sbin/haproxy /etc/primacy/operator/roots.pem /usr/bin/pgbackrest /etc/primacy/is_primary.py;
+      systemctl is-active --quiet firewalld && echo 'has firewalld';
+      getsebool haproxy_connect_any;
       {% if primacy_is_node %}
       ls /var/lib/primacy/major-upgrade/progress.json;
       for data in "$(sed -n 's/^    data_dir: //p' /etc/primacy/primacy.yaml)" {{ primacy_data_dir | quote }}; do
@@ -15,6 +17,11 @@
       pg_lsclusters --no-header | while read -r version name port state owner directory log; do
       [ "$port" = {{ primacy_port }} ] && [ "$(realpath -m "$directory")" != "$(realpath -m {{ primacy_data_dir | quote }})" ] &&
       { [ "${state%%,*}" = online ] || grep -qs ^auto /etc/postgresql/$version/$name/start.conf; } && echo "debian $version $name";
+      done;
+      for unit in $(ls /etc/systemd/system/multi-user.target.wants | grep -E '^postgresql-[0-9]+.service$'); do
+      data=$(systemctl show --property=Environment $unit | sed -n 's/.*PGDATA=\([^ ]*\).*/\1/p');
+      port=$(sed -n 's/^ *port *= *\([0-9]*\).*/\1/p' "$data/postgresql.conf" | tail -n 1);
+      [ "${port:-5432}" = {{ primacy_port }} ] && echo "enabled $unit";
       done;
       grep -qsE ":$(printf %04X {{ primacy_port }}) 0+:0000 0A" /proc/net/tcp /proc/net/tcp6 &&
       [ ! -e {{ primacy_data_dir | quote }}/postmaster.pid ] && echo 'port taken';
@@ -35,7 +42,7 @@
       done;
       for program in {{ primacy_poolers | join(' ') }}; do
       grep -qs 'Written by Ansible for Primacy' /etc/$program/$program.ini /etc/$program/$program.cfg ||
-      dpkg --verify $program | sed -nE 's#^..5.* (/etc/.*(pgbouncer.ini|userlist.txt|haproxy.cfg))$#edited \1#p';
+      {{ primacy_system.verify }} $program | sed -nE 's#^..5.* (/etc/.*(pgbouncer.ini|userlist.txt|haproxy.cfg))$#edited \1#p';
       done; true
   register: primacy_found
   changed_when: false
@@ -46,6 +53,8 @@
     msg: "{{ item.message }} Nothing was changed."
   when: item.wrong
   loop:
+    - wrong: "{{ '/usr/bin/' ~ primacy_system.manager not in primacy_found.stdout_lines }}"
+      message: This host has no {{ primacy_system.manager }}. Set primacy_package to the .deb for Debian, and to the .rpm for Rocky or RHEL.
     - wrong: "{{ groups['primacy_managers'] | length is even }}"
       message: The group primacy_managers needs an odd number of hosts. Add or remove one.
     - wrong: "{{ (primacy_is_manager or primacy_is_node) and primacy_found.stdout is match('127[.]') }}"
@@ -77,6 +86,10 @@
         Debian's own PostgreSQL cluster `{{ debian }}` holds port {{ primacy_port }}, or takes it when the host starts. Primacy needs that port.
         If it has your data, use the playbook adopt.
         Otherwise stop it with `pg_ctlcluster {{ debian }} stop`, and write `disabled` into /etc/postgresql/{{ debian | replace(' ', '/') }}/start.conf.
+    - wrong: "{{ unit != '' and not primacy_adopted_server and 'has host file' not in primacy_found.stdout_lines }}"
+      message: >-
+        {{ unit }} takes port {{ primacy_port }} when the host starts. Primacy needs that port.
+        If that server has your data, use the playbook adopt. Otherwise run `systemctl disable --now {{ unit }}`.
     - wrong: "{{ not debian and 'runs in ' not in primacy_found.stdout and 'port taken' in primacy_found.stdout_lines and '*' in primacy_listen }}"
       message: >-
         Another server holds port {{ primacy_port }}, which Primacy needs. If it has your data, use the playbook adopt.
@@ -92,54 +105,72 @@
     label: check
   vars:
     debian: "{{ primacy_found.stdout | regex_findall('(?m)^debian (.*)') | first | default('') }}"
+    unit: "{{ primacy_found.stdout | regex_findall('(?m)^enabled (.*)') | first | default('') }}"
+
+# Only the operator knows which networks may connect.
+- name: Say which ports the firewall must admit
+  ansible.builtin.debug:
+    msg: >-
+      firewalld runs here, and the playbook does not change it. If it blocks Primacy, the playbook will wait and then fail. To admit your network:
+      firewall-cmd --permanent --zone=internal --add-source=NETWORK &&
+      firewall-cmd --permanent --zone=internal --add-port={7400-7402,8008-8009,{{ primacy_port }},6432,5000-5001}/tcp && firewall-cmd --reload
+  when: "'has firewalld' in primacy_found.stdout_lines and '/usr/bin/primacy' not in primacy_found.stdout_lines"
 
 - name: Make the directory of Debian's settings for PostgreSQL
   ansible.builtin.file:
     path: /etc/postgresql-common/createcluster.d
     state: directory
     mode: "0755"
-  when: primacy_is_node and 'primacy.conf' not in primacy_found.stdout and not (primacy_adopted_server and 'has data' in primacy_found.stdout_lines)
+  when:
+    - primacy_is_node and not primacy_uses_rpm and 'primacy.conf' not in primacy_found.stdout
+    - not (primacy_adopted_server and 'has data' in primacy_found.stdout_lines)
 
 - name: Keep Debian from creating a database cluster of its own
   ansible.builtin.copy:
     dest: /etc/postgresql-common/createcluster.d/primacy.conf
     content: "create_main_cluster = false\n"
     mode: "0644"
-  when: primacy_is_node and 'primacy.conf' not in primacy_found.stdout and not (primacy_adopted_server and 'has data' in primacy_found.stdout_lines)
+  when:
+    - primacy_is_node and not primacy_uses_rpm and 'primacy.conf' not in primacy_found.stdout
+    - not (primacy_adopted_server and 'has data' in primacy_found.stdout_lines)
 
 - name: Install PostgreSQL
-  ansible.builtin.apt:
-    name: "postgresql-{{ primacy_postgresql_version }}"
+  ansible.builtin.package:
+    use: "{{ primacy_system.manager }}"
+    name: "{{ primacy_system.server_packages | map('replace', 'VERSION', primacy_postgresql_version) }}"
     update_cache: true
   when: primacy_is_node and not primacy_is_adopting and primacy_bin_dir ~ '/postgres' not in primacy_found.stdout_lines
 
 - name: Install the programs for the virtual IP address
-  ansible.builtin.apt:
-    name: [iproute2, iputils-arping]
+  ansible.builtin.package:
+    use: "{{ primacy_system.manager }}"
+    name: "{{ primacy_system.virtual_ip_packages }}"
     update_cache: true
   when: primacy_virtual_ip_units | length > 0 and 'arping' not in primacy_found.stdout
 
-# The adapters run as the user postgres, which postgresql-common creates.
+# The adapters need the user postgres, its directory for sockets, and psql.
 - name: Install the poolers
-  ansible.builtin.apt:
+  ansible.builtin.package:
+    use: "{{ primacy_system.manager }}"
     name: "{{ missing }}"
     update_cache: true
   vars:
     missing: "{{ primacy_poolers | reject('in', primacy_found.stdout_lines | map('basename'))
       + ([] if primacy_is_node or ('bin/psql' in primacy_found.stdout and 'pg_lsclusters' in primacy_found.stdout)
-      else ['postgresql-common', 'postgresql-client']) }}"
+      or (primacy_uses_rpm and primacy_bin_dir ~ '/postgres' in primacy_found.stdout_lines)
+      else primacy_system.adapter_packages | map('replace', 'VERSION', primacy_postgresql_version)) }}"
   when: primacy_poolers | length > 0 and missing | length > 0
 
 - name: Copy the package
   ansible.builtin.copy:
     src: "{{ primacy_package }}"
-    dest: /var/cache/primacy.deb
+    dest: "{{ primacy_system.package }}"
     mode: "0644"
   when: "'/usr/bin/primacy' not in primacy_found.stdout"
 
 - name: Install the package
   ansible.builtin.command:
-    cmd: dpkg --install /var/cache/primacy.deb
+    cmd: "{{ primacy_system.install }} {{ primacy_system.package }}"
     creates: /usr/bin/primacy
   when: "'/usr/bin/primacy' not in primacy_found.stdout"
 

@@ -2,7 +2,7 @@
 - name: Copy the package
   ansible.builtin.copy:
     src: "{{ primacy_package }}"
-    dest: /var/cache/primacy.deb
+    dest: "{{ primacy_system.package }}"
     mode: "0644"
   register: primacy_copied
 
@@ -10,7 +10,8 @@
   ansible.builtin.shell:
     cmd: |
       uname -n # adapters report under this name
-      if [ /var/cache/primacy.deb -nt /var/lib/dpkg/info/primacy.list ]; then echo package; fi
+      # Each installation touches the jars.
+      if [ {{ primacy_system.package }} -nt /usr/share/primacy/lib/primacy-cli.jar ]; then echo package; fi
       for unit in $(systemctl list-units --plain --no-legend --state=active primacy-manager.service primacy-agent.service | cut -d ' ' -f 1); do
         started=$(systemctl show --timestamp=us --property=ExecMainStartTimestamp --value "$unit")
         find /etc/primacy/primacy.yaml /usr/share/primacy/lib/primacy-cli.jar -newermt "$started"

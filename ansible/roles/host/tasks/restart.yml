@@ -4,7 +4,7 @@
 
 - name: Install the package
   ansible.builtin.command:
-    cmd: dpkg --install /var/cache/primacy.deb
+    cmd: "{{ primacy_system.install }} {{ primacy_system.package }}"
     creates: /never
   when: primacy_has_new_package
 

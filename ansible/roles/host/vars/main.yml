@@ -36,6 +36,35 @@ primacy_haproxy_addresses: "{{ primacy_cluster_hosts | select('in', groups['prim
 # This host does what is needed once for its cluster. It is a node, if the play has one.
 primacy_first_host: "{{ primacy_cluster_hosts | select('in', ansible_play_hosts_all) | first | default('') }}"
 
+# What differs between Debian, and Rocky or RHEL with PostgreSQL's own RPMs. The name of the package decides, so no playbook needs facts.
+primacy_uses_rpm: "{{ primacy_package | default('') is search('[.]rpm$') }}"
+primacy_system: "{{ primacy_systems['rpm' if primacy_uses_rpm else 'deb'] }}"
+primacy_systems:
+  deb:
+    manager: apt
+    package: /var/cache/primacy.deb
+    install: dpkg --install
+    verify: dpkg --verify
+    home: /var/lib/postgresql
+    bin_dir: /usr/lib/postgresql/%s/bin
+    server_packages: [postgresql-VERSION]
+    adapter_packages: [postgresql-common, postgresql-client]
+    virtual_ip_packages: [iproute2, iputils-arping]
+    pgbouncer: /usr/sbin/pgbouncer
+    haproxy_socket: /run/haproxy/primacy.sock
+  rpm:
+    manager: dnf
+    package: /var/cache/primacy.rpm
+    install: rpm --upgrade --force # like dpkg, this also takes the same version or an older one
+    verify: rpm --verify
+    home: /var/lib/pgsql
+    bin_dir: /usr/pgsql-%s/bin
+    server_packages: [postgresqlVERSION-server, postgresqlVERSION-contrib]
+    adapter_packages: [postgresqlVERSION-server] # it starts no server
+    virtual_ip_packages: [iproute, iputils]
+    pgbouncer: /usr/bin/pgbouncer
+    haproxy_socket: /var/lib/haproxy/primacy.sock # SELinux allows sockets there
+
 # About this host.
 primacy_is_manager: "{{ inventory_hostname in groups['primacy_managers'] }}"
 primacy_is_node: "{{ inventory_hostname in groups['primacy_nodes'] }}"
@@ -63,7 +92,7 @@ primacy_server: >-
   {%- set adopted = primacy_adopted_server -%}
   {%- set same = adopted and adopted.version == primacy_postgresql_version | int and adopted.data_dir == primacy_data_dir -%}
   {{ {} | combine(adopted.paths if same else {}, {'admin': {'socket': adopted.socket}} if adopted else {}, primacy_postgres, recursive=true) }}
-primacy_bin_dir: "{{ primacy_server.bin_dir | default('/usr/lib/postgresql/%s/bin' % primacy_postgresql_version) }}"
+primacy_bin_dir: "{{ primacy_server.bin_dir | default(primacy_system.bin_dir % primacy_postgresql_version) }}"
 primacy_socket_dir: "{{ primacy_server.admin.socket | default('/var/run/postgresql') }}"
 primacy_port: "{{ primacy_adopted_server.port | default(5432) }}"
 primacy_names_source: "{{ primacy_configuration | default({}) | select('match', 'source($|[.])') | length > 0 }}"

@@ -10,6 +10,12 @@
   ansible.builtin.import_tasks: pgbouncer.yml
   when: "'pgbouncer' in primacy_poolers"
 
+- name: Let SELinux allow HAProxy its ports and those of PostgreSQL
+  ansible.builtin.command:
+    cmd: setsebool -P haproxy_connect_any on
+    creates: /never
+  when: "'haproxy' in primacy_poolers and 'haproxy_connect_any --> off' in primacy_found.stdout_lines"
+
 - name: Write the configuration of HAProxy
   ansible.builtin.template:
     src: haproxy.cfg.j2
@@ -32,7 +38,7 @@
   loop: "{{ primacy_poolers }}"
 
 # A handler would be forgotten if the playbook were interrupted. So a file records what each unit has loaded.
-# Only the first run restarts a pooler: it has Debian's configuration then, and no clients.
+# Only the first run restarts a pooler: it has the package's configuration then, and no clients.
 - name: Start the poolers and their adapters, or load their changed files
   ansible.builtin.shell:
     cmd: |

@@ -4,10 +4,13 @@
     cmd: install -d -o postgres /etc/pgbouncer/primacy && install -d /etc/systemd/system/pgbouncer.service.d
     creates: "{{ primacy_pgbouncer_databases }}"
 
-- name: Let PgBouncer open enough files, and start again after a crash
+# The RPM's unit has the user pgbouncer. The adapter can log in without a password only as PgBouncer's own user.
+- name: Let PgBouncer run as postgres, open enough files, and start again after a crash
   ansible.builtin.copy:
     content: |
       [Service]
+      User=postgres
+      Group=postgres
       LimitNOFILE=65536
       Restart=on-failure
     dest: /etc/systemd/system/pgbouncer.service.d/primacy.conf
@@ -53,7 +56,7 @@
     dest: /etc/pgbouncer/pgbouncer.ini
     owner: postgres
     mode: "0640"
-    validate: sh -c '! timeout 10 /usr/sbin/pgbouncer %s 2>&1 | grep -v "should not run as root" | grep -E "ERROR|FATAL"'
+    validate: sh -c '! timeout 10 {{ primacy_system.pgbouncer }} %s 2>&1 | grep -v "should not run as root" | grep -E "ERROR|FATAL"'
 
 - name: Give PgBouncer the SCRAM secrets of the roles
   ansible.builtin.copy:

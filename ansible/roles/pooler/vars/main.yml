@@ -27,4 +27,4 @@ primacy_pooler_programs:
   haproxy:
     port: 5000
     files: /etc/haproxy/haproxy.cfg /etc/primacy/tls/roots.pem
-    arguments: --socket /run/haproxy/primacy.sock --backend primary
+    arguments: --socket {{ primacy_system.haproxy_socket }} --backend primary

@@ -46,14 +46,14 @@ final class DebianHosts implements AutoCloseable {
   /** A directory that all hosts share, like a network file system. */
   static final String SHARED = "/srv/backups";
 
-  private static final String IMAGE = "primacy-host:7";
+  static final String IMAGE = "primacy-host:7";
   private static final String SUBNET = "10.91.0.";
   private static final String NETWORK = "primacy-acceptance";
   private static final String VOLUME = "primacy-acceptance";
   // An aborted test leaves its containers, its volume and its network behind.
   private static final String REMOVE_LEFTOVERS =
-      "docker ps --all --quiet --filter ancestor=%s | xargs -r docker rm --force; docker network rm %s; docker volume rm %s"
-          .formatted(IMAGE, NETWORK, VOLUME);
+      "docker ps --all --quiet --filter volume=%s | xargs -r docker rm --force; docker network rm %s; docker volume rm %s"
+          .formatted(VOLUME, NETWORK, VOLUME);
   private static final String KEY = "ssh.key";
   private static final int OWNER_ONLY = 0600;
   private static final ImagePullPolicy NEVER = image -> false;
@@ -62,7 +62,7 @@ final class DebianHosts implements AutoCloseable {
   private final Network network;
   private final SortedMap<String, GenericContainer<?>> containers = new TreeMap<>();
 
-  DebianHosts(Path directory) throws IOException, InterruptedException {
+  DebianHosts(Path directory, String image) throws IOException, InterruptedException {
     this.directory = directory;
     int _ = run(List.of("sh", "-c", REMOVE_LEFTOVERS));
     this.network =
@@ -76,7 +76,7 @@ final class DebianHosts implements AutoCloseable {
     String publicKey = makeKey();
     StringBuilder names = new StringBuilder("127.0.0.1 localhost\n");
     for (String name : NAMES) {
-      GenericContainer<?> host = container(name, publicKey);
+      GenericContainer<?> host = container(image, name, publicKey);
       host.start();
       containers.put(name, host);
       names.append(address(name)).append(' ').append(name).append('\n');
@@ -99,6 +99,16 @@ final class DebianHosts implements AutoCloseable {
               + IMAGE);
     }
     return Optional.empty();
+  }
+
+  /** Returns the image of {@code -Drpm.host=IMAGE}, or builds a stand-in for Rocky. */
+  static String buildRpmImage() throws IOException, InterruptedException {
+    String given = System.getProperty("rpm.host", "");
+    if (given.isEmpty() && run(List.of("src/rpm-host/build", IMAGE)) != 0) {
+      throw new IOException(
+          "the image cannot be made; to see why: testing/acceptance/src/rpm-host/build " + IMAGE);
+    }
+    return given.isEmpty() ? "primacy-rpm-host" : given;
   }
 
   /** Returns whether systemd runs on all hosts. Some Docker engines do not allow it. */
@@ -158,8 +168,8 @@ final class DebianHosts implements AutoCloseable {
     }
   }
 
-  private GenericContainer<?> container(String name, String key) {
-    return new GenericContainer<>(DockerImageName.parse(IMAGE))
+  private GenericContainer<?> container(String image, String name, String key) {
+    return new GenericContainer<>(DockerImageName.parse(image))
         .withImagePullPolicy(NEVER)
         .withNetwork(network)
         .withNetworkAliases(name)

@@ -62,8 +62,7 @@ final class DebianPackageIT {
     run(
         "sh",
         "-c",
-        "rpm2archive -n - <%s | tar -x -C %s"
-            .formatted(ReleaseFiles.find("*.rpm"), other));
+        "rpm2archive -n - <%s | tar -x -C %s".formatted(ReleaseFiles.find("*.rpm"), other));
     assertThat(run(other.resolve("usr/bin/primacy").toString(), "version"))
         .isEqualTo(run(host.resolve("usr/bin/primacy").toString(), "version"));
     assertThat(other.resolve("usr/share/primacy/runtime/bin/java")).isExecutable();

@@ -30,7 +30,8 @@ class InstallationIT extends OnFreshHosts {
     List<String> blocks = commands(Path.of("../../docs/guides/installation.md"));
     // With -Dprevious.package=FILE, the hosts begin with an older build, and are upgraded to this
     // one.
-    usePackage(Path.of(System.getProperty("previous.package", ReleaseFiles.find("*.deb").toString())));
+    usePackage(
+        Path.of(System.getProperty("previous.package", ReleaseFiles.find("*.deb").toString())));
     // One host makes its start-up caches, as all hosts of an operator do.
     String _ = shell("ssh pg1 'mv /etc/environment . && touch /etc/environment'");
     System.out.println(

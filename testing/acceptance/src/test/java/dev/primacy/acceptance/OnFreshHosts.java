@@ -18,11 +18,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Gives a test three fresh hosts, and a directory for an operator's commands. It has only the
- * files of the release, with the archive unpacked.
+ * Gives a test three fresh hosts, and a directory for an operator's commands. It has only the files
+ * of the release, with the archive unpacked. With the tag {@code rpm}, the hosts are like Rocky.
  */
 abstract class OnFreshHosts {
 
@@ -38,9 +39,10 @@ abstract class OnFreshHosts {
   static Optional<DebianHosts> hosts = Optional.empty();
 
   @BeforeAll
-  static void createHosts() throws IOException, InterruptedException {
+  static void createHosts(TestInfo test) throws IOException, InterruptedException {
     assertThat(DebianHosts.obstacle()).isEmpty();
-    hosts = Optional.of(new DebianHosts(directory));
+    String image = test.getTags().contains("rpm") ? DebianHosts.buildRpmImage() : DebianHosts.IMAGE;
+    hosts = Optional.of(new DebianHosts(directory, image));
     assertThat(hosts.orElseThrow().haveSystemd()).as("systemd runs in the containers").isTrue();
     for (Path file : ReleaseFiles.list("*")) {
       Files.createSymbolicLink(directory.resolve(file.getFileName()), file);
@@ -74,9 +76,7 @@ abstract class OnFreshHosts {
     builder
         .environment()
         .merge(
-            "PATH",
-            all.bin() + ":" + directory.resolve("primacy"),
-            (old, own) -> own + ":" + old);
+            "PATH", all.bin() + ":" + directory.resolve("primacy"), (old, own) -> own + ":" + old);
     builder.environment().put("PRIMACY_JAVA_OPTS", "-Djdk.net.hosts.file=" + all.addresses());
     // Commands find the managers by the client file alone, and see no playground of another test.
     builder.environment().remove("PRIMACY_CERTIFICATES");

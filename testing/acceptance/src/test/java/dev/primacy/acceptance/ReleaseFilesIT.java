@@ -44,7 +44,9 @@ final class ReleaseFilesIT {
   void theSiteAndTheClientsDocumentsAreComplete() throws IOException, InterruptedException {
     assertThat(shell("tar -tf \"$RELEASE\"/primacy-docs-*"))
         .contains("primacy-docs/index.html", "search_index", "runbooks/");
-    assertThat(shell("for jar in \"$RELEASE\"/primacy-client-*.jar; do \"$JAVA_HOME/bin/jar\" -tf \"$jar\"; done"))
+    assertThat(
+            shell(
+                "for jar in \"$RELEASE\"/primacy-client-*.jar; do \"$JAVA_HOME/bin/jar\" -tf \"$jar\"; done"))
         .contains("PrimacyDataSource.class", "PrimacyDataSource.java", "PrimacyDataSource.html");
   }
 
@@ -108,7 +110,12 @@ final class ReleaseFilesIT {
             .redirectErrorStream(true);
     builder.environment().put("RELEASE", ReleaseFiles.DIRECTORY.toString());
     builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
-    builder.environment().put("LIBRARIES", System.getProperty("localRepository", System.getProperty("user.home") + "/.m2/repository"));
+    builder
+        .environment()
+        .put(
+            "LIBRARIES",
+            System.getProperty(
+                "localRepository", System.getProperty("user.home") + "/.m2/repository"));
     Process process = builder.start();
     process.getOutputStream().close();
     String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

@@ -80,7 +80,9 @@ record VirtualIpAddress(String address, String device) {
       run("ip", "-V");
       run("arping", "-V");
     } catch (IOException e) {
-      throw new IOException("ip or arping is missing: apt-get install iproute2 iputils-arping", e);
+      throw new IOException(
+          "ip or arping is missing: apt-get install iproute2 iputils-arping, or dnf install iproute iputils",
+          e);
     }
   }
 

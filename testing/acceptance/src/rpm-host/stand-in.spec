@@ -1,0 +1,94 @@
+%global __os_install_post %{nil}
+%global _build_id_links none
+%global _binary_payload w0.gzdio
+%global __requires_exclude_from .*
+%global __provides_exclude_from .*
+
+Name: stand-in
+Version: 9
+Release: 1
+Summary: What the system itself provides
+License: Apache-2.0
+Provides: /bin/sh, glibc = 2.34, system-release(releasever) = 9
+%description
+%files
+
+%package -n postgresql15-server
+Summary: PostgreSQL
+%description -n postgresql15-server
+%pre -n postgresql15-server
+useradd --system --user-group --home-dir /var/lib/pgsql postgres
+chown postgres: /var/*/pgbackrest
+%files -n postgresql15-server
+/usr/pgsql-15
+/usr/bin/psql
+/usr/lib/systemd/system/postgresql-15.service
+%attr(700,postgres,postgres) %dir /var/lib/pgsql
+%attr(700,postgres,postgres) /var/lib/pgsql/15
+%attr(755,postgres,postgres) /run/postgresql
+
+%package -n postgresql15-contrib
+Summary: Nothing, because Debian's server includes the extensions
+%description -n postgresql15-contrib
+%files -n postgresql15-contrib
+
+%package -n postgresql18-server
+Summary: A link to the newest PostgreSQL of the test machine
+%description -n postgresql18-server
+%files -n postgresql18-server
+/usr/pgsql-18
+%attr(700,postgres,postgres) /var/lib/pgsql/18
+
+%package -n pgbouncer
+Summary: PgBouncer
+%description -n pgbouncer
+%pre -n pgbouncer
+useradd --system --user-group pgbouncer
+%files -n pgbouncer
+/usr/bin/pgbouncer
+/usr/lib/systemd/system/pgbouncer.service
+%config %attr(644,root,root) /etc/pgbouncer/pgbouncer.ini
+
+%package -n haproxy
+Summary: HAProxy
+%description -n haproxy
+%files -n haproxy
+/usr/sbin/haproxy
+/usr/lib/systemd/system/haproxy.service
+%config /etc/haproxy/haproxy.cfg
+
+%package -n pgbackrest
+Summary: pgBackRest
+%description -n pgbackrest
+%files -n pgbackrest
+/usr/bin/pgbackrest
+
+%install
+mkdir -p %{buildroot} && cd %{buildroot}
+units=usr/lib/systemd/system
+mkdir -p usr/pgsql-15 var/lib/pgsql/15/data var/lib/pgsql/18/data run/postgresql $units
+cp -a /usr/lib/postgresql/15/bin usr/pgsql-15
+ln -s ../lib/postgresql/15/lib usr/pgsql-15
+ln -s ../opt/newest-postgresql usr/pgsql-18
+ln -sf postgres usr/pgsql-15/bin/postmaster
+cp --parents /usr/bin/pgbackrest /usr/sbin/haproxy /etc/haproxy/haproxy.cfg /etc/pgbouncer/pgbouncer.ini .
+cp /usr/sbin/pgbouncer usr/bin
+ln -s ../pgsql-15/bin/psql usr/bin
+unit() { # name, user, command, signal for a reload
+  cat >$units/$1.service <<END
+[Install]
+WantedBy=multi-user.target
+[Service]
+Type=notify
+User=$2
+Group=$2
+ExecStart=$3
+ExecReload=/bin/kill -$4 \$MAINPID
+KillMode=mixed
+KillSignal=SIGINT
+END
+}
+unit postgresql-15 postgres '/usr/pgsql-15/bin/postmaster -D ${PGDATA}' HUP
+echo Environment=PGDATA=/var/lib/pgsql/15/data/ >>$units/postgresql-15.service
+unit pgbouncer pgbouncer '/usr/bin/pgbouncer /etc/pgbouncer/pgbouncer.ini' HUP
+unit haproxy root '/usr/sbin/haproxy -Ws -f /etc/haproxy/haproxy.cfg' USR2
