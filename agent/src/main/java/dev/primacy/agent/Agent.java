@@ -27,6 +27,7 @@ import dev.primacy.api.v1.ManagerMessage;
 import dev.primacy.api.v1.ReportsReceived;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.TellRecord;
+import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.node.AgentEvent;
@@ -83,7 +84,6 @@ public final class Agent implements AutoCloseable {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(Agent.class);
 
-  private static final int FEATURE_LEVEL = 1;
   private static final int CERTIFICATE_SECONDS = 5;
 
   // With the limits of HostShutdown, they must be shorter than TimeoutStopSec of the systemd unit.
@@ -196,7 +196,7 @@ public final class Agent implements AutoCloseable {
             .setCluster(settings.cluster().name())
             .setNode(settings.node().name())
             .setInstance(instance)
-            .setFeatureLevel(FEATURE_LEVEL)
+            .setFeatureLevel(AllClusters.NEWEST_LEVEL)
             .setSettings(ValueMapper.write(settings.settings()))
             .build();
     ChannelCredentials credentials = ConnectionSecurity.createChannelCredentials(settings.tls());

@@ -26,6 +26,9 @@ public interface ReplicatedStateMachine<E, S, R> {
   /** The feature level that a reader of {@code command} needs. */
   int levelOf(E command);
 
+  /** Whether every member is known to understand {@code command}. Only then is it written. */
+  boolean isEnabled(S state, E command);
+
   byte[] writeCommand(E command);
 
   E readCommand(byte[] command) throws UnreadableException;

@@ -37,6 +37,11 @@ public record CounterMachine(int level, long skew, int width)
   }
 
   @Override
+  public boolean isEnabled(Long state, Long command) {
+    return levelOf(command) <= level;
+  }
+
+  @Override
   public byte[] writeCommand(Long command) {
     return ("%0" + width + "d").formatted(command).getBytes(UTF_8);
   }

@@ -127,7 +127,7 @@ public final class Manager implements AutoCloseable {
             this::fail,
             onIteration);
     poolers = new PoolerStreams(loop::snapshots, log::status, this::post);
-    ReplicatedClusters clusters = new ReplicatedClusters(log, loop::snapshots, peers::ping);
+    ReplicatedClusters clusters = new ReplicatedClusters(log, loop::snapshots);
     StatusQueries questions =
         new StatusQueries(
             settings, log, clusters, peers, agents, poolers, fenceTests, new InspectedProblems());

@@ -20,7 +20,8 @@ import picocli.CommandLine.Command;
       ManagerChangeCommands.Add.class,
       ManagerChangeCommands.Remove.class,
       ManagerChangeCommands.Replace.class,
-      RecoverManagersCommand.class
+      RecoverManagersCommand.class,
+      FinishUpgradeCommand.class
     })
 public final class ManagersCommand extends FormattedCommand {
 

@@ -39,6 +39,12 @@ public final class ClusterStateMachine
   }
 
   @Override
+  public boolean isEnabled(AllClusters states, Entry entry) {
+    return entry.change() instanceof Entry.Change.RaiseFeatureLevel
+        || levelOf(entry) <= states.levelInUse();
+  }
+
+  @Override
   public byte[] writeCommand(Entry entry) {
     return EntryCodec.write(entry).toByteArray();
   }

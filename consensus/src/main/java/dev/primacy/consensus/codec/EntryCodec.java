@@ -1,13 +1,9 @@
 package dev.primacy.consensus.codec;
 
+import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.Entry;
 import dev.primacy.core.cluster.Entry.Change;
-import dev.primacy.core.cluster.LossPolicy;
-import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.ReplicatedCommand;
-import dev.primacy.core.cluster.SourceSettings;
-import dev.primacy.core.durability.LeaseTerms;
-import dev.primacy.core.evidence.FencingEvidence;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
@@ -28,63 +24,20 @@ final class EntryCodec {
 
   private EntryCodec() {}
 
-  /** The feature level that a manager needs to apply the entry. */
+  /** The feature level that a manager needs to apply the entry, with all its fields and values. */
   static int levelOf(Entry entry) {
-    if (mentionsOtherSite(entry.change())) {
-      return 4;
-    }
-    if (mentionsNewFence(entry.change())) {
-      return 3;
-    }
     return switch (entry.change()) {
-      // An older manager would overlook the promise of another zone, and break it as the leader.
-      case Change.CreateCluster c when c.configuration().policy().otherZone() -> 3;
-      case Change.RecoverCluster c when c.record().policy().otherZone() -> 3;
-      case Change.InCluster in
-          when in.command() instanceof ReplicatedCommand.ChangeConfiguration c
-              && c.policy().otherZone() ->
-          3;
-      case Change.CreateCluster _, Change.RecoverCluster _ -> 1;
-      case Change.InCluster in -> in.command() instanceof ReplicatedCommand.RemoveNode ? 2 : 1;
-      case Change.RecordRequest _, Change.DeleteCluster _ -> 2;
-      case Change.RevokeCertificate _ -> 3;
+      case Change.CreateCluster _,
+          Change.DeleteCluster _,
+          Change.InCluster _,
+          Change.RecoverCluster _,
+          Change.RecordRequest _,
+          Change.RevokeCertificate _ ->
+          AllClusters.FIRST_LEVEL;
       // A build that does not know this level must stop here, because entries of that level may
       // follow.
       case Change.RaiseFeatureLevel(int level) -> level;
     };
-  }
-
-  /** Every other entry about sites follows one that has named the source. */
-  private static boolean mentionsOtherSite(Change change) {
-    SourceSettings source =
-        switch (change) {
-          case Change.CreateCluster create -> create.configuration().postgres().source();
-          case Change.RecoverCluster recover -> recover.record().source();
-          case Change.InCluster(_, _, ReplicatedCommand.ChangeConfiguration next) ->
-              next.postgres().source();
-          default -> SourceSettings.NONE;
-        };
-    return !source.equals(SourceSettings.NONE);
-  }
-
-  /** Whether the change mentions a watchdog, a fence command or a limit on the lag. */
-  private static boolean mentionsNewFence(Change change) {
-    return switch (change) {
-      case Change.CreateCluster create -> hasNewFenceOrLimit(create.configuration().policy());
-      case Change.RecoverCluster recover -> hasNewFenceOrLimit(recover.record().policy());
-      case Change.InCluster(_, _, ReplicatedCommand.ChangeConfiguration next) ->
-          hasNewFenceOrLimit(next.policy());
-      case Change.InCluster(_, _, ReplicatedCommand.ChangeRule next) -> next.watchdog().isPresent();
-      case Change.InCluster(_, _, ReplicatedCommand.Choose choose) ->
-          choose.choice().fences().stream().anyMatch(FencingEvidence.HostOff.class::isInstance);
-      default -> false;
-    };
-  }
-
-  private static boolean hasNewFenceOrLimit(Policy policy) {
-    return policy.lease().filter(LeaseTerms::needsWatchdog).isPresent()
-        || policy.loss().fence() != LossPolicy.Fence.LEASE
-        || policy.lossInForce().maxLagLastSeen().isPresent();
   }
 
   static CommandProto.Entry write(Entry entry) {

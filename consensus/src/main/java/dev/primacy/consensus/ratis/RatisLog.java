@@ -29,6 +29,7 @@ import java.io.UncheckedIOException;
 import java.lang.Thread.UncaughtExceptionHandler;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.conf.Parameters;
@@ -46,6 +47,7 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
   private static final int HANDSHAKE_SECONDS = 5;
 
   private final RaftDirectory directory;
+  private final ReplicatedStateMachine<E, S, R> machine;
   private final StateMachineCodec<E, S, R> entries;
   private final RaftEvents<S> events;
   private final RatisStateMachine<E, S, R> replicated;
@@ -67,6 +69,7 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
       MemberTestHooks hooks)
       throws IOException {
     this.directory = directory;
+    this.machine = machine;
     entries = new StateMachineCodec<>(machine);
     events = new RaftEvents<>(directory.self().id().name());
     replicated = new RatisStateMachine<>(machine, events, this::compareAmongManagers);
@@ -189,6 +192,10 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
 
   @Override
   public CompletionStage<SubmissionResult<R>> submit(E command, long term) {
+    if (!machine.isEnabled(state(), command)) {
+      return CompletableFuture.completedStage(
+          new SubmissionResult.Refused<>("an older manager would stop at this entry"));
+    }
     return submissions.submit(entries.encodeCommand(command, term));
   }
 

@@ -10,14 +10,11 @@ import dev.primacy.api.v1.Choice;
 import dev.primacy.consensus.UnreadableException;
 import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.AsyncFallbackPolicy;
-import dev.primacy.core.cluster.ClusterConfiguration;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Entry;
-import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.RecordedRequest;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.cluster.Revocation;
-import dev.primacy.core.cluster.SourceSettings;
 import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.evidence.Completeness;
 import dev.primacy.core.evidence.FencingEvidence;
@@ -180,31 +177,6 @@ final class ClusterStateMachineTest {
   @Test
   void aMemberThatDoesNotKnowARaisedLevelMustStop() {
     assertThat(machine.levelOf(new Entry(new Entry.Change.RaiseFeatureLevel(7), 0))).isEqualTo(7);
-  }
-
-  @Test
-  void anOlderManagerMustNotOverlookThePromiseOfAnotherZone() {
-    var promise =
-        new ReplicatedCommand.ChangeConfiguration(
-            Policy.QUORUM.withOtherZone(true), ClusterConfiguration.DEFAULT.postgres());
-    Entry entry = new Entry(new Entry.Change.InCluster(new ClusterId("orders"), 1, promise), 0);
-
-    assertThat(machine.levelOf(entry)).isEqualTo(3);
-    assertThat(EntryCodec.read(EntryCodec.write(entry))).isEqualTo(entry);
-  }
-
-  @Test
-  void anOlderManagerMustNotOverlookASource() {
-    var source =
-        new ReplicatedCommand.ChangeConfiguration(
-            Policy.QUORUM,
-            ClusterConfiguration.DEFAULT
-                .postgres()
-                .withSource(new SourceSettings(List.of("far:5432"), false, "slot")));
-    assertThat(
-            machine.levelOf(
-                new Entry(new Entry.Change.InCluster(new ClusterId("orders"), 1, source), 0)))
-        .isEqualTo(4);
   }
 
   private void assertUnreadable(byte[] command) {

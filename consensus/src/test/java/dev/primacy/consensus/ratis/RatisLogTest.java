@@ -78,6 +78,12 @@ final class RatisLogTest {
   }
 
   @Test
+  void aCommandThatNotAllMembersKnowIsNotWritten() {
+    assertThat(group.add(5000)).isInstanceOf(SubmissionResult.Refused.class);
+    assertThat(group.add(1)).isInstanceOf(Applied.class);
+  }
+
+  @Test
   void aRefusedCommandIsAnsweredWithItsResult() {
     assertThat(group.add(-1))
         .isInstanceOfSatisfying(Applied.class, a -> assertThat(a.result()).isEqualTo(false));

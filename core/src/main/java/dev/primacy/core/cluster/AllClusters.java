@@ -19,7 +19,7 @@ import java.util.TreeMap;
  * The whole replicated state: all clusters of one manager group, in order of name.
  *
  * @param deleted for each name, the last cluster that was deleted under it
- * @param featureLevel the level of commands that every manager understands
+ * @param featureLevel the level to which an operator has raised the group; see {@link #levelInUse}
  * @param requests the latest requests of operators, newest last
  * @param revocations the certificates that the managers refuse, newest last
  */
@@ -30,7 +30,12 @@ public record AllClusters(
     List<RecordedRequest> requests,
     List<Revocation> revocations) {
 
-  /** The level of this build. Raise it with each kind of entry that older builds do not know. */
+  /** The feature level of the first release. Every group of managers begins with it. */
+  public static final int FIRST_LEVEL = 4;
+
+  /**
+   * The level of this build. Raise it with anything that an older manager or agent would misread.
+   */
   public static final int NEWEST_LEVEL = 4;
 
   static final int REQUESTS_KEPT = 1000;
@@ -52,6 +57,11 @@ public record AllClusters(
       int featureLevel,
       List<RecordedRequest> requests) {
     this(byId, deleted, featureLevel, requests, List.of());
+  }
+
+  /** The feature level that every manager and agent must know. Nothing newer may be written. */
+  public int levelInUse() {
+    return Math.max(FIRST_LEVEL, featureLevel);
   }
 
   public Optional<ClusterState> find(ClusterId id) {

@@ -8,6 +8,7 @@ import dev.primacy.api.v1.KeptRecord;
 import dev.primacy.api.v1.ManagerMessage;
 import dev.primacy.api.v1.PeerProbed;
 import dev.primacy.consensus.LogStatus;
+import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.manager.rpc.CallerHost;
@@ -42,6 +43,7 @@ final class AgentStream implements StreamObserver<AgentMessage> {
   private boolean ended;
   private volatile AgentStreams.@Nullable Key key;
   private volatile long instance;
+  private volatile int featureLevel;
   private volatile boolean enrolled;
   private volatile long heardAt = System.nanoTime();
   // When the agent's reports were last confirmed. Only the stream's own thread uses this.
@@ -77,6 +79,10 @@ final class AgentStream implements StreamObserver<AgentMessage> {
 
   Optional<CertificateStatus> certificate() {
     return isLive() ? certificate : Optional.empty();
+  }
+
+  int featureLevel() {
+    return featureLevel;
   }
 
   long instance() {
@@ -116,6 +122,7 @@ final class AgentStream implements StreamObserver<AgentMessage> {
         var hello = message.getHello();
         instance = hello.getInstance();
         address = hello.getSettings().getAddress();
+        featureLevel = Math.max(AllClusters.FIRST_LEVEL, hello.getFeatureLevel());
         streams.onHello(this, hello).ifPresent(named -> key = named);
       }
       case REPORT, UPDATE -> reports.decode(message).ifPresent(this::onReport);

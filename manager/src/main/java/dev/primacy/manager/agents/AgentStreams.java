@@ -77,8 +77,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
 
-  private static final int FEATURE_LEVEL = 1;
-
   private static final Logger LOGGER = LoggerFactory.getLogger(AgentStreams.class);
 
   /** A node of a cluster. */
@@ -189,6 +187,13 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
       nodes.addAll(ofCluster);
     }
     return nodes;
+  }
+
+  /** Returns the highest feature level that a node's agent knows; empty if it is not connected. */
+  public synchronized Optional<Integer> findFeatureLevel(ClusterId cluster, NodeId node) {
+    return streamsOf(cluster).getOrDefault(node, List.of()).stream()
+        .map(AgentStream::featureLevel)
+        .min(Integer::compare);
   }
 
   /** Returns the certificates of a cluster's agents. */
@@ -339,9 +344,19 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
           AgentRejection.describeWrongCertificate(key, wrongHolder.get()));
       return Optional.empty();
     }
+    // It would skip the fields of an order that it does not know.
+    if (stream.featureLevel() < states.get().levelInUse()) {
+      stream.refuse(
+          Refusal.Reason.NOT_READY,
+          "this agent is too old since the upgrade was finished, so it gets no orders; install the version of Primacy that the managers run");
+      return Optional.empty();
+    }
     stream.send(
         ManagerMessage.newBuilder()
-            .setWelcome(Welcome.newBuilder().setManager(self.name()).setFeatureLevel(FEATURE_LEVEL))
+            .setWelcome(
+                Welcome.newBuilder()
+                    .setManager(self.name())
+                    .setFeatureLevel(AllClusters.NEWEST_LEVEL))
             .build());
     return Optional.of(key);
   }

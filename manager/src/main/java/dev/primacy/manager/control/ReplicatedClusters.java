@@ -2,7 +2,6 @@ package dev.primacy.manager.control;
 
 import dev.primacy.api.Refusal;
 import dev.primacy.api.Refusal.Reason;
-import dev.primacy.api.v1.PingResponse;
 import dev.primacy.consensus.ReplicatedLog;
 import dev.primacy.consensus.SubmissionResult;
 import dev.primacy.consensus.SubmissionResult.Applied;
@@ -51,18 +50,12 @@ public final class ReplicatedClusters {
 
   private final ReplicatedLog<Entry, AllClusters, Outcome> log;
   private final Supplier<SortedMap<ClusterId, Snapshot>> snapshots;
-  private final Supplier<SortedMap<ManagerId, Optional<PingResponse>>> ping;
 
-  /**
-   * @param ping asks the other managers for their status
-   */
   public ReplicatedClusters(
       ReplicatedLog<Entry, AllClusters, Outcome> log,
-      Supplier<SortedMap<ClusterId, Snapshot>> snapshots,
-      Supplier<SortedMap<ManagerId, Optional<PingResponse>>> ping) {
+      Supplier<SortedMap<ClusterId, Snapshot>> snapshots) {
     this.log = log;
     this.snapshots = snapshots;
-    this.ping = ping;
   }
 
   /** Returns the newest state of each cluster, with what this manager has observed. */
@@ -190,9 +183,7 @@ public final class ReplicatedClusters {
   /** The dry run of {@link #applyCommand}: refuses what that would refuse, and changes nothing. */
   public void check(ClusterState seen, ReplicatedCommand command) {
     requireAllowed(seen, command);
-    if (needsHigherLevel(new Entry(new Change.InCluster(seen.id(), seen.revision(), command), 0))) {
-      ping.get().forEach(ReplicatedClusters::requireUpgraded);
-    }
+    requireEnabled(new Entry(new Change.InCluster(seen.id(), seen.revision(), command), 0));
     if (seen.apply(command, seen.revision(), seen.revision() + 1, 0).equals(seen)) {
       throw new ChangedMeanwhileException();
     }
@@ -223,23 +214,15 @@ public final class ReplicatedClusters {
   /** Writes a change to the log, and waits until it is applied. */
   public Applied<Outcome> commit(Change change) {
     Entry entry = new Entry(change, WallClock.millis());
-    // A manager stops at an entry that it does not know, so new kinds wait until all are upgraded.
-    if (needsHigherLevel(entry)) {
-      ping.get().forEach(ReplicatedClusters::requireUpgraded);
-      append(new Entry(new Change.RaiseFeatureLevel(AllClusters.NEWEST_LEVEL), entry.atMillis()));
-    }
+    requireEnabled(entry);
     return append(entry);
   }
 
-  private boolean needsHigherLevel(Entry entry) {
-    return new ClusterStateMachine().levelOf(entry) > log.state().featureLevel();
-  }
-
-  static void requireUpgraded(ManagerId manager, Optional<PingResponse> answer) {
-    if (answer.filter(a -> a.getFeatureLevel() >= AllClusters.NEWEST_LEVEL).isEmpty()) {
+  private void requireEnabled(Entry entry) {
+    if (!new ClusterStateMachine().isEnabled(log.state(), entry)) {
       throw Refusal.of(
               Reason.NOT_READY,
-              "nothing was changed: first start %s with this version of Primacy".formatted(manager))
+              "nothing was changed, because the last version of Primacy does not know this feature. Upgrade all hosts, and then: primacy managers finish-upgrade")
           .toException();
     }
   }

@@ -199,7 +199,7 @@ public final class GroupChanges {
   /**
    * Whether the manager already takes part in this group.
    *
-   * @throws StatusRuntimeException if it takes part in another one
+   * @throws StatusRuntimeException if it takes part in another one, or could not read the log
    */
   private boolean isAlreadyMember(ManagerId manager, PingResponse answer) {
     if (answer.getWaits().isEmpty() && !answer.getGroup().equals(membership.group().toString())) {
@@ -209,6 +209,13 @@ public final class GroupChanges {
                   + " manager.data_dir, list a manager of this group in its manager.peers, and start"
                   + " it")
               .formatted(manager));
+    }
+    if (!answer.getWaits().isEmpty()
+        && answer.getFeatureLevel() < membership.log().state().levelInUse()) {
+      throw buildRefusal(
+          Reason.NOT_READY,
+          manager
+              + " is too old to read the Raft log, so nothing was changed; install the version of Primacy that the other managers run");
     }
     return answer.getWaits().isEmpty();
   }

@@ -26,6 +26,7 @@ import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.consensus.Member;
 import dev.primacy.consensus.storage.RaftDirectory;
+import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.events.LogLine;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.manager.config.BuildVersion;
@@ -290,6 +291,7 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
         PingResponse.newBuilder()
             .setManager(settings.id().name())
             .setVersion(BuildVersion.TEXT)
+            .setFeatureLevel(AllClusters.NEWEST_LEVEL)
             .setZone(settings.zone())
             .setWaits(explainMissingGroup())
             .addAllFounding(founding.configured())

@@ -131,6 +131,9 @@ public record RequestRoutes(
     router.add(getAddManagerMethod(), changes::add);
     router.add(getReplaceManagerMethod(), changes::replace);
     router.add(getRemoveManagerMethod(), changes::remove);
+    router.add(
+        RecoveryServiceGrpc.getFinishUpgradeMethod(),
+        new FinishUpgradeHandler(group, peers, agents, clusters)::handle);
     router.add(getLeaveGroupMethod(), leaveGroup::handle);
     router.add(getRecoverClusterMethod(), recovery::handle);
     router.add(CertificateServiceGrpc.getRevokeCertificateMethod(), revocations::revoke);

@@ -7,6 +7,8 @@ import dev.primacy.api.Refusal.Reason;
 import dev.primacy.api.v1.ForwardRequest;
 import dev.primacy.api.v1.ForwardResponse;
 import dev.primacy.consensus.LogStatus;
+import dev.primacy.consensus.UnknownFieldCheck;
+import dev.primacy.consensus.UnreadableException;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.manager.control.ReplicatedClusters;
 import dev.primacy.manager.peers.PeerManagers;
@@ -104,10 +106,7 @@ public final class RequestRouter {
     }
     Route<?, ?> route = routes.get(request.getMethod());
     if (route == null || !CallRules.of(route.method()).onLeader()) {
-      throw Refusal.of(
-              Reason.UNSUPPORTED,
-              "nothing was changed: this request needs a newer version of Primacy on " + self)
-          .toException();
+      throw buildTooOldRefusal();
     }
     return ForwardResponse.newBuilder()
         .setResponse(handleEncoded(route, request.getRequest()))
@@ -124,6 +123,9 @@ public final class RequestRouter {
     if (CallRules.of(route.method()).onLeader() && group.get().role() != LogStatus.Role.LEADER) {
       throw ReplicatedClusters.buildNotLeaderRefusal(findOtherLeader());
     }
+    if (CallRules.of(route.method()).isAudited()) {
+      requireKnownFields(request);
+    }
     for (int tries = 1; ; tries++) {
       try {
         return route.handler().apply(request);
@@ -136,6 +138,22 @@ public final class RequestRouter {
         }
       }
     }
+  }
+
+  /** Protobuf would skip an option of a newer command, and the handler would do something else. */
+  private void requireKnownFields(Message request) {
+    try {
+      UnknownFieldCheck.requireKnown(request);
+    } catch (UnreadableException e) {
+      throw buildTooOldRefusal();
+    }
+  }
+
+  private StatusRuntimeException buildTooOldRefusal() {
+    return Refusal.of(
+            Reason.UNSUPPORTED,
+            "nothing was changed: this request needs a newer version of Primacy on " + self)
+        .toException();
   }
 
   private <Q extends Message, A> A forward(

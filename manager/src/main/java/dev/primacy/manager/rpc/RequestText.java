@@ -40,6 +40,7 @@ final class RequestText {
           Map.entry("add-manager", "managers add"),
           Map.entry("remove-manager", "managers remove"),
           Map.entry("replace-manager", "managers replace"),
+          Map.entry("finish-upgrade", "managers finish-upgrade"),
           Map.entry("leave-group", "managers recover"),
           Map.entry("recover-cluster", "managers recover"),
           Map.entry("revoke-certificate", "cert revoke"));

@@ -51,8 +51,7 @@ public class FakeLog implements ReplicatedLog<Entry, AllClusters, AllClusters.Ou
             new TreeMap<>(
                 Map.of(
                     cluster.state().id(),
-                    new ControlLoop.Snapshot(cluster.view(), Optional.empty()))),
-        TreeMap::new);
+                    new ControlLoop.Snapshot(cluster.view(), Optional.empty()))));
   }
 
   @Override

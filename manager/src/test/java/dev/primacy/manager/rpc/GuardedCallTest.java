@@ -108,6 +108,7 @@ final class GuardedCallTest {
         .doesNotContain(
             "RecoverCluster",
             "RemoveManager",
+            "FinishUpgrade",
             "LeaveGroup",
             "RevokeCertificate",
             "ListCertificates");

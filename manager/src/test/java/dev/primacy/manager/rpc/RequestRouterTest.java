@@ -1,8 +1,10 @@
 package dev.primacy.manager.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import com.google.protobuf.UnknownFieldSet;
 import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.Refusal.Reason;
@@ -120,6 +122,17 @@ final class RequestRouterTest {
             "switchover --to b",
             "begun as operation 7");
     assertThat(audit).isEmpty();
+  }
+
+  @Test
+  void anOptionOfANewerVersionIsRefusedAndNotSkipped() {
+    var option = UnknownFieldSet.newBuilder().mergeVarintField(999, 1).build();
+    var request =
+        SwitchoverRequest.newBuilder().setCluster("orders").setUnknownFields(option).build();
+
+    assertThatThrownBy(() -> OperatorServiceGrpc.newBlockingStub(operator).switchover(request))
+        .hasMessageContaining("needs a newer version of Primacy on m2");
+    assertThat(runs).hasValue(0);
   }
 
   private static CertificateId ada() throws IOException {
