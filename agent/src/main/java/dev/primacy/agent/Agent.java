@@ -50,6 +50,7 @@ import dev.primacy.monitor.AcknowledgedCommitProbe;
 import dev.primacy.monitor.ActivityInspector;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
+import dev.primacy.os.NewerStateException;
 import dev.primacy.os.TaskSupervisor;
 import dev.primacy.postgres.PostgresPrerequisites;
 import dev.primacy.postgres.config.DebianCluster;
@@ -290,6 +291,19 @@ public final class Agent implements AutoCloseable {
               + "; name an empty or missing directory for a new node, or the server's data_directory for an adoption (agent.postgres.data_dir)");
     }
     return memory;
+  }
+
+  /** Refuses the state of a newer version. Call it before {@link #start}, which writes files. */
+  public static void requireKnownState(AgentSettings settings) throws NewerStateException {
+    Path directory = settings.postgres().stateDir();
+    try {
+      var _ = AgentStateFile.peek(directory, settings.cluster(), settings.node());
+      var _ = new LeaseFile(directory).load();
+    } catch (NewerStateException e) {
+      throw e;
+    } catch (IOException e) {
+      // The start reports any other problem, with its remedy.
+    }
   }
 
   /**

@@ -51,7 +51,7 @@ import picocli.CommandLine.Command;
       "2:wrong arguments",
       "3:no manager answers",
       "4:not finished in time; it may still complete",
-      "78:a problem on this host: configuration, Java or PostgreSQL"
+      "78:a problem on this host: configuration, Java, PostgreSQL, or files of a newer version"
     })
 final class RootCommand implements Runnable {
 

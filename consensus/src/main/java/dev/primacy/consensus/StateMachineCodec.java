@@ -91,9 +91,7 @@ public final class StateMachineCodec<E, S, R> {
     LogEntry entry;
     @Nullable E command = null;
     try {
-      entry = LogEntry.parseFrom(bytes);
-      requireKnown(entry.getLevel());
-      UnknownFieldCheck.requireKnown(entry);
+      entry = parseEntry(bytes);
       if (entry.getBodyCase() == LogEntry.BodyCase.COMMAND) {
         command = machine.readCommand(entry.getCommand().toByteArray());
       }
@@ -116,6 +114,26 @@ public final class StateMachineCodec<E, S, R> {
               "a log entry is of a kind that this version does not know; install the"
                   + " version that the other managers run");
     };
+  }
+
+  private LogEntry parseEntry(byte[] bytes)
+      throws InvalidProtocolBufferException, UnreadableException {
+    LogEntry entry = LogEntry.parseFrom(bytes);
+    requireKnown(entry.getLevel());
+    UnknownFieldCheck.requireKnown(entry);
+    return entry;
+  }
+
+  /** Reads an entry without applying it. */
+  public void requireReadable(byte[] bytes) throws UnreadableException {
+    try {
+      LogEntry entry = parseEntry(bytes);
+      if (entry.hasCommand()) {
+        var _ = machine.readCommand(entry.getCommand().toByteArray());
+      }
+    } catch (InvalidProtocolBufferException | RuntimeException e) {
+      throw new UnreadableException("cannot read a log entry: " + e.getMessage(), e);
+    }
   }
 
   private static boolean isOutdated(LogEntry entry, long term) {
@@ -183,9 +201,7 @@ public final class StateMachineCodec<E, S, R> {
     int known = Math.max(LEVEL, machine.level());
     if (level > known) {
       throw new UnreadableException(
-          ("the log needs feature level %d, but this version knows only %d; install the version"
-                  + " that the other managers run")
-              .formatted(level, known));
+          "the log needs feature level %d, but this version knows only %d".formatted(level, known));
     }
   }
 

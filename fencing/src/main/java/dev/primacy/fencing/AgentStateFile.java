@@ -131,7 +131,9 @@ public final class AgentStateFile implements AutoCloseable {
 
   private static String read(Path copy) throws IOException {
     try {
-      return new String(Files.readAllBytes(copy), StandardCharsets.UTF_8).stripTrailing();
+      String text = new String(Files.readAllBytes(copy), StandardCharsets.UTF_8).stripTrailing();
+      AgentStateText.requireKnownLayout(text);
+      return text;
     } catch (NoSuchFileException e) {
       return "";
     }

@@ -6,6 +6,7 @@ import dev.primacy.api.v1.AgentState;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentMemory;
+import dev.primacy.os.NewerStateException;
 import dev.primacy.wire.AgentMemoryMapper;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -55,12 +56,19 @@ final class AgentStateText {
   /** Returns the text's number; 0 if the text is damaged or empty. */
   static long parseSequenceNumber(String text) {
     List<String> lines = text.lines().toList();
-    return lines.size() == LINES
-            && lines
-                .getLast()
-                .equals(computeChecksum(text.substring(0, text.lastIndexOf('\n') + 1)))
-        ? Long.parseLong(lines.get(NUMBER))
-        : 0;
+    return lines.size() == LINES && isIntact(text) ? Long.parseLong(lines.get(NUMBER)) : 0;
+  }
+
+  /** A text with a right checksum is not damaged, so another layout must not be overwritten. */
+  static void requireKnownLayout(String text) throws NewerStateException {
+    if (isIntact(text) && text.lines().count() != LINES) {
+      throw new NewerStateException("the agent's state file", "its layout is unknown");
+    }
+  }
+
+  private static boolean isIntact(String text) {
+    int lastLine = text.lastIndexOf('\n') + 1;
+    return text.substring(lastLine).equals(computeChecksum(text.substring(0, lastLine)));
   }
 
   /**
@@ -74,10 +82,7 @@ final class AgentStateText {
     requireOwner(state, cluster, node);
     Optional<AgentMemory> memory = AgentMemoryMapper.read(state);
     if (memory.isEmpty() || !state.equals(KNOWN_FIELDS.parseFrom(bytes))) {
-      throw new IOException(
-          "a newer version of Primacy wrote the agent's state file, and this version does not"
-              + " understand all of it; PostgreSQL goes on, but without its agent this node takes"
-              + " no part in failovers; install the newer version again");
+      throw new NewerStateException("the agent's state file", "it has an unknown field or value");
     }
     return memory.get();
   }

@@ -3,6 +3,7 @@ package dev.primacy.fencing;
 import dev.primacy.core.order.Lease;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.os.NewerStateException;
 import dev.primacy.postgres.datadir.AgentFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -42,6 +43,12 @@ public final class LeaseFile {
   public Optional<Lease> load() throws IOException {
     try {
       List<String> lines = Files.readAllLines(file, StandardCharsets.UTF_8);
+      // Without its lease, the agent would let a primary go on that is cut off.
+      if (!lines.isEmpty()
+          && lines.get(0).matches("primacy agent lease \\d+")
+          && !lines.get(0).equals(VERSION)) {
+        throw new NewerStateException(file.toString(), "its format is unknown");
+      }
       boolean ours = lines.size() == 5 && lines.get(0).equals(VERSION) && isThisBoot(lines.get(1));
       return ours
           ? Optional.of(

@@ -21,6 +21,7 @@ import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.MaxWalEndToFollow;
 import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
+import dev.primacy.os.NewerStateException;
 import dev.primacy.wire.AgentMemoryMapper;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -174,6 +175,19 @@ class AgentStateFileTest {
         Files.writeString(path, body + "crc32c=%08x\n".formatted(crc.getValue()));
         assertThatThrownBy(file::load).hasMessageContaining("install the newer version again");
       }
+    }
+  }
+
+  @Test
+  void doesNotTakeANewerLayoutForDamage() throws IOException {
+    String body = "another layout\n";
+    CRC32C crc = new CRC32C();
+    crc.update(body.getBytes(StandardCharsets.UTF_8));
+    Files.writeString(
+        directory.resolve("promise.2"), body + "crc32c=%08x\n".formatted(crc.getValue()));
+
+    try (AgentStateFile file = AgentStateFile.open(directory, ORDERS, N1)) {
+      assertThatThrownBy(file::load).isInstanceOf(NewerStateException.class);
     }
   }
 

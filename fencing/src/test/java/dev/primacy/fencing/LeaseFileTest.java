@@ -1,9 +1,11 @@
 package dev.primacy.fencing;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.primacy.core.order.Lease;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.os.NewerStateException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,6 +39,14 @@ final class LeaseFileTest {
   void isFoundByTheNextAgent() throws IOException {
     file.save(Optional.of(LEASE));
     assertThat(new LeaseFile(directory, bootId).load()).hasValue(LEASE);
+  }
+
+  @Test
+  void oneOfANewerVersionIsNeitherIgnoredNorDeleted() throws IOException {
+    Path newer = Files.writeString(directory.resolve("lease"), "primacy agent lease 2\n");
+
+    assertThatThrownBy(file::inherit).isInstanceOf(NewerStateException.class);
+    assertThat(newer).hasContent("primacy agent lease 2");
   }
 
   @Test

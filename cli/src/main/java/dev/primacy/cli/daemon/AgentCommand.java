@@ -1,5 +1,6 @@
 package dev.primacy.cli.daemon;
 
+import dev.primacy.agent.Agent;
 import dev.primacy.agent.config.AgentSettings;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.config.HostConfiguration;
@@ -45,6 +46,9 @@ public final class AgentCommand implements Runnable {
   }
 
   private String run(List<AgentSettings> all) throws IOException {
+    for (AgentSettings settings : all) {
+      Agent.requireKnownState(settings);
+    }
     List<RunningAgent> agents = new CopyOnWriteArrayList<>();
     HostFileReloader<List<AgentSettings>> reloader =
         new HostFileReloader<>(

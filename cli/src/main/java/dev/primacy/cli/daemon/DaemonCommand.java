@@ -9,6 +9,7 @@ import dev.primacy.cli.logging.ProcessLog;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.os.FailureText;
+import dev.primacy.os.NewerStateException;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
@@ -70,6 +71,8 @@ final class DaemonCommand {
     Logger logger = LoggerFactory.getLogger("dev.primacy");
     try {
       throw buildExitFailure(Exit.FAILED, daemon.run());
+    } catch (NewerStateException e) {
+      throw buildExitFailure(Exit.CONFIGURATION, describeFailure(e));
     } catch (IOException e) {
       throw buildExitFailure(Exit.FAILED, describeFailure(e));
     } catch (CompletionException e) {

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.primacy.consensus.Member;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.os.NewerStateException;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.Files;
@@ -100,6 +101,10 @@ public record MemberIdentity(Member self, UUID group, List<Member> members, Stag
     Properties lines = new Properties();
     lines.load(new StringReader(Files.readString(file)));
     if (!FORMAT.equals(lines.getProperty("format"))) {
+      if (lines.getProperty("format", "").matches("\\d+")) {
+        throw new NewerStateException(
+            file.toString(), "format " + lines.getProperty("format") + " is unknown");
+      }
       throw new IOException(
           "format " + lines.getProperty("format") + " of " + file + " is unknown");
     }

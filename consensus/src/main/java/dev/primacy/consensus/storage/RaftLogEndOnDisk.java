@@ -74,7 +74,7 @@ sealed interface RaftLogEndOnDisk {
     return new Sound(last);
   }
 
-  private static List<Path> listFiles(Path directory) throws IOException {
+  static List<Path> listFiles(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
       return List.of();
     }

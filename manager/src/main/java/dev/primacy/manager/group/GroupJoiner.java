@@ -5,6 +5,7 @@ import dev.primacy.consensus.LogStatus;
 import dev.primacy.consensus.Member;
 import dev.primacy.consensus.codec.ClusterStateMachine;
 import dev.primacy.consensus.ratis.RatisLog;
+import dev.primacy.consensus.storage.NewerLogCheck;
 import dev.primacy.consensus.storage.RaftDirectory;
 import dev.primacy.consensus.storage.RaftDirectory.OpenResult;
 import dev.primacy.manager.config.ManagerSettings;
@@ -50,6 +51,7 @@ public final class GroupJoiner {
 
   private JoinedGroup awaitMembership() throws IOException {
     Files.createDirectories(settings.dataDir());
+    NewerLogCheck.requireReadable(settings.dataDir(), new ClusterStateMachine());
     if (RaftDirectory.isMarkedToLeave(settings.dataDir())) {
       var _ = RaftDirectory.setAside(settings.dataDir());
     }

@@ -162,11 +162,12 @@ final class ClusterRecovery {
     try {
       return copy.isPresent() ? Optional.of(ClusterRecordText.read(copy.text())) : Optional.empty();
     } catch (UnreadableException e) {
-      LOGGER.error(
-          "{} keeps a record that this version cannot read, so the recovery ignores it: {}",
-          node,
-          e.getMessage());
-      return Optional.empty();
+      // Its record may be the newest, so a recovery without it could forget a primary.
+      throw Refusal.of(
+              Refusal.Reason.NOT_READY,
+              "the cluster was not recovered, because this version cannot read the record that %s keeps (%s); install the version of Primacy that the lost managers ran"
+                  .formatted(node, e.getMessage()))
+          .toException();
     }
   }
 
