@@ -3,6 +3,7 @@ package dev.primacy.fencing;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.primacy.core.Releases;
 import dev.primacy.core.order.Lease;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.os.NewerStateException;
@@ -47,6 +48,16 @@ final class LeaseFileTest {
 
     assertThatThrownBy(file::inherit).isInstanceOf(NewerStateException.class);
     assertThat(newer).hasContent("primacy agent lease 2");
+  }
+
+  @Test
+  void isReadAndWrittenAsInEachRelease() throws IOException {
+    file.save(Optional.of(LEASE));
+    for (Path sample : Releases.list("agent")) {
+      Releases.freeze(sample.resolve("lease"), Files.readAllBytes(directory.resolve("lease")));
+      assertThat(new LeaseFile(sample, bootId).load()).hasValue(LEASE);
+      assertThat(directory.resolve("lease")).hasSameBinaryContentAs(sample.resolve("lease"));
+    }
   }
 
   @Test

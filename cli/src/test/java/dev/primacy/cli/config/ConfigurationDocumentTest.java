@@ -1,7 +1,9 @@
 package dev.primacy.cli.config;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.Releases;
 import dev.primacy.tls.CertificateRole;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -51,5 +53,17 @@ final class ConfigurationDocumentTest {
     List<MatchResult> rows = ROW.matcher(Files.readString(DOCUMENT)).results().toList();
     assertThat(rows.stream().map(row -> EnvironmentOverrides.toVariableName(row.group(1))))
         .containsExactlyInAnyOrderElementsOf(read);
+  }
+
+  @Test
+  void theFilesAndKeysOfEachReleaseStayValid() throws IOException {
+    for (Path sample : Releases.list("host.yaml")) {
+      Releases.freeze(sample, example().getBytes(UTF_8));
+      ConfigurationProblems findings = new ConfigurationProblems();
+      Releases.requireKept(
+          sample.resolveSibling("host-keys.txt"),
+          read(Files.readString(sample), findings).requestedVariables());
+      assertThat(findings.sorted()).isEmpty();
+    }
   }
 }

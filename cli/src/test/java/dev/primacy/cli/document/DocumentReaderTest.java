@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.primacy.api.v1.GetConfigurationResponse;
+import dev.primacy.core.Releases;
 import dev.primacy.core.cluster.ClusterConfiguration;
 import dev.primacy.core.document.ConfigurationDocument;
 import dev.primacy.core.document.ConfigurationEdit;
@@ -168,6 +169,18 @@ final class DocumentReaderTest {
                 .map(example -> read(example.group(1))))
         .isNotEmpty()
         .doesNotContain(ClusterConfiguration.DEFAULT);
+  }
+
+  @Test
+  void theDocumentOfEachReleaseKeepsItsMeaning() throws IOException {
+    for (Path sample : Releases.list("cluster.yaml")) {
+      Releases.requireKept(
+          sample.resolveSibling("cluster-settings.txt"),
+          new ConfigurationDocument(read(Files.readString(sample)))
+              .listSettings().stream()
+                  .map(setting -> setting.key() + " " + setting.values())
+                  .toList());
+    }
   }
 
   private static ClusterConfiguration read(String yaml) {

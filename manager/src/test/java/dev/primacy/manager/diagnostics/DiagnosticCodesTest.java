@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.Severity;
+import dev.primacy.core.Releases;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -80,6 +81,11 @@ final class DiagnosticCodesTest {
                 .filter(kind -> kind != ServerFindingKind.UNRECOGNIZED && kind.getNumber() > 0)
                 .map(ServerDiagnostics::formatCode))
         .toList();
+  }
+
+  @Test
+  void everyReleasedCodeIsKept() throws IOException {
+    Releases.requireKept("diagnostic-codes.txt", listCodes());
   }
 
   @Test

@@ -7,6 +7,7 @@ import dev.primacy.agent.archive.backlog.BacklogChange.SetStatus;
 import dev.primacy.agent.archive.backlog.BacklogChange.Status;
 import dev.primacy.agent.archive.backlog.BacklogStore.View;
 import dev.primacy.agent.replication.copy.CopySpace;
+import dev.primacy.core.Releases;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
@@ -187,5 +188,13 @@ class BacklogStoreTest {
 
   private static String name(int timeline, long segment) {
     return "%08X%016X".formatted(timeline, segment);
+  }
+
+  @Test
+  void theBacklogOfEachReleaseIsReadAndWrittenTheSame() throws IOException {
+    for (Path sample : Releases.list("agent/primacy.backlog")) {
+      String text = Files.readString(sample);
+      assertThat(Backlog.parse(text).map(Backlog::format)).hasValue(text);
+    }
   }
 }

@@ -3,9 +3,12 @@ package dev.primacy.agent.replication.slots;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.agent.replication.slots.UpstreamSlots.Originals;
+import dev.primacy.core.Releases;
 import dev.primacy.core.cluster.SourceSettings;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.postgres.gate.AgentMode;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -224,5 +227,12 @@ class SlotPlanTest {
 
   private static List<String> split(String cell) {
     return cell.equals("-") ? List.of() : List.of(cell.split(" "));
+  }
+
+  @Test
+  void theListOfSlotsOfEachReleaseIsRead() throws IOException {
+    for (Path sample : Releases.list("agent")) {
+      assertThat(new ForeignSlotsFile(sample).listKept()).containsExactly("barman");
+    }
   }
 }
