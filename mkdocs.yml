@@ -84,6 +84,7 @@ nav:
           - guides/switchover.md
           - guides/pause.md
           - guides/maintenance.md
+          - guides/upgrade.md
           - guides/major-upgrade.md
           - guides/hosts.md
           - guides/managers.md
@@ -108,6 +109,7 @@ nav:
           - reference/http.md
           - reference/access.md
           - reference/files.md
+          - reference/compatibility.md
       - Behaviour:
           - reference/postgresql.md
           - reference/detection.md
