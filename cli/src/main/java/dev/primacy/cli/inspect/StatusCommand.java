@@ -73,7 +73,7 @@ public final class StatusCommand extends FormattedCommand {
         status,
         () -> StatusText.format(status, remote.terminalCapabilities(), context.isTerminal()));
     if (format == Format.TABLE) {
-      DiagnosticText.formatRunbooks(Diagnostics.listAll(status)).ifPresent(context::printMessage);
+      DiagnosticText.formatRunbooks(Diagnostics.listAll(status)).ifPresent(context.out()::println);
     }
   }
 

@@ -27,7 +27,7 @@ final class CheckCommandTest extends CommandFixture {
   @CsvSource({"check --wait 0", "status"})
   void leadsToTheRunbooks(String command) {
     var _ = run(command.split(" "));
-    assertThat(err())
+    assertThat(out() + err())
         .containsPattern("docs/runbooks for: .*manager_unreachable")
         .doesNotContain("primary_serves");
   }
