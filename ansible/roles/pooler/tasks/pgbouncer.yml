@@ -49,15 +49,7 @@
   changed_when: primacy_trusted.stdout | default('') != ''
   when: "'ca_file' in primacy_postgres_tls"
 
-# As root, PgBouncer reads the file and then refuses to run. It has no other way to check a file.
-- name: Write the configuration of PgBouncer
-  ansible.builtin.template:
-    src: pgbouncer.ini.j2
-    dest: /etc/pgbouncer/pgbouncer.ini
-    owner: postgres
-    mode: "0640"
-    validate: sh -c '! timeout 10 {{ primacy_system.pgbouncer }} %s 2>&1 | grep -v "should not run as root" | grep -E "ERROR|FATAL"'
-
+# The check below needs this file, and the RPM brings none.
 - name: Give PgBouncer the SCRAM secrets of the roles
   ansible.builtin.copy:
     content: "{{ hostvars[primacy_first_host].primacy_catalog.stdout | default('') }}\n"
@@ -66,3 +58,12 @@
     mode: "0600"
   no_log: true
   diff: false
+
+# As root, PgBouncer reads the file and then refuses to run. It has no other way to check a file.
+- name: Write the configuration of PgBouncer
+  ansible.builtin.template:
+    src: pgbouncer.ini.j2
+    dest: /etc/pgbouncer/pgbouncer.ini
+    owner: postgres
+    mode: "0640"
+    validate: sh -c '! timeout 10 {{ primacy_system.pgbouncer }} %s 2>&1 | grep -v "should not run as root" | grep -E "ERROR|FATAL"'
