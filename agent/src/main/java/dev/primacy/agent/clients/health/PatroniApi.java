@@ -15,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 
 /**
@@ -94,7 +95,7 @@ public final class PatroniApi implements HttpHandler {
               .orElse(
                   Answer.error(
                       HTTP_UNAVAILABLE,
-                      "this agent reaches no majority of the managers; type: primacy managers"));
+                      "no majority of the managers has answered this agent in time; type: primacy managers"));
       default ->
           Answer.error(HTTP_NOT_FOUND, "no such page; docs/reference/http.md lists the paths");
     };
@@ -109,6 +110,8 @@ public final class PatroniApi implements HttpHandler {
   /** Shares an answer for a second, so that callers without a certificate can overload nobody. */
   private static final class OncePerSecond<T> implements Supplier<Optional<T>> {
     private final Supplier<Optional<T>> source;
+    // A port takes 100 connections, and the health checks need some of them.
+    private final Semaphore waiting = new Semaphore(20);
     private Optional<T> last = Optional.empty();
     private long expiry = System.nanoTime();
 
@@ -117,7 +120,18 @@ public final class PatroniApi implements HttpHandler {
     }
 
     @Override
-    public synchronized Optional<T> get() {
+    public Optional<T> get() {
+      if (!waiting.tryAcquire()) {
+        return Optional.empty();
+      }
+      try {
+        return refresh();
+      } finally {
+        waiting.release();
+      }
+    }
+
+    private synchronized Optional<T> refresh() {
       if (System.nanoTime() - expiry >= 0) {
         last = source.get();
         expiry = System.nanoTime() + Duration.ofSeconds(1).toNanos();

@@ -1,6 +1,7 @@
 package dev.primacy.agent.clients.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonParser;
 import com.sun.net.httpserver.HttpServer;
@@ -24,7 +25,12 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -44,6 +50,8 @@ final class PatroniApiTest {
 
   private final HealthChecks checks = new HealthChecks(() -> {});
   private final AtomicInteger questions = new AtomicInteger();
+  private volatile CompletableFuture<Boolean> managersAnswer =
+      CompletableFuture.completedFuture(true);
   private volatile Optional<ClusterStatus> status = Optional.empty();
   private final HttpServer http;
 
@@ -166,6 +174,21 @@ final class PatroniApiTest {
         .isBetween(1L, 1 + Duration.ofNanos(System.nanoTime() - began).toSeconds());
   }
 
+  @Test
+  void fewCallersWaitForSilentManagers() {
+    managersAnswer = new CompletableFuture<>();
+    try (ExecutorService callers = Executors.newVirtualThreadPerTaskExecutor()) {
+      var calls = Stream.generate(() -> callers.submit(() -> get("/cluster"))).limit(25).toList();
+      try {
+        await()
+            .atMost(Duration.ofSeconds(30))
+            .until(() -> calls.stream().filter(Future::isDone).count() == 5);
+      } finally {
+        managersAnswer.complete(true);
+      }
+    }
+  }
+
   private static NodeStatus.Builder node(String name, String state) {
     return NodeStatus.newBuilder()
         .setName(name)
@@ -176,6 +199,7 @@ final class PatroniApiTest {
 
   private <T> T count(T answer) {
     questions.incrementAndGet();
+    var _ = managersAnswer.join();
     return answer;
   }
 
