@@ -344,13 +344,7 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
           AgentRejection.describeWrongCertificate(key, wrongHolder.get()));
       return Optional.empty();
     }
-    // It would skip the fields of an order that it does not know.
-    if (stream.featureLevel() < states.get().levelInUse()) {
-      stream.refuse(
-          Refusal.Reason.NOT_READY,
-          "this agent is too old since the upgrade was finished, so it gets no orders; install the version of Primacy that the managers run");
-      return Optional.empty();
-    }
+
     stream.send(
         ManagerMessage.newBuilder()
             .setWelcome(
@@ -431,7 +425,13 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
   void onReport(AgentStream stream, Key key, AgentReport report, ServerDetails found) {
     AllClusters all = states.get();
     Optional<ClusterState> state = all.find(key.cluster());
-    if (wasDeleted(all, key, report)) {
+    if (stream.featureLevel() < all.levelInUse()) {
+      // It would skip the fields of an order that it does not know.
+      onStreamClosed(stream, key);
+      stream.refuse(
+          Refusal.Reason.NOT_READY,
+          "this agent is too old since the upgrade was finished, so it gets no orders; install the version of Primacy that the managers run");
+    } else if (wasDeleted(all, key, report)) {
       onStreamClosed(stream, key);
       stream.refuse(Refusal.Reason.UNKNOWN_CLUSTER, AgentRejection.describeDeletedCluster(key));
     } else if (state.isEmpty()) {
