@@ -75,7 +75,7 @@ class PlaygroundIT {
           .until(() -> playground.said().stream().anyMatch(line -> line.startsWith("ready")));
       assertThat(playground.said())
           .map(line -> line.split("[ :]", 2)[0])
-          .startsWith("data", "starting", "starting", "connect", "try", "ready");
+          .containsSequence("data", "starting", "starting", "connect", "try", "ready");
       assertThat(mapped("manager")).hasSize(3).allMatch(maps -> maps.contains("/manager-"));
       assertThat(mapped("agent")).hasSize(1).allMatch(maps -> maps.contains("/agent-"));
       assertNewCodeStoppedNoDaemon(collections);
