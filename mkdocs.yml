@@ -65,6 +65,7 @@ nav:
   - Guides:
       - Try and install:
           - guides/playground.md
+          - guides/containers.md
           - guides/installation.md
           - guides/ansible.md
           - guides/security.md

@@ -1,0 +1,31 @@
+# Primacy, PostgreSQL and HAProxy for compose.yaml. The build context is the unpacked archive of Primacy.
+ARG BASE_IMAGE=debian:13-slim
+FROM $BASE_IMAGE
+
+# A base image that has both programs needs no network.
+RUN set -e; \
+    missing=; \
+    ls /usr/lib/postgresql/*/bin/postgres 2>/dev/null || missing=postgresql; \
+    command -v haproxy || missing="$missing haproxy"; \
+    if [ -n "$missing" ]; then \
+      mkdir -p /etc/postgresql-common/createcluster.d; \
+      echo 'create_main_cluster = false' >/etc/postgresql-common/createcluster.d/primacy.conf; \
+      apt-get update; \
+      DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends $missing; \
+      rm -rf /var/lib/apt/lists/*; \
+    fi; \
+    ln -s "$(ls -dv /usr/lib/postgresql/* | tail -n 1)" /usr/local/pgsql; \
+    install -d -o postgres -g postgres -m 700 /var/lib/primacy /run/postgresql; \
+    mkdir -p /etc/primacy; \
+    ln -s /usr/share/primacy/container/primacy.yaml /etc/primacy/
+
+# The archive may have been unpacked with a umask that lets only the owner read it.
+COPY --chown=postgres . /usr/share/primacy
+
+# A container may come back with another IP address, so Java and gRPC must not remember the old one.
+ENV PATH=/usr/share/primacy:/usr/local/pgsql/bin:$PATH \
+    LANG=C.UTF-8 \
+    PRIMACY_CACHE=off \
+    PRIMACY_JAVA_OPTS="-Dsun.net.inetaddr.ttl=1 -Dsun.net.inetaddr.negative.ttl=0 -Dnetworkaddress.cache.ttl=1"
+USER postgres
+CMD ["sh", "/usr/share/primacy/container/run-node"]
