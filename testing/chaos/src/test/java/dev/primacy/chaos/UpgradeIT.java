@@ -16,6 +16,7 @@ import dev.primacy.manager.config.BuildVersion;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
@@ -46,7 +47,10 @@ final class UpgradeIT {
             .map(PlannedNode::id)
             .sorted(Comparator.comparing(primary::equals))
             .toList();
-    try (ChaosWriter writer = REAL.startPatientWriter()) {
+    try (ChaosWriter writer =
+        ChaosWriter.start(
+            cluster.connectionString(), Duration.ofMillis(20), Duration.ofSeconds(10))) {
+      assertThat(writer.awaitMore(10, SOON)).isTrue();
       upgradeAndGoBack(hosts, writer);
       failOverWhileMixed(hosts, writer);
       int gaps = writer.gaps().size();
