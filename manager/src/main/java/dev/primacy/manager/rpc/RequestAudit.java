@@ -108,8 +108,10 @@ final class RequestAudit implements ServerInterceptor {
 
     @Override
     public void close(Status status, Metadata trailers) {
-      if (!status.isOk()) {
-        Optional<Refusal> found = Refusal.fromFailure(status.asRuntimeException(trailers));
+      Optional<Refusal> found = Refusal.fromFailure(status.asRuntimeException(trailers));
+      if (found.isEmpty() && status.getCode() == Status.Code.UNIMPLEMENTED) {
+        record.setAnswer("refused: this manager does not serve that request now");
+      } else if (!status.isOk()) {
         // An early request is repeated each second, and would push all others out of the history.
         isForHistory &=
             found.filter(refusal -> refusal.reason() == Refusal.Reason.TOO_EARLY).isEmpty();

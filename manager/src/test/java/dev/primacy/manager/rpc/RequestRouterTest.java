@@ -34,6 +34,7 @@ import io.grpc.Context;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.ServiceDescriptor;
+import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -91,11 +92,14 @@ final class RequestRouterTest {
   }
 
   private void connectToFollower(int leadersPort) throws IOException {
-    Server follower = manager(FOLLOWER, () -> status(LogStatus.Role.FOLLOWER, LEADER), leadersPort);
+    connectTo(manager(FOLLOWER, () -> status(LogStatus.Role.FOLLOWER, LEADER), leadersPort));
+  }
+
+  private void connectTo(Server manager) throws IOException {
     operator =
         NettyChannelBuilder.forAddress(
                 "127.0.0.1",
-                follower.getPort(),
+                manager.getPort(),
                 ConnectionSecurity.createChannelCredentials(tls(CertificateRole.OPERATOR)))
             .build();
     cleanUps.add(operator::shutdownNow);
@@ -186,6 +190,19 @@ final class RequestRouterTest {
     connectToFollower(CLOSED_PORT);
 
     assertEnds(Reason.NO_LEADER, "refused: the leader m2 does not answer");
+  }
+
+  /** A manager without a group answers most requests like this. */
+  @Test
+  void aRequestThatIsNotServedHasNoUnknownOutcome() throws IOException, InterruptedException {
+    connectTo(leader);
+    inHandler =
+        () -> {
+          throw Status.UNIMPLEMENTED.asRuntimeException();
+        };
+
+    assertThatThrownBy(this::switchover).hasMessage("UNIMPLEMENTED");
+    assertThat(audited().getAnswer()).startsWith("refused: ");
   }
 
   @Test
