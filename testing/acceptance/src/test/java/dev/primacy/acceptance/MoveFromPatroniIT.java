@@ -137,7 +137,7 @@ class MoveFromPatroniIT extends OnFreshHosts {
       readPage(host, "8008/metrics")
           .lines()
           .filter(line -> line.startsWith("patroni_"))
-          .forEach(line -> fields.add(line.replaceAll("\\{.*", "")));
+          .forEach(line -> fields.add(line.replaceAll("[ {].*", "")));
     }
     return fields;
   }
