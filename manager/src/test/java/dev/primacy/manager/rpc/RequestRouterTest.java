@@ -88,11 +88,11 @@ final class RequestRouterTest {
   @BeforeEach
   void start() throws IOException {
     leader = manager(LEADER, () -> leadersView, CLOSED_PORT);
-    connectToFollower(leader.getPort());
+    connectTo(startFollower(leader.getPort()));
   }
 
-  private void connectToFollower(int leadersPort) throws IOException {
-    connectTo(manager(FOLLOWER, () -> status(LogStatus.Role.FOLLOWER, LEADER), leadersPort));
+  private Server startFollower(int leadersPort) throws IOException {
+    return manager(FOLLOWER, () -> status(LogStatus.Role.FOLLOWER, LEADER), leadersPort);
   }
 
   private void connectTo(Server manager) throws IOException {
@@ -187,7 +187,7 @@ final class RequestRouterTest {
 
   @Test
   void aLeaderThatWasDownHasDoneNothing() throws IOException, InterruptedException {
-    connectToFollower(CLOSED_PORT);
+    connectTo(startFollower(CLOSED_PORT));
 
     assertEnds(Reason.NO_LEADER, "refused: the leader m2 does not answer");
   }
