@@ -83,7 +83,7 @@ class BackupGuideIT {
       var _ = CLUSTER.awaitSteady();
     }
     assertThat(onPrimary("psql -Atc 'table precious'")).isEqualTo("good\nnew\n");
-    asOperator("primacy backup verify main"); // the old backup, along all timelines
+    asOperator("primacy backup verify orders"); // the old backup, along all timelines
     onPrimary(backup);
     assertThat(Run.of(cluster, "check").out())
         .noneMatch(line -> line.matches("problem.*(archiv|timeline).*"));
@@ -100,7 +100,7 @@ class BackupGuideIT {
     String variables =
         guide
             .get(0)
-            .replace("/var/lib/postgresql/15/main", cluster.plan().node(node).dataDir().toString())
+            .replace("/var/lib/postgresql/orders", cluster.plan().node(node).dataDir().toString())
             .replaceFirst("TARGET='.*'", "TARGET='" + target + "'");
     String stop = guide.get(2);
     cluster.killAgent(away);
@@ -108,16 +108,16 @@ class BackupGuideIT {
     on(node, variables + stop);
 
     // For a moment, this host plays that of a new cluster.
-    String history = "find %s/backups/archive/main -name '*.history' | sort".formatted(root);
+    String history = "find %s/backups/archive/orders -name '*.history' | sort".formatted(root);
     String before = on(node, history);
     on(
         node,
         variables
-            + "rm -r \"$PGDATA\"; sed -i 's/^.main.$/[copy]/' pgbackrest.conf\n"
+            + "rm -r \"$PGDATA\"; sed -i 's/^.orders.$/[copy]/' pgbackrest.conf\n"
             + guide.get(5));
     on(node, variables + root + "/pgbackrest --stanza=copy check\n" + stop);
     assertThat(on(node, history)).isEqualTo(before);
-    on(node, "sed -i 's/^.copy.$/[main]/' pgbackrest.conf");
+    on(node, "sed -i 's/^.copy.$/[orders]/' pgbackrest.conf");
 
     on(node, variables + guide.get(3));
     var _ =
@@ -148,7 +148,7 @@ class BackupGuideIT {
     NodeId node = new NodeId(success.getNode());
     Path copy = Path.of(success.getDirectory());
     asOperator(
-        "primacy config set main --yes backup.verify_command='touch %d/begun; exec sleep 600'");
+        "primacy config set orders --yes backup.verify_command='touch %d/begun; exec sleep 600'");
     try (Run.Started command = Run.start(cluster, "backup", "verify")) {
       await(() -> Files.exists(copy.resolve("data/begun")) && !command.saidOnError().isEmpty());
       command.terminate();
@@ -206,7 +206,7 @@ class BackupGuideIT {
       Files.writeString(
           node.directory().resolve("pgbackrest.conf"),
           configuration
-                  .replace("/var/lib/postgresql/15/main", node.dataDir().toString())
+                  .replace("/var/lib/postgresql/orders", node.dataDir().toString())
                   .replace(
                       "[global]",
                       "[global]\nlock-path=%1$s/lock\nspool-path=%1$s/spool\nlog-level-file=off"
@@ -249,7 +249,7 @@ class BackupGuideIT {
       Run run =
           Run.of(
               cluster,
-              line.replace("\tmain\t", "\t" + cluster.plan().cluster() + "\t").split("\t", 0));
+              line.replace("\torders\t", "\t" + cluster.plan().cluster() + "\t").split("\t", 0));
       System.out.println(run);
       assertThat(run.exit()).as("%s", run).isZero();
     }

@@ -250,7 +250,7 @@ class SecondSiteGuideIT {
                   .readBlocks("ini")
                   .getFirst()
                   .replace("/mnt/backups", file(berlin, "backups").toString())
-                  .replace("/var/lib/postgresql/15/main", node.dataDir().toString())
+                  .replace("/var/lib/postgresql/orders", node.dataDir().toString())
                   .replace(
                       "[global]",
                       "[global]\nlock-path=%1$s/lock\nspool-path=%1$s/spool\nlog-level-file=off"
@@ -258,7 +258,7 @@ class SecondSiteGuideIT {
               + "pg1-port=%d\npg1-socket-path=%s\n"
                   .formatted(node.postgres().port(), node.socketDir()));
       script.append(
-          "case \"$PWD/ $*\" in *%1$s/*) exec pgbackrest --config=%1$s/pgbackrest.conf --stanza=main \"$@\" ;; esac\n"
+          "case \"$PWD/ $*\" in *%1$s/*) exec pgbackrest --config=%1$s/pgbackrest.conf --stanza=orders \"$@\" ;; esac\n"
               .formatted(node.directory()));
     }
     DurableFiles.write(
