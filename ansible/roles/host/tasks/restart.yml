@@ -8,14 +8,13 @@
     creates: /never
   when: primacy_has_new_package
 
-# The module would start one after the other.
-- name: Restart the manager and the agent, but not PostgreSQL # noqa: command-instead-of-module
-  ansible.builtin.command:
-    cmd: systemctl restart {{ primacy_is_manager | ternary('primacy-manager', '') }} {{ primacy_is_node | ternary('primacy-agent', '') }}
-    creates: /never
-  when:
-    - primacy_is_manager or primacy_is_node
-    - primacy_found is not defined or primacy_is_installed
+# One after the other: an agent that starts beside a manager leaves the health checks unanswered for longer.
+- name: Restart the manager and the agent, but not PostgreSQL
+  ansible.builtin.systemd:
+    name: "{{ item }}"
+    state: restarted
+  loop: "{{ primacy_is_manager | ternary(['primacy-manager'], []) + primacy_is_node | ternary(['primacy-agent'], []) }}"
+  when: primacy_found is not defined or primacy_is_installed
 
 - name: Restart the holder of the virtual IP address
   ansible.builtin.systemd:

@@ -13,8 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Switches one backend of HAProxy to a new primary at once, through its runtime API. It only sets
- * the result of the health checks. So the checks correct it if the adapter has ended.
+ * Switches one backend of HAProxy to a new primary at once, and keeps it there while the primary's
+ * agent is away. It only sets the result of the health checks, through HAProxy's runtime API. So
+ * the checks correct it if the adapter has ended, or reaches no manager.
  */
 public final class HaProxy implements Pooler {
 
@@ -28,9 +29,18 @@ public final class HaProxy implements Pooler {
   private static final int HOST_NAME = 17;
   private static final int PORT = 18;
 
+  // The columns of `show stat`, which HAProxy never moves.
+  private static final int STAT_NAME = 1;
+  private static final int STAT_LAST_CHECK = 36;
+  private static final int ONLY_SERVERS = 4;
+
+  // The port is closed, TLS fails, or the answer is late or wrong. A star marks a running check.
+  private static final String FAILURE_OF_AGENT = "(\\* )?(L4CON|L[67](TOUT|RSP|STS))";
+
   private final Path socket;
   private final String backend;
   private long epoch;
+  private boolean overrulesChecks;
 
   /**
    * @throws IOException if {@code backend} cannot be the name of one
@@ -51,6 +61,8 @@ public final class HaProxy implements Pooler {
     if (primary.getCertain() && newest.getTopology().getEpoch() > epoch) {
       switchTo(primary, servers);
       epoch = newest.getTopology().getEpoch();
+    } else if (primary.getCertain() && newest.getMayKeepPrimary()) {
+      keepUp(findServer(primary, servers));
     }
     return PoolerAdapter.buildReportWithoutHold(
         "HAProxy cannot hold transactions, so its connections are cut");
@@ -72,16 +84,7 @@ public final class HaProxy implements Pooler {
   }
 
   private void switchTo(TopologyPrimary primary, List<String[]> servers) throws IOException {
-    Address address = PoolerAdapter.parseAddress(primary);
-    String next =
-        servers.stream()
-            .filter(server -> server[NAME].equals(primary.getNode()) || isAt(server, address))
-            .map(server -> server[NAME])
-            .findFirst()
-            .orElseThrow(() ->
-                new IOException(
-                    "backend %s has no server with the name %s or the address %s"
-                        .formatted(backend, primary.getNode(), address)));
+    String next = findServer(primary, servers);
     for (String[] server : servers) {
       if (!server[NAME].equals(next)) {
         execute("set server %s/%s health down".formatted(backend, server[NAME]));
@@ -89,7 +92,43 @@ public final class HaProxy implements Pooler {
       }
     }
     execute("set server %s/%s health up".formatted(backend, next));
-    LOGGER.info("HAProxy leads to {}", address);
+    LOGGER.info("HAProxy leads to {}", primary.getAddress());
+  }
+
+  /**
+   * Lets HAProxy forget the primary's failed checks. Otherwise a slow restart of its agent would
+   * cut all clients of a healthy primary. A host that HAProxy cannot reach at all is left to the
+   * checks, because its clients would hang.
+   */
+  private void keepUp(String server) throws IOException {
+    boolean fails =
+        query("show stat %s %d -1".formatted(backend, ONLY_SERVERS))
+            .lines()
+            .map(line -> line.split(",", -1))
+            .filter(columns -> columns.length > STAT_LAST_CHECK)
+            .filter(columns -> columns[STAT_NAME].equals(server))
+            .anyMatch(columns -> columns[STAT_LAST_CHECK].matches(FAILURE_OF_AGENT));
+    if (fails) {
+      execute("set server %s/%s health up".formatted(backend, server));
+    }
+    if (fails && !overrulesChecks) {
+      LOGGER.info(
+          "{} fails HAProxy's health check, but keeps its clients, because the managers confirm it as primary",
+          server);
+    }
+    overrulesChecks = fails;
+  }
+
+  private String findServer(TopologyPrimary primary, List<String[]> servers) throws IOException {
+    Address address = PoolerAdapter.parseAddress(primary);
+    return servers.stream()
+        .filter(server -> server[NAME].equals(primary.getNode()) || isAt(server, address))
+        .map(server -> server[NAME])
+        .findFirst()
+        .orElseThrow(() ->
+            new IOException(
+                "backend %s has no server with the name %s or the address %s"
+                    .formatted(backend, primary.getNode(), address)));
   }
 
   private static boolean isAt(String[] server, Address address) {

@@ -80,8 +80,11 @@ public final class PoolerAdapter implements AutoCloseable {
     if (!running) {
       return;
     }
+    // Each permission is used once, so it ends when no manager repeats it.
+    PoolerInstruction instruction =
+        newest.getAndUpdate(known -> known.toBuilder().clearMayKeepPrimary().build());
     try {
-      send(pooler.applyInstruction(newest.get()));
+      send(pooler.applyInstruction(instruction));
       if (!lastProblem.isEmpty()) {
         lastProblem = "";
         LOGGER.info("the pooler follows the primary again");

@@ -9,6 +9,7 @@ import dev.primacy.api.v1.PoolerReport;
 import dev.primacy.api.v1.PoolerServiceGrpc;
 import dev.primacy.api.v1.PoolerStatus;
 import dev.primacy.consensus.LogStatus;
+import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.control.TopologyBuilder;
 import dev.primacy.core.id.ClusterId;
@@ -138,6 +139,22 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
         : 0;
   }
 
+  /**
+   * In a pause or after a release, the primary may change without the managers. An asynchronous
+   * primary without its agent has nothing that enforces its lease. Only the health checks keep
+   * clients away from such a server.
+   */
+  static boolean mayKeepPrimary(Snapshot snapshot) {
+    ClusterState state = snapshot.view().state();
+    return !snapshot.isOutdated()
+        && !state.isObserved()
+        && !state.isPaused()
+        && state
+            .primaryEpoch()
+            .filter(last -> last.rules().stream().noneMatch(each -> each.rule().isAsync()))
+            .isPresent();
+  }
+
   /** One adapter's stream. */
   private final class Adapter implements StreamObserver<PoolerReport> {
 
@@ -204,6 +221,7 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
                     TopologyMapper.write(TopologyBuilder.build(snapshot.view())).toBuilder()
                         .clearNodes())
                 .setPauseFor(findOperationToHoldFor(snapshot))
+                .setMayKeepPrimary(mayKeepPrimary(snapshot))
                 .addAllManagers(
                     status.hasCommittedMembers() ? OtherManagers.listAddresses(status) : List.of())
                 .build();

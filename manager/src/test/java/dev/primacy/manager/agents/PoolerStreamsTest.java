@@ -6,6 +6,7 @@ import dev.primacy.api.v1.PoolerInstruction;
 import dev.primacy.api.v1.PoolerReport;
 import dev.primacy.api.v1.PoolerServiceGrpc;
 import dev.primacy.consensus.LogStatus;
+import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.id.ClusterId;
@@ -25,6 +26,30 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 final class PoolerStreamsTest {
+  @Test
+  void onlyAManagedSynchronousPrimaryIsKeptAgainstItsHealthChecks() {
+    assertThat(mayKeepPrimary(buildSynchronous())).isTrue();
+    assertThat(mayKeepPrimary(buildSynchronous().paused())).isFalse();
+    assertThat(
+            mayKeepPrimary(
+                buildSynchronous().apply(new ReplicatedCommand.Release(Optional.empty()))))
+        .isFalse();
+    assertThat(mayKeepPrimary(buildSynchronous().pendingRule(0, ""))).isFalse();
+    assertThat(
+            PoolerStreams.mayKeepPrimary(
+                new ControlLoop.Snapshot(
+                    buildSynchronous().view(), Optional.empty(), Optional.empty(), true)))
+        .isFalse();
+  }
+
+  private static ClusterBuilder buildSynchronous() {
+    return ClusterBuilder.aCluster().withPrimary("a").withStandby("b").withStandby("c");
+  }
+
+  private static boolean mayKeepPrimary(ClusterBuilder cluster) {
+    return PoolerStreams.mayKeepPrimary(new ControlLoop.Snapshot(cluster.view(), Optional.empty()));
+  }
+
   @Test
   void anAdapterWhoseStreamHasEndedHasNotPaused() throws Exception {
     ControlLoop.Snapshot snapshot =

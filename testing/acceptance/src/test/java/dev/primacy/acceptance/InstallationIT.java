@@ -181,7 +181,8 @@ class InstallationIT extends OnFreshHosts {
           shell(
               """
               scp primacy_*.deb %1$s:primacy.deb
-              ssh %1$s 'dpkg -i primacy.deb && systemctl restart primacy-manager primacy-agent'
+              ssh %1$s 'dpkg -i primacy.deb && systemctl restart primacy-manager &&
+                systemctl restart primacy-agent'
               """
                   .formatted(name)));
       awaitSteady();

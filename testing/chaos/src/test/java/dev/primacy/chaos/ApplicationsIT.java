@@ -40,6 +40,8 @@ class ApplicationsIT {
 
   private static final Path ALERTS = Path.of("../../docs/examples/alerts.yml");
 
+  private static final String PROXY = "jdbc:postgresql://127.0.0.1:5000/app?loginTimeout=5";
+
   // Debian's packages for gRPC and SQLAlchemy belong to this one.
   private static final String PYTHON = "/usr/bin/python3";
 
@@ -159,20 +161,8 @@ class ApplicationsIT {
   @Test
   void theAdapterSwitchesHaProxyWithoutAHealthCheckAndReportsItsEnd() throws IOException {
     try (OtherProgram proxy = haProxy("1h");
-        Run.Started adapter =
-            Run.start(
-                cluster,
-                "pooler",
-                "haproxy",
-                "demo",
-                "--backend",
-                "primary",
-                "--socket",
-                directory + "/primacy.sock")) {
-      await()
-          .atMost(RealCluster.SOON)
-          .untilAsserted(
-              () -> assertThat(adapter.saidOnError()).anyMatch(line -> line.contains("leads to")));
+        Run.Started adapter = startAdapter()) {
+      awaitSwitch(adapter);
       NodeId old = cluster.findPrimary();
       var _ = cluster.server(old).kill();
       awaitProxyLeadsTo(awaitSuccessor(old));
@@ -185,6 +175,52 @@ class ApplicationsIT {
                   .anyMatch(
                       line -> line.matches("problem.*HAProxy on .*primacy.sock\\) may not.*")));
     }
+  }
+
+  @Test
+  void theAdapterKeepsClientsWithoutAnAgentButNotWithoutManagers() throws Exception {
+    PlannedNode primary = cluster.plan().node(cluster.findPrimary());
+    // This backend shows when the checks alone would have cut the clients.
+    String witness =
+        """
+        backend no-adapter
+          option httpchk
+          server agent %s check inter 3s fall 4
+        """
+            .formatted(primary.http());
+    try (OtherProgram proxy = haProxy("3s", witness);
+        Run.Started adapter = startAdapter()) {
+      awaitSwitch(adapter);
+      awaitProxyLeadsTo(primary.id());
+      try (Connection client = connect(PROXY)) {
+        cluster.killAgent(primary.id());
+        proxy.awaitOutput("no-adapter/agent is DOWN");
+        assertThat(client.isValid(0)).as(proxy.output()).isTrue();
+
+        List<FrozenProcesses> managers =
+            cluster.plan().managers().stream().map(m -> cluster.freezeManager(m.id())).toList();
+        try {
+          await().atMost(RealCluster.SOON).until(() -> !client.isValid(0));
+        } finally {
+          managers.forEach(FrozenProcesses::close);
+        }
+      } finally {
+        cluster.startAgent(primary.id());
+      }
+    }
+  }
+
+  private Run.Started startAdapter() {
+    String socket = directory + "/primacy.sock";
+    return Run.start(
+        cluster, "pooler", "haproxy", "demo", "--backend", "primary", "--socket", socket);
+  }
+
+  private static void awaitSwitch(Run.Started adapter) {
+    await()
+        .atMost(RealCluster.SOON)
+        .untilAsserted(
+            () -> assertThat(adapter.saidOnError()).anyMatch(line -> line.contains("leads to")));
   }
 
   @Test
@@ -335,8 +371,12 @@ class ApplicationsIT {
     return WebAnswer.to("GET", "127.0.0.1:9090/api/v1/" + path, "").body();
   }
 
-  /** This test has a network of its own, so the documented ports are free. */
   private OtherProgram haProxy(String interval) throws IOException {
+    return haProxy(interval, "");
+  }
+
+  /** This test has a network of its own, so the documented ports are free. */
+  private OtherProgram haProxy(String interval, String moreSections) throws IOException {
     String text =
         OtherProgram.documented("haproxy")
             .replace("inter 3s", "inter " + interval)
@@ -348,7 +388,7 @@ class ApplicationsIT {
               "pg%d:5432 check port 8008".formatted(cluster.host(node.id()) + 1),
               node.postgres() + " check port " + node.http().port());
     }
-    Files.writeString(directory.resolve("haproxy.cfg"), text);
+    Files.writeString(directory.resolve("haproxy.cfg"), text + moreSections);
     return OtherProgram.start(cluster, "haproxy", "-n", "100", "-f", "haproxy.cfg");
   }
 
@@ -358,18 +398,20 @@ class ApplicationsIT {
 
   /** HAProxy takes its servers in turn, so three connections show all that it uses. */
   private void awaitProxyLeadsTo(NodeId node) {
-    String url = "jdbc:postgresql://127.0.0.1:5000/app?loginTimeout=5";
     await()
         .atMost(RealCluster.SOON)
         .ignoreExceptionsInstanceOf(SQLException.class)
         .untilAsserted(() ->
-            assertThat(List.of(server(url), server(url), server(url)))
+            assertThat(List.of(server(PROXY), server(PROXY), server(PROXY)))
                 .containsOnly(cluster.plan().node(node).postgres().host()));
   }
 
+  private Connection connect(String url) throws SQLException {
+    return DriverManager.getConnection(url, "app", cluster.connectionString().password());
+  }
+
   private String server(String url) throws SQLException {
-    try (Connection client =
-            DriverManager.getConnection(url, "app", cluster.connectionString().password());
+    try (Connection client = connect(url);
         Statement statement = client.createStatement();
         ResultSet row = statement.executeQuery("select host(inet_server_addr())")) {
       row.next();

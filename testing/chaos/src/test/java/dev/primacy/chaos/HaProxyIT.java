@@ -1,0 +1,115 @@
+package dev.primacy.chaos;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.primacy.api.v1.PoolerInstruction;
+import dev.primacy.api.v1.Topology;
+import dev.primacy.api.v1.TopologyPrimary;
+import dev.primacy.core.TestPorts;
+import dev.primacy.localcluster.OsUser;
+import dev.primacy.pooler.HaProxy;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.Channels;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Map;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Checks with a real HAProxy when the adapter overrules the failed checks of the primary. */
+final class HaProxyIT {
+
+  @TempDir Path directory;
+
+  @ParameterizedTest
+  @CsvSource({
+    // last check, the managers allow it, the primary is certain, result
+    "L4CON, true, true, UP",
+    "L7STS, true, true, UP",
+    "L4CON, false, true, DOWN",
+    "L4CON, true, false, DOWN",
+    "L4TOUT, true, true, DOWN"
+  })
+  void keepsAPrimaryWhoseAgentIsAwayIfTheManagersAllowIt(
+      String check, boolean mayKeep, boolean isCertain, String result) throws IOException {
+    // Two connections fill this socket's queue. Then the kernel drops others, as a lost host does.
+    try (ServerSocket lost = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+        Socket _ = new Socket(lost.getInetAddress(), lost.getLocalPort());
+        Socket _ = new Socket(lost.getInetAddress(), lost.getLocalPort());
+        OtherProgram _ = startHaProxy(check, lost.getLocalPort())) {
+      await().atMost(RealCluster.SOON).ignoreExceptions().until(() -> readStat().contains(check));
+      HaProxy adapter = new HaProxy(directory.resolve("socket"), "primary");
+      var _ = adapter.applyInstruction(buildInstruction(false, true));
+      var _ = ask("set server primary/n1 health down");
+
+      var _ = adapter.applyInstruction(buildInstruction(mayKeep, isCertain));
+
+      assertThat(readStat()).contains("," + result);
+    }
+  }
+
+  /** HAProxy also plays the agent. It checks once, at its start. */
+  private OtherProgram startHaProxy(String check, int lost) throws IOException {
+    int starting = TestPorts.reserve();
+    int checked =
+        Map.of("L7STS", starting, "L4TOUT", lost).getOrDefault(check, TestPorts.reserve());
+    String forConnect = checked == lost ? "100ms" : "1m";
+    Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxrwxrwx"));
+    Files.writeString(
+        directory.resolve("haproxy.cfg"),
+        """
+        global
+          stats socket unix@%s level admin
+          max-spread-checks 1ms
+        defaults
+          mode http
+          timeout connect %s
+          timeout check 1m
+          timeout client 1m
+          timeout server 1m
+        frontend starting-agent
+          bind 127.0.0.1:%d
+          http-request return status 503
+        backend primary
+          option httpchk
+          server n1 127.0.0.1:%d check inter 1h
+        """
+            .formatted(directory.resolve("socket"), forConnect, starting, checked));
+    return OtherProgram.start(
+        OsUser.forCaller(), directory, Map.of(), "haproxy", "-n", "100", "-f", "haproxy.cfg");
+  }
+
+  private static PoolerInstruction buildInstruction(boolean mayKeep, boolean isCertain) {
+    TopologyPrimary.Builder primary =
+        TopologyPrimary.newBuilder().setNode("n1").setAddress("n1:5432").setCertain(isCertain);
+    return PoolerInstruction.newBuilder()
+        .setTopology(Topology.newBuilder().setEpoch(1).setPrimary(primary))
+        .setMayKeepPrimary(mayKeep)
+        .build();
+  }
+
+  private String readStat() throws IOException {
+    return ask("show stat")
+        .lines()
+        .filter(line -> line.startsWith("primary,n1,"))
+        .findFirst()
+        .orElse("");
+  }
+
+  private String ask(String command) throws IOException {
+    try (SocketChannel socket =
+        SocketChannel.open(UnixDomainSocketAddress.of(directory.resolve("socket")))) {
+      Channels.newOutputStream(socket).write((command + "\n").getBytes(UTF_8));
+      return new String(Channels.newInputStream(socket).readAllBytes(), UTF_8);
+    }
+  }
+}
