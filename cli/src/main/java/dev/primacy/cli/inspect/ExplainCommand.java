@@ -65,6 +65,8 @@ public final class ExplainCommand extends FormattedCommand {
           "the managers have no operation %1$d of %2$s; to list all: primacy history %2$s"
               .formatted(operation, answer.getCluster()));
     }
-    print(answer, () -> ExplainText.format(answer, status, remote.terminalCapabilities()));
+    print(
+        answer,
+        () -> ExplainText.format(answer, status, operation != 0, remote.terminalCapabilities()));
   }
 }

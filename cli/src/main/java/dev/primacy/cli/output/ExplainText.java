@@ -26,6 +26,7 @@ import dev.primacy.cli.terminal.TerminalCapabilities.Tone;
 import dev.primacy.core.units.Amounts;
 import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.diagnostics.NoActionText;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -44,33 +45,48 @@ public final class ExplainText {
   }
 
   /**
+   * If something is wrong now, that comes before a change of primary that has ended. Otherwise a
+   * reader would take an old failover for the cause of today's outage.
+   *
    * @param status says what else is wrong now
+   * @param isByNumber whether the operator has asked for this operation, which then comes first
    */
   public static List<String> format(
-      ExplainResponse answer, StatusResponse status, TerminalCapabilities style) {
-    ExplainText text = new ExplainText(style);
-    text.lines.addAll(format(answer, style));
-    for (Diagnostic found : Diagnostics.listAll(status)) {
+      ExplainResponse answer,
+      StatusResponse status,
+      boolean isByNumber,
+      TerminalCapabilities style) {
+    ExplainText past = new ExplainText(style);
+    if (answer.hasOperation()) {
+      past.addOperation(answer.getCluster(), answer.getOperation());
+    } else {
+      past.lines.add(answer.getCluster() + ": no change of primary is recorded");
+    }
+    ExplainText now = new ExplainText(style);
+    now.addCurrentState(answer);
+    answer
+        .getFencesList()
+        .forEach(found -> now.addTitledLine("fencing", Diagnostics.describe(found)));
+    List<Diagnostic> diagnostics = Diagnostics.listAll(status);
+    for (Diagnostic found : diagnostics) {
       if (found.getSeverity() != SEVERITY_OK
-          && text.lines.stream().noneMatch(line -> line.contains(found.getMessage()))) {
-        text.addTitledLine(EnumText.describe(found.getSeverity()), Diagnostics.describe(found));
+          && now.lines.stream().noneMatch(line -> line.contains(found.getMessage()))) {
+        now.addTitledLine(EnumText.describe(found.getSeverity()), Diagnostics.describe(found));
       }
     }
-    return List.copyOf(text.lines);
+    boolean hasEnded =
+        answer.hasOperation() && answer.getOperation().getOutcome() != Outcome.OUTCOME_UNDER_WAY;
+    boolean hasProblem = diagnostics.stream().anyMatch(Diagnostics::isProblem);
+    String heading = style.colorize(Tone.STRONG, answer.getCluster()) + ": current state";
+    return (hasEnded && hasProblem && !isByNumber
+            ? Stream.of(List.of(heading), now.lines, List.of(""), past.lines)
+            : Stream.of(past.lines, now.lines))
+        .flatMap(List::stream)
+        .toList();
   }
 
   static List<String> format(ExplainResponse answer, TerminalCapabilities style) {
-    ExplainText text = new ExplainText(style);
-    if (answer.hasOperation()) {
-      text.addOperation(answer.getCluster(), answer.getOperation());
-    } else {
-      text.lines.add(answer.getCluster() + ": no change of primary is recorded");
-    }
-    text.addCurrentState(answer);
-    answer
-        .getFencesList()
-        .forEach(found -> text.addTitledLine("fencing", Diagnostics.describe(found)));
-    return List.copyOf(text.lines);
+    return format(answer, StatusResponse.getDefaultInstance(), false, style);
   }
 
   private void addOperation(String cluster, OperationRecord operation) {
@@ -78,6 +94,7 @@ public final class ExplainText {
         style.colorize(Tone.STRONG, "%s, epoch %d".formatted(cluster, operation.getEpoch()))
             + ": "
             + describeOutcome(operation));
+    addTitledLine("when", HistoryText.formatStartTime(operation, ZoneId.systemDefault()));
     if (OperationProblemText.isFromOtherSite(operation)) {
       addSiteOperation(operation);
       return;

@@ -66,7 +66,7 @@ public final class HistoryText {
     return columns.render();
   }
 
-  private static String formatStartTime(OperationRecord operation, ZoneId zone) {
+  static String formatStartTime(OperationRecord operation, ZoneId zone) {
     return TIME.format(Instant.ofEpochMilli(operation.getBegunAtMillis()).atZone(zone));
   }
 

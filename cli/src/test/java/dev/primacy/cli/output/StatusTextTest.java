@@ -267,6 +267,7 @@ final class StatusTextTest {
                 held,
                 Diagnostics.addTo(
                     Answers.withManager(cluster.setFailoverBudget(budget).build()), 0),
+                false,
                 TerminalCapabilities.PLAIN))
         .anyMatch(l -> l.contains("a standby takes over in 7 s at the latest"))
         .anyMatch(l -> l.endsWith("primacy resume orders"));

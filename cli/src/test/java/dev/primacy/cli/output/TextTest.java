@@ -11,12 +11,16 @@ import dev.primacy.api.v1.HistoryResponse;
 import dev.primacy.api.v1.Loss;
 import dev.primacy.api.v1.NoActionReason;
 import dev.primacy.api.v1.OperationRecord;
+import dev.primacy.api.v1.Outcome;
 import dev.primacy.api.v1.Position;
 import dev.primacy.api.v1.Seen;
+import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.api.v1.Timeline;
 import dev.primacy.api.v1.Verdict;
 import dev.primacy.cli.terminal.TerminalCapabilities;
+import dev.primacy.manager.diagnostics.DiagnosticCode;
 import dev.primacy.manager.diagnostics.NoActionText;
+import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -83,6 +87,7 @@ final class TextTest {
             lines(
                 """
                 orders, epoch 2: n2 became primary
+                  when        %s
                   why         n1: crashed
                     agent n1: the server has exited, 3 ms before the decision
                   chosen      n2, promoted, with WAL up to timeline 1, 0/5000060
@@ -100,7 +105,27 @@ final class TextTest {
                     chosen         95 ms   +83 ms
                     first commit  310 ms  +215 ms
                   now         nothing to do
-                """));
+                """
+                    .formatted(
+                        HistoryText.formatStartTime(Answers.failover(), ZoneId.systemDefault()))));
+  }
+
+  @Test
+  void explainPutsAnOutageBeforeAFailoverThatHasEnded() {
+    ExplainResponse.Builder answer =
+        ExplainResponse.newBuilder().setCluster("orders").setOperation(Answers.failover());
+    StatusResponse status =
+        StatusResponse.newBuilder()
+            .addDiagnostics(DiagnosticCode.NO_PRIMARY.create("writes fail", "end the pause"))
+            .build();
+    assertThat(ExplainText.format(answer.build(), status, false, TerminalCapabilities.PLAIN))
+        .startsWith("orders: current state")
+        .containsSequence(
+            "  problem     writes fail; end the pause", "", "orders, epoch 2: n2 became primary");
+
+    answer.getOperationBuilder().setOutcome(Outcome.OUTCOME_UNDER_WAY);
+    assertThat(ExplainText.format(answer.build(), status, false, TerminalCapabilities.PLAIN))
+        .startsWith("orders, epoch 2: n2 is chosen, but not confirmed yet");
   }
 
   @Test
