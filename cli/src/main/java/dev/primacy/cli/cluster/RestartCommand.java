@@ -120,6 +120,9 @@ public final class RestartCommand extends RemoteCommand {
             .formatted(String.join(", then ", steps), withPrimary ? primary : ""));
     restart(new NodeRestart(managers, name, wait, stays), steps);
     ClusterStatus after = managers.queryLeader(o -> o.status(request)).getClusters(0);
+    if (!after.getPrimary().isEmpty() && !after.getPrimary().equals(status.getPrimary())) {
+      context.out().println(after.getPrimary() + " is now the primary");
+    }
     after.getNodesList().stream()
         .flatMap(n ->
             formatFindings(

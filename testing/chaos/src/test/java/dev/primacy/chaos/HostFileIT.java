@@ -62,6 +62,7 @@ class HostFileIT {
     awaitFindings(findings -> findings.stream().anyMatch(HostFileIT::isPending));
     Run run = Run.of(cluster, "restart", "--rolling", "--yes");
     assertThat(run.exit()).as(run.toString()).isZero();
+    assertThat(run.out()).endsWith(cluster.findPrimary() + " is now the primary");
     awaitOnAll("max_connections", "60");
     awaitFindings(List::isEmpty);
   }
