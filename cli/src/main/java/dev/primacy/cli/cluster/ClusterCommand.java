@@ -168,7 +168,7 @@ public final class ClusterCommand implements Runnable {
     private static String describeAsyncFallback(Policy policy) {
       AsyncFallbackMode mode = policy.getAsyncFallback().getMode();
       return mode == AsyncFallbackMode.ASYNC_FALLBACK_MODE_BY_SIZE && !policy.getOtherZone()
-          ? "; in a cluster with only one standby, commits continue without it after 10 s or a longer failover.delay"
+          ? ". With only two nodes, commits go on without a standby that is missing for 10 s, or for a longer failover.delay"
           : "";
     }
   }

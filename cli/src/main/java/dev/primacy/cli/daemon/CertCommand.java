@@ -228,8 +228,8 @@ public final class CertCommand implements Runnable {
       return switch (holder.role()) {
         case MANAGER, AGENT -> "its host, to the directory that `tls` names in primacy.yaml";
         case OPERATOR ->
-            "a directory of your own, and name it as `certificates` in ~/.config/primacy/client.yaml";
-        case CLIENT -> "the host of the application";
+            "its holder's machine, and name their directory as `certificates` in ~/.config/primacy/client.yaml";
+        case CLIENT -> "the host of the program that uses it";
       };
     }
 

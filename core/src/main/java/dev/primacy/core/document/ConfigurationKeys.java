@@ -145,7 +145,7 @@ public final class ConfigurationKeys {
     }
     if ((key.equals(VERIFY_COMMAND) || key.equals(CLONE_COMMAND)) && !command.contains("%d")) {
       return Optional.of(
-          "needs %d for the directory to restore into, as in: pgbackrest --stanza=main restore --pg1-path=\"%d\"");
+          "needs %d for the directory to restore into, as in: pgbackrest --stanza=orders restore --pg1-path=\"%d\"");
     }
     return Optional.empty();
   }

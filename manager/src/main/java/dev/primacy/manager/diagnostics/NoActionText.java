@@ -124,7 +124,8 @@ public final class NoActionText {
       case NO_ACTION_REASON_NEW_PRIMARY_NOT_FOLLOWED ->
           "open its port in the firewall, correct its certificate if primacy check says so, or promote another node: primacy failover %s --to NODE"
               .formatted(cluster);
-      case NO_ACTION_REASON_TOO_FEW_SYNC_STANDBYS -> "start or repair the missing ones";
+      case NO_ACTION_REASON_TOO_FEW_SYNC_STANDBYS ->
+          "wait for new standbys to catch up, and start or repair any others";
       default -> "";
     };
   }

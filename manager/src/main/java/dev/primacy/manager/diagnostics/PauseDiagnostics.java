@@ -50,7 +50,7 @@ public final class PauseDiagnostics {
       if (pause.hasUntilMillis() && pause.getUntilMillis() < nowMillis) {
         found.add(
             PAUSE_OVERDUE.create(
-                "the pause has run out, but goes on until its end is safe and its servers run",
+                "the pause has run out, but does not end by itself while a server is stopped or its end is unsafe",
                 "if the work is done: " + command));
       }
       for (String node : listUnconfirmedNodes(cluster, pause)) {

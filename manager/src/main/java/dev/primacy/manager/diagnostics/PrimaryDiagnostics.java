@@ -33,9 +33,7 @@ final class PrimaryDiagnostics {
       boolean isInDoubt = isInDoubt(cluster, hasLeader);
       if (PauseDiagnostics.isPaused(cluster) && !isInDoubt) {
         remedy =
-            (cluster.getPhase() == Phase.PHASE_STEADY ? "start it by hand, or " : "")
-                + "end the pause: primacy resume "
-                + cluster.getName();
+            "if nobody works on the servers, end the pause: primacy resume " + cluster.getName();
       }
       found.add(
           (isInDoubt ? PRIMARY_IN_DOUBT : NO_PRIMARY)

@@ -106,7 +106,8 @@ final class StalledCommitDiagnostics {
     if (!findNodeState(cluster, first).equals(SILENT)
         && cluster.getNodesList().stream()
             .anyMatch(n -> n.getName().equals(cluster.getPrimary()) && !n.getTrouble().isEmpty())) {
-      return "%s; see first what %s reports below".formatted(until, cluster.getPrimary());
+      return "%s; begin with the error that the primary %s reports"
+          .formatted(until, cluster.getPrimary());
     }
     return findNodeState(cluster, first).equals(SILENT)
         ? "%s; start the agent on the host of %s: systemctl start primacy-agent"

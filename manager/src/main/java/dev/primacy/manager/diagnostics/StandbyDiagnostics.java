@@ -98,7 +98,7 @@ record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
               node.getState().equals("unresponsive")
                   ? "its PostgreSQL server does not answer"
                   : "its PostgreSQL server is not running (%s)".formatted(formatState()),
-              PauseDiagnostics.isPaused(cluster) ? "start it by hand, or end the pause" : SEE_LOG);
+              PauseDiagnostics.isPaused(cluster) ? "end the pause, or start it by hand" : SEE_LOG);
       case TAKEOVER_OBSTACLE_NOT_STREAMING ->
           node.getState().equals("catching_up")
               ? buildDiagnostic("it still fetches older WAL", "wait until it has caught up")

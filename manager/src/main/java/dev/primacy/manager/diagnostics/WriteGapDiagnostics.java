@@ -75,7 +75,8 @@ public final class WriteGapDiagnostics {
         replay
             .map(Diagnostic::getRemedy)
             .filter(remedy -> !remedy.isEmpty())
-            .orElse("let it catch up, or add a standby that keeps up"));
+            .orElse(
+                "repair it if it does not stream; otherwise let it catch up, or add a faster standby"));
   }
 
   static String describeShortGap(ClusterStatus cluster) {

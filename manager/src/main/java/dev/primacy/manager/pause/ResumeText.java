@@ -61,7 +61,8 @@ record ResumeText(ResumePreflight preflight, NodeId node, Finding finding) {
           "the setting is put back, so commits may wait for standbys again; no standby can take over until it has all commits";
       case PRIMARY_ADOPTED ->
           "it stays primary, and applications are sent there; commits wait until its standbys follow";
-      case PRIMARY_STOPPED -> "a failover follows, to this node or to one with all of its WAL";
+      case PRIMARY_STOPPED ->
+          "it is started as the primary again, or a standby with all of its WAL takes over";
       case STANDBY_RUNS -> "it follows the " + nameUpstream();
       case STANDBY_STOPPED -> "it is started, and follows the " + nameUpstream();
       case TO_BE_REBUILT -> "it gets a copy of the %s's data".formatted(nameUpstream());

@@ -113,7 +113,7 @@ final class DiagnosticsTest {
     assertThat(diagnose())
         .filteredOn(each -> each.getCode().equals("no_primary"))
         .map(Diagnostic::getRemedy)
-        .containsExactly("start it by hand, or end the pause: primacy resume orders");
+        .containsExactly("if nobody works on the servers, end the pause: primacy resume orders");
   }
 
   @Test

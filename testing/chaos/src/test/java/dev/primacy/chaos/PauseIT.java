@@ -88,7 +88,7 @@ class PauseIT {
     pgCtl(standby, "start");
     pgCtl(other, "start");
 
-    assertThat(run(0, "resume")).contains("a failover follows");
+    assertThat(run(0, "resume")).contains("started as the primary again");
     awaitWrites();
   }
 

@@ -84,8 +84,8 @@ public final class UpstreamLogin {
   private String describeRefusal(Address upstream, SQLException e) {
     String fix =
         WRONG_PASSWORD.equals(e.getSQLState())
-            ? "unless the role has expired, write its password into "
-                + config.replication().passwordFile()
+            ? "correct %s if it differs from the primary's; otherwise the role was changed or has expired"
+                .formatted(config.replication().passwordFile())
             : "let the role log in, and allow it in pg_hba.conf of that server";
     return ("%s does not let this standby log in: once its connection ends, it receives no WAL any"
             + " more; %s (%s)")
