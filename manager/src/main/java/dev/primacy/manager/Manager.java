@@ -109,7 +109,7 @@ public final class Manager implements AutoCloseable {
     OperationCounts operations = new OperationCounts(metrics, audit.millis());
     marks = new HighWaterMarkFile(settings.dataDir(), member.group().toString());
     fences = new FenceRunner(settings, log, this::post);
-    FenceTests fenceTests = new FenceTests(settings, peers);
+    FenceTests fenceTests = new FenceTests(settings, peers, System::nanoTime);
     loop =
         new ControlLoop(
             peers::countManagers,

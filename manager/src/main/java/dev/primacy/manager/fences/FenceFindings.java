@@ -238,10 +238,9 @@ public final class FenceFindings {
     }
   }
 
-  /** A slow command is still being tested, so its result is that of the previous check. */
   private static String describeAge(Collection<FenceTest> tests) {
     long seconds = tests.stream().mapToLong(FenceTest::getAgeSeconds).max().orElse(0);
-    return seconds <= 1 ? "" : " (%d s ago; a newer test is under way)".formatted(seconds);
+    return seconds <= 1 ? "" : " (tested %d s ago)".formatted(seconds);
   }
 
   private void add(DiagnosticCode code, NodeId node, String message, String remedy) {

@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /**
  * Tests fence commands without switching a host off. Every manager tests its own, because each may
@@ -30,15 +31,25 @@ public final class FenceTests {
   private static final Duration PATIENCE = Duration.ofSeconds(1);
   private static final int AT_ONCE = 4;
 
-  private record Result(Optional<String> failure, long atNanos) {}
+  private record Result(Optional<String> failure, long atNanos) {
+    // A power switch has few sessions, and a failover needs one. A repair should show sooner.
+    private static final Duration AFTER_SUCCESS = Duration.ofMinutes(5);
+    private static final Duration AFTER_FAILURE = Duration.ofSeconds(30);
+
+    boolean isRecent(long now) {
+      return now - atNanos < (failure.isEmpty() ? AFTER_SUCCESS : AFTER_FAILURE).toNanos();
+    }
+  }
 
   private final ManagerSettings settings;
   private final PeerManagers peers;
+  private final LongSupplier nanoTime;
   private final Semaphore programs = new Semaphore(AT_ONCE);
   private final Map<Fence, CompletableFuture<?>> running = new ConcurrentHashMap<>();
   private final Map<Fence, Result> results = new ConcurrentHashMap<>();
 
-  public FenceTests(ManagerSettings settings, PeerManagers peers) {
+  public FenceTests(ManagerSettings settings, PeerManagers peers, LongSupplier nanoTime) {
+    this.nanoTime = nanoTime;
     this.settings = settings;
     this.peers = peers;
   }
@@ -64,7 +75,8 @@ public final class FenceTests {
   }
 
   /**
-   * Tests this manager's commands. For one that takes long, it answers with the previous result.
+   * Tests this manager's commands. For one that was tested recently, or takes long, it answers with
+   * the previous result.
    */
   public TestFencesResponse runLocally(TestFencesRequest request) {
     List<Fence> fences =
@@ -86,7 +98,7 @@ public final class FenceTests {
               .setNode(fence.node().name());
       Result last = results.get(fence);
       if (last != null) {
-        test.setAgeSeconds(TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - last.atNanos()))
+        test.setAgeSeconds(TimeUnit.NANOSECONDS.toSeconds(nanoTime.getAsLong() - last.atNanos()))
             .setFailure(last.failure().orElse(""));
       }
     }
@@ -97,15 +109,20 @@ public final class FenceTests {
     return running.compute(
         fence,
         (_, last) ->
-            last != null && !last.isDone()
+            last != null && (!last.isDone() || hasRecentResult(fence))
                 ? last
                 : CompletableFuture.runAsync(() -> test(fence), Thread::startVirtualThread));
+  }
+
+  private boolean hasRecentResult(Fence fence) {
+    Result last = results.get(fence);
+    return last != null && last.isRecent(nanoTime.getAsLong());
   }
 
   private void test(Fence fence) {
     programs.acquireUninterruptibly();
     try {
-      results.put(fence, new Result(fence.command().test(), System.nanoTime()));
+      results.put(fence, new Result(fence.command().test(), nanoTime.getAsLong()));
     } finally {
       programs.release();
     }

@@ -131,6 +131,10 @@ class FencesIT {
   void aStandbyIsPromotedOnlyWhenTheFenceCommandHasStoppedTheContainer() throws IOException {
     ContainerHost container = HARDWARE.container.orElseThrow();
     succeed("config", "set", name(), "failover.fence=command", "--yes");
+    awaitOutput("check", "fails its test"); // the container does not exist yet
+    assertThat(String.join("\n", Run.of(cluster, "status", "--output", "json").out()))
+        .as("without an inspection of its own")
+        .contains("fails its test");
     makePrimary(GUARDED);
     container.take(cluster, CONTAINED);
     await()
@@ -139,10 +143,6 @@ class FencesIT {
     makePrimary(CONTAINED);
     awaitOutput("check", "the fence command of n3 works on m1, m2 and m3");
     Files.createFile(container.broken());
-    awaitOutput("check", "fails its test");
-    assertThat(String.join("\n", Run.of(cluster, "status", "--output", "json").out()))
-        .as("without an inspection of its own")
-        .contains("fails its test");
 
     Repair network = CLUSTER.testbed().partition(CONTAINED, Direction.BOTH);
     try {
