@@ -8,6 +8,7 @@ import dev.primacy.core.cluster.Entry;
 import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.view.ClusterView;
 import dev.primacy.manager.agents.AgentStreams;
 import dev.primacy.manager.agents.PoolerStreams;
 import dev.primacy.manager.config.ManagerSettings;
@@ -57,6 +58,7 @@ import java.io.IOException;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** A running manager, with its log, control loop, services and HTTP pages. */
@@ -104,7 +106,8 @@ public final class Manager implements AutoCloseable {
             TopologyPublisher.MAX_SUBSCRIBERS,
             ApiPort::awaitNetworkThreads);
     AgentStreams agents =
-        new AgentStreams(settings.id(), log::state, this::post, log::status, metrics);
+        new AgentStreams(
+            settings.id(), log::state, this::findView, this::post, log::status, metrics);
     Prober prober = new Prober(settings.id());
     OperationCounts operations = new OperationCounts(metrics, audit.millis());
     marks = new HighWaterMarkFile(settings.dataDir(), member.group().toString());
@@ -243,6 +246,10 @@ public final class Manager implements AutoCloseable {
       poolers.onSnapshot(snapshot);
     }
     operations.update(snapshot.view().state());
+  }
+
+  private Optional<ClusterView> findView(ClusterId cluster) {
+    return Optional.ofNullable(loop.snapshots().get(cluster)).map(ControlLoop.Snapshot::view);
   }
 
   private void post(ClusterId cluster, ControllerInput input) {

@@ -116,6 +116,18 @@ public record DisplayedNode(
                 .flatMap(primary -> Lag.of(view, id, primary)));
   }
 
+  /**
+   * Whether a managed cluster lacks a working primary or standby leader. A manager that has just
+   * started has no observations yet, and does not claim that.
+   */
+  public static boolean isLeaderDown(ClusterView view) {
+    return view.state()
+        .standbyLeader()
+        .map(leader ->
+            view.observations(leader).report().isPresent() && view.runningStandby(leader).isEmpty())
+        .orElseGet(() -> !view.isPrimaryUp() && view.judgement().verdict() != Verdict.UNKNOWN);
+  }
+
   /** The managers judge no primary that they only observe. It is healthy if its agent says so. */
   public static Verdict verdictOnPrimary(ClusterView view) {
     if (!view.state().isObserved()) {

@@ -25,6 +25,7 @@ import dev.primacy.core.cluster.ClusterConfiguration;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.decision.AgentAcceptance;
+import dev.primacy.core.decision.DisplayedNode;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.ManagerId;
@@ -35,6 +36,7 @@ import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.order.RecordCopy;
+import dev.primacy.core.view.ClusterView;
 import dev.primacy.manager.config.OtherManagers;
 import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.rpc.CallerCheck;
@@ -60,6 +62,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -95,6 +98,7 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
 
   private final ManagerId self;
   private final Supplier<AllClusters> states;
+  private final Function<ClusterId, Optional<ClusterView>> views;
   private final Inbox inbox;
   private final Metrics metrics;
   private final Supplier<LogStatus> group;
@@ -110,11 +114,13 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
   private final RefusedAgents refused = new RefusedAgents();
 
   /**
+   * @param views gives what this manager knows of a cluster
    * @param group this manager's view of its Raft group
    */
   public AgentStreams(
       ManagerId self,
       Supplier<AllClusters> states,
+      Function<ClusterId, Optional<ClusterView>> views,
       Inbox inbox,
       Supplier<LogStatus> group,
       Metrics metrics) {
@@ -123,6 +129,7 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
     this.self = self;
     this.group = group;
     this.states = states;
+    this.views = views;
     this.inbox = inbox;
   }
 
@@ -389,7 +396,9 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
 
   private NodeStanding buildStanding(ClusterState state, AgentReport own) {
     if (!state.isObserved()) {
-      return NodeStatusMapper.buildStanding(state, own, findPrimaryReport(state));
+      return NodeStatusMapper.buildStanding(state, own, findPrimaryReport(state)).toBuilder()
+          .setLeaderDown(views.apply(state.id()).filter(DisplayedNode::isLeaderDown).isPresent())
+          .build();
     }
     return ObservedStanding.build(
         state,

@@ -7,6 +7,7 @@ import dev.primacy.api.v1.ManagerAddress;
 import dev.primacy.api.v1.ReportsReceived;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.consensus.LogStatus.Role;
+import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.ManagerId;
@@ -32,6 +33,7 @@ final class AgentConfirmationTest {
       new AgentStreams(
           new ManagerId("m1"),
           () -> FakeLog.only(cluster.state()),
+          _ -> Optional.of(cluster.view()),
           (_, _) -> {},
           () -> group,
           Metrics.ofManager("m1"));
@@ -47,6 +49,15 @@ final class AgentConfirmationTest {
   void namesNoManagersThatMayNotBecomeMembers() {
     group = group(Optional.of(new ManagerId("m1")), CHANGED_AT - 1);
     assertThat(confirmation(cluster.state().id()).orElseThrow().hasManagers()).isFalse();
+  }
+
+  @Test
+  void saysThatThePrimaryIsDownBeforeAnyFailoverBegins() {
+    assertThat(confirmation(cluster.state().id()).orElseThrow().getStanding().getLeaderDown())
+        .isFalse();
+    cluster.given(view -> view.judged(Verdict.UNREACHABLE));
+    assertThat(confirmation(cluster.state().id()).orElseThrow().getStanding().getLeaderDown())
+        .isTrue();
   }
 
   @Test

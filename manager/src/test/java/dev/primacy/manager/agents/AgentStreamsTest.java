@@ -75,6 +75,7 @@ final class AgentStreamsTest {
       new AgentStreams(
           new ManagerId("m1"),
           () -> all,
+          _ -> Optional.empty(),
           (_, input) -> inbox.add(input),
           () ->
               new LogStatus(

@@ -6,6 +6,7 @@ import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.Role;
+import dev.primacy.api.v1.Verdict;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.wal.Lsn;
 import java.util.List;
@@ -52,12 +53,14 @@ final class PatroniCluster {
     return member;
   }
 
-  /** During a failover, no member leads. */
+  /** No member leads during a failover, or while the leader is down and cannot be replaced. */
   private static Optional<String> findLeaderRole(ClusterStatus status, NodeStatus node) {
     if (node.getName().equals(status.getSite().getStandbyLeader())) {
-      return Optional.of("standby_leader");
+      return Optional.of("standby_leader")
+          .filter(_ -> node.getVerdict() == Verdict.VERDICT_HEALTHY);
     }
     return Optional.of("leader")
+        .filter(_ -> status.getFailoverBudget().getPrimaryUp())
         .filter(
             _ -> node.getRole() == Role.ROLE_PRIMARY && node.getName().equals(status.getPrimary()));
   }

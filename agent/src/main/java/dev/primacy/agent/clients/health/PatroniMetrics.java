@@ -22,8 +22,8 @@ final class PatroniMetrics {
   private String formatAll() {
     add("version", find("patroni.version").orElseThrow().replace('.', '0'));
     addFlag("postgres_running", "state", "running");
-    addFlag("master", "role", "primary"); // before Patroni 4
-    Stream.of("primary", "replica", "standby_leader").forEach(role -> addFlag(role, "role", role));
+    addRole("master", "primary"); // before Patroni 4
+    Stream.of("primary", "replica", "standby_leader").forEach(role -> addRole(role, role));
     Stream.of(
             "sync_standby", "quorum_standby", "cluster_unlocked", "pending_restart", "xlog.paused")
         .forEach(field -> addFlag(field, field, "true"));
@@ -51,8 +51,19 @@ final class PatroniMetrics {
     return found.filter(JsonElement::isJsonPrimitive).map(JsonElement::getAsString);
   }
 
+  /**
+   * Alerts add up these flags to find a cluster without a leader, so only a running server counts.
+   */
+  private void addRole(String name, String role) {
+    add(name, has("state", "running") && has("role", role) ? "1" : "0");
+  }
+
+  private boolean has(String field, String value) {
+    return find(field).equals(Optional.of(value));
+  }
+
   private void addFlag(String name, String field, String value) {
-    add(name, find(field).equals(Optional.of(value)) ? "1" : "0");
+    add(name, has(field, value) ? "1" : "0");
   }
 
   private void add(String name, String value) {

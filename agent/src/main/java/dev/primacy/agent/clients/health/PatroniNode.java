@@ -139,6 +139,7 @@ public record PatroniNode(ClusterId cluster, NodeId name, Supplier<ServerDetails
         "cluster_unlocked",
         checks
             .nodeStatus()
+            .filter(said -> !said.getLeaderDown())
             .filter(said -> expectsNoPrimary || !said.getPrimary().isEmpty())
             .isEmpty());
   }

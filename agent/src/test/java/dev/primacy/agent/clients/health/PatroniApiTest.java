@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.gson.JsonParser;
 import com.sun.net.httpserver.HttpServer;
 import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.FailoverBudget;
 import dev.primacy.api.v1.NodeStanding;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Pause;
@@ -125,6 +126,7 @@ final class PatroniApiTest {
             ClusterStatus.newBuilder()
                 .setName("orders")
                 .setPrimary("a")
+                .setFailoverBudget(FailoverBudget.newBuilder().setPrimaryUp(true))
                 .addPauses(Pause.newBuilder().setReason("hunter2"))
                 .addNodes(node("a", "running").setRole(Role.ROLE_PRIMARY).setDetails(WITH_SECRET))
                 .addNodes(
@@ -162,6 +164,39 @@ final class PatroniApiTest {
                 .build());
 
     assertThat(get("/cluster")).contains("replica").doesNotContain("leader");
+  }
+
+  @Test
+  void noMemberLeadsWhileALostLeaderCannotBeReplaced() {
+    var lost = ClusterStatus.newBuilder().addNodes(node("a", "silent").setRole(Role.ROLE_PRIMARY));
+    assertThat(PatroniCluster.describe(lost.setPrimary("a").build()).toString())
+        .doesNotContain("leader");
+
+    lost.clearPrimary().getSiteBuilder().setStandbyLeader("a");
+    assertThat(PatroniCluster.describe(lost.build()).toString()).doesNotContain("leader");
+  }
+
+  @Test
+  void theClusterIsUnlockedWhileItsPrimaryIsDown() throws Exception {
+    checks.onReport(
+        ClusterBuilder.aCluster()
+            .withPrimary("a")
+            .withStandby("b")
+            .observationsByNode()
+            .report("b"));
+    checks.onConfirmation(
+        NodeStanding.newBuilder().setEpoch(1).setPrimary("a").setLeaderDown(true).build());
+
+    assertThat(get("/patroni")).contains("\"cluster_unlocked\":true");
+  }
+
+  @Test
+  void aStoppedServerHasNoRoleInTheMetrics() {
+    String stopped =
+        "{state: stopped, role: primary, patroni: {version: '4.0.0', scope: s, name: n}}";
+
+    assertThat(PatroniMetrics.format(JsonParser.parseString(stopped).getAsJsonObject()))
+        .doesNotContain("} 1");
   }
 
   @Test
