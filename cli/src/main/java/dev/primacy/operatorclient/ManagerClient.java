@@ -21,6 +21,7 @@ import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.api.v1.Topology;
 import dev.primacy.api.v1.TopologyServiceGrpc;
 import dev.primacy.core.id.Address;
+import dev.primacy.os.Deadline;
 import dev.primacy.tls.TlsFiles;
 import io.grpc.ChannelCredentials;
 import io.grpc.ConnectivityState;
@@ -35,6 +36,7 @@ import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -48,13 +50,19 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Sends a command's requests to the managers, one after the other, until one answers. Not
- * thread-safe.
+ * Sends a command's requests to the managers, one after the other, until one answers. The timeout
+ * holds for all attempts of a request together. Not thread-safe.
  */
 public final class ManagerClient implements AutoCloseable {
 
-  // Short, because the next manager may answer. It doubles whenever all of them were too slow.
+  // Short, because the next manager may answer. It doubles whenever one was too slow, up to half of
+  // the timeout.
   private static final Duration FIRST_TRY = Duration.ofSeconds(2);
+  // An attempt that begins just before the deadline still gets this time. A change gets more,
+  // because
+  // its outcome would otherwise be unknown.
+  private static final Duration SHORTEST_QUESTION = Duration.ofSeconds(1);
+  private static final Duration SHORTEST_CHANGE = Duration.ofSeconds(5);
   private static final Duration REPAIR = Duration.ofSeconds(20);
   private static final Duration INTERVAL = Duration.ofMillis(200);
   private static final Duration LONG_INTERVAL = Duration.ofSeconds(1);
@@ -71,7 +79,9 @@ public final class ManagerClient implements AutoCloseable {
   // gRPC's shared threads outlive their channels, and an exiting JVM would wait 300 ms for them.
   private final EventLoopGroup network;
   private Consumer<String> progress = _ -> {};
-  private Duration oneTry;
+  private Duration oneTry = FIRST_TRY;
+  // Of the present request, with all its attempts.
+  private Deadline deadline = Deadline.after(Duration.ZERO);
   private Optional<String> defaultCluster = Optional.empty();
 
   private enum Kind {
@@ -115,7 +125,7 @@ public final class ManagerClient implements AutoCloseable {
     this.addresses = List.copyOf(addresses);
     this.timeout = timeout;
     this.askingOrder = new ArrayList<>(addresses);
-    this.oneTry = capAtTimeout(FIRST_TRY);
+
     this.credentials = ConnectionSecurity.createChannelCredentials(tls);
   }
 
@@ -150,9 +160,10 @@ public final class ManagerClient implements AutoCloseable {
   }
 
   private <T> T askLeader(Function<ManagedChannel, T> asked) {
+    deadline = Deadline.after(timeout);
     return findLeaderAddress()
         .flatMap(address -> extractAnswer(ask(address, asked, Kind.QUESTION)))
-        .orElseGet(() -> ask(asked, Kind.QUESTION));
+        .orElseGet(() -> askUntilDeadline(asked, Kind.QUESTION));
   }
 
   private StatusResponse fetchStatus(ManagedChannel channel) {
@@ -164,6 +175,9 @@ public final class ManagerClient implements AutoCloseable {
 
     Optional<Address> member = Optional.empty();
     for (Address address : List.copyOf(askingOrder)) {
+      if (deadline.hasPassed()) {
+        break;
+      }
       Optional<StatusResponse> reported =
           extractAnswer(ask(address, this::fetchStatus, Kind.QUESTION));
       if (reported.filter(ManagerClient::isFromLeader).isPresent()) {
@@ -212,7 +226,7 @@ public final class ManagerClient implements AutoCloseable {
         channel ->
             request.apply(
                 createOperatorStub(channel)
-                    .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS)),
+                    .withDeadlineAfter(computeTimeLeft(SHORTEST_CHANGE), TimeUnit.NANOSECONDS)),
         Kind.CHANGE);
   }
 
@@ -236,7 +250,7 @@ public final class ManagerClient implements AutoCloseable {
 
   private OperatorServiceBlockingStub createOperatorStub(ManagedChannel channel) {
     return OperatorServiceGrpc.newBlockingStub(channel)
-        .withDeadlineAfter(oneTry.toNanos(), TimeUnit.NANOSECONDS);
+        .withDeadlineAfter(computeTimeOfTry(), TimeUnit.NANOSECONDS);
   }
 
   /** Revokes a certificate. A repetition does no harm. */
@@ -256,7 +270,7 @@ public final class ManagerClient implements AutoCloseable {
 
   private CertificateServiceBlockingStub createCertificateStub(ManagedChannel channel) {
     return CertificateServiceGrpc.newBlockingStub(channel)
-        .withDeadlineAfter(oneTry.toNanos(), TimeUnit.NANOSECONDS);
+        .withDeadlineAfter(computeTimeOfTry(), TimeUnit.NANOSECONDS);
   }
 
   /** Returns the topology of the named cluster, or of all clusters if the name is empty. */
@@ -265,7 +279,7 @@ public final class ManagerClient implements AutoCloseable {
     return ask(
         channel ->
             TopologyServiceGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(oneTry.toNanos(), TimeUnit.NANOSECONDS)
+                .withDeadlineAfter(computeTimeOfTry(), TimeUnit.NANOSECONDS)
                 .get(request),
         Kind.QUESTION);
   }
@@ -292,12 +306,18 @@ public final class ManagerClient implements AutoCloseable {
   }
 
   private <T> T ask(Function<ManagedChannel, T> question, Kind kind) {
-    long deadline = System.nanoTime() + timeout.toNanos();
+    deadline = Deadline.after(timeout);
+    return askUntilDeadline(question, kind);
+  }
+
+  private <T> T askUntilDeadline(Function<ManagedChannel, T> question, Kind kind) {
+    Map<Address, String> unreachable = new LinkedHashMap<>();
+    Optional<Refusal> earlier = Optional.empty();
     Optional<String> unknown = Optional.empty();
     long quietUntil = System.nanoTime() + LONG_INTERVAL.toNanos();
     Set<String> said = new TreeSet<>();
     while (true) {
-      List<String> unreachable = new ArrayList<>();
+
       Optional<Refusal> notNow = Optional.empty();
       boolean isSilent = false;
       for (Address address : List.copyOf(askingOrder)) {
@@ -325,22 +345,27 @@ public final class ManagerClient implements AutoCloseable {
             unknown = Optional.of(message);
           }
           case Try.Unreachable<T>(String why, boolean silent) -> {
-            unreachable.add(address + " (" + why + ")");
+            unreachable.put(address, address + " (" + why + ")");
             isSilent |= silent;
           }
         }
         if (isEarly(notNow)) {
           break; // every manager would pass on the same answer of the leader
         }
+        if (isSilent && deadline.hasPassed()) {
+          notNow = notNow.isPresent() ? notNow : earlier; // this round did not reach every manager
+          break;
+        }
       }
-      boolean isOver = deadline - System.nanoTime() < INTERVAL.toNanos();
+      earlier = notNow;
+      boolean isOver = deadline.remaining().compareTo(INTERVAL) < 0;
       if (isOver && unknown.isPresent()) {
         // Later attempts have changed nothing, but an earlier one may have.
         throw new CommandFailure(Exit.STILL_RUNNING, unknown.get());
       }
       if (notNow.isEmpty() && unknown.isEmpty() && (isOver || !isSilent)) {
-        oneTry = capAtTimeout(FIRST_TRY);
-        throw buildNoManagerFailure(unreachable, isSilent);
+        oneTry = FIRST_TRY;
+        throw buildNoManagerFailure(List.copyOf(unreachable.values()), isSilent);
       }
       if (isOver) {
         throw new CommandFailure(
@@ -358,9 +383,7 @@ public final class ManagerClient implements AutoCloseable {
             .ifPresent(why ->
                 progress.accept("waiting for up to %d s: %s".formatted(timeout.toSeconds(), why)));
       }
-      if (isSilent) {
-        oneTry = capAtTimeout(oneTry.multipliedBy(2));
-      }
+
       sleep(isEarly(notNow) ? LONG_INTERVAL : INTERVAL);
     }
   }
@@ -375,8 +398,8 @@ public final class ManagerClient implements AutoCloseable {
 
   private <T> Try<T> ask(Address address, Function<ManagedChannel, T> question, Kind kind) {
     ManagedChannel channel = getOrOpenChannel(address);
-    if (kind != Kind.QUESTION && !awaitConnection(channel)) {
-      return new Try.Unreachable<>("no answer in time", true);
+    if (!awaitConnection(channel)) {
+      return recordSilence(address);
     }
     // After a failed handshake, a change would look as if it had been sent. A question cannot do
     // harm.
@@ -404,7 +427,12 @@ public final class ManagerClient implements AutoCloseable {
       }
       return switch (e.getStatus().getCode()) {
         case UNAVAILABLE -> new Try.Unreachable<>(describeCause(e), false);
-        case DEADLINE_EXCEEDED -> new Try.Unreachable<>("no answer in time", true);
+        case DEADLINE_EXCEEDED -> {
+          if (oneTry.multipliedBy(4).compareTo(timeout) <= 0) {
+            oneTry = oneTry.multipliedBy(2);
+          }
+          yield recordSilence(address);
+        }
         case CANCELLED -> new Try.Unreachable<>("it stopped before it answered", false);
         // In a new group, a manager serves only the other managers until all of them answer.
         case UNIMPLEMENTED ->
@@ -435,10 +463,11 @@ public final class ManagerClient implements AutoCloseable {
    * Returns false if connecting neither succeeds nor fails in time. No request has been sent then.
    */
   private boolean awaitConnection(ManagedChannel channel) {
-    long deadline = System.nanoTime() + oneTry.toNanos();
+    // The channel goes on connecting while the other managers are asked.
+    long end = System.nanoTime() + Math.min(FIRST_TRY.toNanos(), computeTimeOfTry());
     while (List.of(ConnectivityState.IDLE, ConnectivityState.CONNECTING)
         .contains(channel.getState(true))) {
-      if (deadline - System.nanoTime() < 0) {
+      if (end - System.nanoTime() < 0) {
         return false;
       }
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(2));
@@ -497,8 +526,22 @@ public final class ManagerClient implements AutoCloseable {
             + tls);
   }
 
-  private Duration capAtTimeout(Duration time) {
-    return time.compareTo(timeout) < 0 ? time : timeout;
+  /** A silent manager is asked last from now on. */
+  private <T> Try<T> recordSilence(Address address) {
+    if (askingOrder.remove(address)) {
+      askingOrder.addLast(address);
+    }
+    return new Try.Unreachable<>("no answer in time", true);
+  }
+
+  /** Returns the nanoseconds for which the next question waits for one manager. */
+  private long computeTimeOfTry() {
+    return Math.min(oneTry.toNanos(), computeTimeLeft(SHORTEST_QUESTION));
+  }
+
+  /** Returns the nanoseconds until the deadline. A short timeout also shortens {@code least}. */
+  private long computeTimeLeft(Duration least) {
+    return Math.max(deadline.remaining().toNanos(), Math.min(least.toNanos(), timeout.toNanos()));
   }
 
   private ManagedChannel getOrOpenChannel(Address address) {

@@ -250,7 +250,7 @@ final class CommandFactoryTest {
     manager.fallSilent();
     try (FakeOperators other = FakeOperators.start()) {
       String both = manager.address() + "," + other.address();
-      assertThat(run("status", "--managers", both, "--timeout", "1")).isZero();
+      assertThat(run("status", "--managers", both)).isZero();
     }
   }
 

@@ -21,6 +21,7 @@ import dev.primacy.manager.diagnostics.ServerDiagnostics;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
+import dev.primacy.os.Deadline;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -122,9 +123,8 @@ public final class CheckCommand implements Callable<Integer> {
   }
 
   private CheckResult checkFor(Duration time) {
-    return time.isZero()
-        ? check()
-        : new Poller(time, INTERVAL).pollUntil(this::tryCheck).orElseGet(this::check);
+    Deadline end = Deadline.after(time);
+    return new Poller(time, INTERVAL).pollUntil(() -> tryCheck(end)).orElseGet(this::check);
   }
 
   /** One late answer of a manager must not page anybody, and neither must an election. */
@@ -139,17 +139,18 @@ public final class CheckCommand implements Callable<Integer> {
         .orElseGet(this::check);
   }
 
-  /** Returns nothing while there is a problem, or while no manager answers. */
-  private Optional<CheckResult> tryCheck() {
+  /** Returns nothing while there is a problem, or while no manager answers, until the wait ends. */
+  private Optional<CheckResult> tryCheck(Deadline end) {
     try {
       CheckResult result = check();
-      if (!result.getPassed()) {
-        Diagnostic first = result.getDiagnostics(0);
-        printProblemOnce(DiagnosticText.formatCluster(first) + Diagnostics.describe(first));
+      if (result.getPassed() || end.hasPassed()) {
+        return Optional.of(result);
       }
-      return Optional.of(result).filter(CheckResult::getPassed);
+      Diagnostic first = result.getDiagnostics(0);
+      printProblemOnce(DiagnosticText.formatCluster(first) + Diagnostics.describe(first));
+      return Optional.empty();
     } catch (CommandFailure e) {
-      if (e.exit() == Exit.USAGE || e.exit() == Exit.CONFIGURATION) {
+      if (e.exit() == Exit.USAGE || e.exit() == Exit.CONFIGURATION || end.hasPassed()) {
         throw e; // waiting does not mend it
       }
       printProblemOnce(String.valueOf(e.getMessage()));

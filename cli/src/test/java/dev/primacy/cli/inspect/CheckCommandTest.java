@@ -57,9 +57,9 @@ final class CheckCommandTest extends CommandFixture {
 
   @Test
   void printsTheProblemsOnceWhenTheWaitEnds() {
-    assertThat(run("check", "--wait", "1")).isEqualTo(1);
+    assertThat(run("check", "--wait", "5")).isEqualTo(1);
     assertThat(out().lines()).isNotEmpty().doesNotHaveDuplicates();
-    assertThat(err()).containsOnlyOnce("waiting up to 1 s: ");
+    assertThat(err()).containsOnlyOnce("waiting up to 5 s: ");
   }
 
   @Test
