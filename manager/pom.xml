@@ -51,6 +51,11 @@
       <artifactId>grpc-services</artifactId>
     </dependency>
     <dependency>
+      <!-- Changes the services of a running server. -->
+      <groupId>io.grpc</groupId>
+      <artifactId>grpc-util</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
     </dependency>

@@ -36,8 +36,8 @@ import dev.primacy.manager.revocation.RevocationFile;
 import dev.primacy.manager.revocation.RevocationHandler;
 import dev.primacy.manager.revocation.SeenCertificates;
 import dev.primacy.manager.rpc.ApiPort;
+import dev.primacy.manager.rpc.ApiServer;
 import dev.primacy.manager.rpc.AuditQueue;
-import dev.primacy.manager.rpc.PortOpener;
 import dev.primacy.manager.rpc.RequestRouter;
 import dev.primacy.manager.topology.TopologyPublisher;
 import dev.primacy.metrics.GaugeReadings;
@@ -50,8 +50,6 @@ import dev.primacy.tls.CertificateLimits;
 import dev.primacy.tls.RevokedCertificates;
 import dev.primacy.tls.TlsFiles;
 import io.grpc.BindableService;
-import io.grpc.Server;
-import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import java.io.IOException;
@@ -72,7 +70,7 @@ public final class Manager implements AutoCloseable {
   private final PoolerStreams poolers;
   private final HighWaterMarkFile marks;
   private final AuditQueue history;
-  private final Server server;
+  private final ApiServer server;
   private final HttpServer http;
   private final LeadershipMover placement;
   private final PauseExpiry pauseExpiry;
@@ -90,9 +88,14 @@ public final class Manager implements AutoCloseable {
   public record End(String reason, boolean startsAgain) {}
 
   private Manager(
-      ManagerSettings settings, PeerManagers peers, JoinedGroup member, Runnable onIteration)
+      ManagerSettings settings,
+      PeerManagers peers,
+      ApiServer server,
+      JoinedGroup member,
+      Runnable onIteration)
       throws IOException {
     this.peers = peers;
+    this.server = server;
     peers.useGroupMembers(member);
     ClusterEventLog events = new ClusterEventLog();
     Clock audit = WallClock.clock();
@@ -161,7 +164,10 @@ public final class Manager implements AutoCloseable {
             leaveGroup::leaveGroupLocally,
             fenceTests::runLocally));
     history = new AuditQueue(request -> router.call(AuditServiceGrpc.getRecordMethod(), request));
-    server = startGrpcServer(settings, services);
+    services.add(new HealthStatusManager().getHealthService());
+    services.add(ProtoReflectionServiceV1.newInstance());
+    server.setListeners(history::add, callers::add);
+    server.serve(services);
     metrics.setGaugeSource(
         new ManagerGauges(log::status, loop::snapshots, agents::details, Manager::now)
             .andThen(page -> page.set(ManagerMetric.SUBSCRIBERS, topology.countSubscribers()))
@@ -198,27 +204,18 @@ public final class Manager implements AutoCloseable {
             settings.dataDir(),
             settings.tls().map(TlsFiles::revoked).orElseGet(RevokedCertificates::new));
     PeerManagers peers = new PeerManagers(settings);
+    ApiServer server = new ApiServer(settings);
     try {
-      JoinedGroup member = GroupJoiner.awaitMembership(settings, peers, onIteration);
+      JoinedGroup member = GroupJoiner.awaitMembership(settings, peers, server, onIteration);
       member.log().addListener(revocations);
-      Manager manager = new Manager(settings, peers, member, onIteration);
+      Manager manager = new Manager(settings, peers, server, member, onIteration);
       manager.run();
       return manager;
     } catch (IOException | RuntimeException e) {
+      server.close();
       peers.close();
       throw e;
     }
-  }
-
-  private Server startGrpcServer(ManagerSettings settings, List<BindableService> services)
-      throws IOException {
-    HealthStatusManager health = new HealthStatusManager();
-    NettyServerBuilder builder =
-        ApiPort.createServerBuilder(settings, history::add, callers::add)
-            .addService(health.getHealthService())
-            .addService(ProtoReflectionServiceV1.newInstance());
-    services.forEach(builder::addService);
-    return PortOpener.open(settings.self().api(), "api", () -> builder.build().start());
   }
 
   private void run() {
@@ -280,7 +277,7 @@ public final class Manager implements AutoCloseable {
     placement.close();
     pauseExpiry.close();
     marks.close();
-    server.shutdownNow();
+    server.close();
     history.close();
     topology.close();
     http.stop(0);

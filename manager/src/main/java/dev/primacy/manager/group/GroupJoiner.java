@@ -11,6 +11,7 @@ import dev.primacy.consensus.storage.RaftDirectory.OpenResult;
 import dev.primacy.manager.config.ManagerSettings;
 import dev.primacy.manager.peers.JoinedGroup;
 import dev.primacy.manager.peers.PeerManagers;
+import dev.primacy.manager.rpc.ApiServer;
 import dev.primacy.os.Deadline;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,23 +31,28 @@ public final class GroupJoiner {
 
   private final ManagerSettings settings;
   private final PeerManagers peers;
+  private final ApiServer api;
   private final Runnable onIteration;
 
-  private GroupJoiner(ManagerSettings settings, PeerManagers peers, Runnable onIteration) {
+  private GroupJoiner(
+      ManagerSettings settings, PeerManagers peers, ApiServer api, Runnable onIteration) {
     this.settings = settings;
     this.peers = peers;
+    this.api = api;
     this.onIteration = onIteration;
   }
 
   /**
    * Returns once this manager takes part in a group, which may need an operator.
    *
-   * @param onIteration called several times a second while it waits
+   * @param onIteration called several times a second while it waits, but only while {@code api}
+   *     answers
    * @throws IOException if a port or the directory cannot be used, with the reason and the fix
    */
   public static JoinedGroup awaitMembership(
-      ManagerSettings settings, PeerManagers peers, Runnable onIteration) throws IOException {
-    return new GroupJoiner(settings, peers, onIteration).awaitMembership();
+      ManagerSettings settings, PeerManagers peers, ApiServer api, Runnable onIteration)
+      throws IOException {
+    return new GroupJoiner(settings, peers, api, onIteration).awaitMembership();
   }
 
   private JoinedGroup awaitMembership() throws IOException {
@@ -69,7 +75,7 @@ public final class GroupJoiner {
   }
 
   private ManagerWithoutGroup createManagerWithoutGroup(Optional<String> unusable) {
-    return new ManagerWithoutGroup(settings, peers, unusable, onIteration);
+    return new ManagerWithoutGroup(settings, peers, api, unusable, onIteration);
   }
 
   private JoinedGroup resume(RaftDirectory directory) throws IOException {
@@ -102,7 +108,7 @@ public final class GroupJoiner {
     long committed = status.committed();
     Deadline deadline = Deadline.after(LONGEST_REPLAY);
     while (status.alive() && status.applied() < committed && !deadline.hasPassed()) {
-      onIteration.run();
+
       LockSupport.parkNanos(POLL_INTERVAL.toNanos());
       status = member.log().status();
     }
@@ -110,12 +116,12 @@ public final class GroupJoiner {
 
   /** The group's members and agents would look for this manager at its old address. */
   private Optional<String> describeAddressChange(Member self) {
-    String api = settings.self().api().toString();
-    return self.api().isEmpty() || self.api().equals(api)
+    String address = settings.self().api().toString();
+    return self.api().isEmpty() || self.api().equals(address)
         ? Optional.empty()
         : Optional.of(
             "the group expects %s at %s, not at %s (you can also restore the old address)"
-                .formatted(self.id(), self.api(), api));
+                .formatted(self.id(), self.api(), address));
   }
 
   static JoinedGroup bootstrapGroup(ManagerSettings settings, List<Long> founders)

@@ -34,11 +34,9 @@ import dev.primacy.manager.config.ManagerSettings;
 import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.peers.JoinedGroup;
 import dev.primacy.manager.peers.PeerManagers;
-import dev.primacy.manager.rpc.ApiPort;
-import dev.primacy.manager.rpc.PortOpener;
+import dev.primacy.manager.rpc.ApiServer;
 import dev.primacy.manager.rpc.RequestRouter;
 import dev.primacy.os.WallClock;
-import io.grpc.Server;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -46,7 +44,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -64,12 +61,12 @@ import org.slf4j.LoggerFactory;
 final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBase {
 
   private static final long INTERVAL_NANOS = 100_000_000;
-  private static final long CLOSING_SECONDS = 5;
 
   private static final Logger LOGGER = LoggerFactory.getLogger(ManagerWithoutGroup.class);
 
   private final ManagerSettings settings;
   private final PeerManagers peers;
+  private final ApiServer api;
   private final Runnable onIteration;
   private final long instance = new SecureRandom().nextLong();
   private final GroupFormation founding;
@@ -88,10 +85,12 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
   ManagerWithoutGroup(
       ManagerSettings settings,
       PeerManagers peers,
+      ApiServer api,
       Optional<String> unusable,
       Runnable onIteration) {
     this.settings = settings;
     this.peers = peers;
+    this.api = api;
     this.unusable = unusable;
     this.onIteration = onIteration;
     founding =
@@ -112,44 +111,16 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
 
   /** Waits without a time limit until this manager belongs to a group, and logs the reason. */
   JoinedGroup awaitMembership() throws IOException {
-    ManagerSettings.Peer own = settings.self();
-    Server server =
-        PortOpener.open(
-            own.api(),
-            "api",
-            () ->
-                // Without a group, there is no history.
-                ApiPort.createServerBuilder(settings, _ -> {}, (_, _) -> {})
-                    .addService(this)
-                    .addService(new Operators())
-                    .addService(new Agents())
-                    .addService(new Recoveries())
-                    .build()
-                    .start());
-    Optional<List<Long>> together;
-    try {
-      together = awaitGroup();
-    } finally {
-      close(server);
-    }
+    api.serve(List.of(this, new Operators(), new Agents(), new Recoveries()));
+    Optional<List<Long>> together = awaitGroup();
+    api.refuseCalls();
     if (together.isPresent()) {
       return GroupJoiner.bootstrapGroup(settings, together.get());
     }
     Optional<JoinedGroup> joined = joinedGroup();
     return joined.isPresent()
         ? joined.get()
-        : GroupJoiner.awaitMembership(settings, peers, onIteration);
-  }
-
-  /**
-   * Closes the server and waits until its port is free, because this process listens on it again.
-   */
-  private static void close(Server server) {
-    try {
-      server.shutdownNow().awaitTermination(CLOSING_SECONDS, TimeUnit.SECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+        : GroupJoiner.awaitMembership(settings, peers, api, onIteration);
   }
 
   /**

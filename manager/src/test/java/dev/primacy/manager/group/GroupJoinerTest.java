@@ -1,6 +1,7 @@
 package dev.primacy.manager.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.consensus.LogStatus;
@@ -12,6 +13,7 @@ import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.manager.config.ManagerSettings;
 import dev.primacy.manager.peers.PeerManagers;
+import dev.primacy.manager.rpc.ApiServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -47,7 +49,11 @@ class GroupJoinerTest {
     }
 
     try (PeerManagers peers = new PeerManagers(settings);
-        var log = GroupJoiner.awaitMembership(settings, peers, () -> {}).log()) {
+        ApiServer server = new ApiServer(settings);
+        var log =
+            GroupJoiner.awaitMembership(
+                    settings, peers, server, () -> fail("a manager is not ready before it listens"))
+                .log()) {
       // Only a later entry records that an entry is committed.
       assertThat(log.published().index()).isGreaterThan(written - 10);
     }

@@ -17,6 +17,7 @@ import dev.primacy.core.id.ManagerId;
 import dev.primacy.manager.config.ManagerSettings;
 import dev.primacy.manager.peers.JoinedGroup;
 import dev.primacy.manager.peers.PeerManagers;
+import dev.primacy.manager.rpc.ApiServer;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import java.io.IOException;
@@ -114,13 +115,15 @@ class ManagerWithoutGroupTest {
   private ManagerWithoutGroup waitOnce(JoinedGroup attempt, Consumer<ManagedChannel> calls) {
     ManagedChannel channel =
         ManagedChannelBuilder.forAddress(api.host(), api.port()).usePlaintext().build();
-    try (PeerManagers peers = new PeerManagers(buildSettings())) {
+    try (PeerManagers peers = new PeerManagers(buildSettings());
+        ApiServer server = new ApiServer(buildSettings())) {
       Runnable endTheWait =
           () -> {
             calls.accept(channel);
             throw new CancellationException();
           };
-      var waiting = new ManagerWithoutGroup(buildSettings(), peers, Optional.empty(), endTheWait);
+      var waiting =
+          new ManagerWithoutGroup(buildSettings(), peers, server, Optional.empty(), endTheWait);
       assertThatThrownBy(() -> waiting.awaitJoinCompleted(attempt))
           .isInstanceOf(CancellationException.class);
       return waiting;
