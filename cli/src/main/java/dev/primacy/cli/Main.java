@@ -4,6 +4,7 @@ import dev.primacy.cli.command.CommandContext;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.GrpcPreloader;
+import dev.primacy.os.InstalledProgram;
 import java.io.PrintWriter;
 import java.util.Arrays;
 import java.util.List;
@@ -25,6 +26,7 @@ public final class Main {
   private Main() {}
 
   public static void main(String[] arguments) {
+    InstalledProgram.recordStart();
     GRPC.setLevel(Level.OFF);
     RATIS.setLevel(Level.WARNING);
     LibraryLogLimit.install();

@@ -5,6 +5,7 @@ import dev.primacy.api.v1.PoolerInstruction;
 import dev.primacy.api.v1.PoolerReport;
 import dev.primacy.api.v1.TopologyPrimary;
 import dev.primacy.core.id.Address;
+import dev.primacy.os.InstalledProgram;
 import dev.primacy.tls.TlsFiles;
 import java.io.IOException;
 import java.time.Duration;
@@ -121,7 +122,11 @@ public final class PoolerAdapter implements AutoCloseable {
 
   private void send(PoolerReport state) {
     PoolerReport report =
-        state.toBuilder().setCluster(settings.cluster()).setName(settings.name()).build();
+        state.toBuilder()
+            .setCluster(settings.cluster())
+            .setName(settings.name())
+            .setNotRestarted(InstalledProgram.isReplaced())
+            .build();
     Set<String> managers = new TreeSet<>(newest.get().getManagersList());
     settings.managers().forEach(manager -> managers.add(manager.toString()));
     for (String manager : managers) {

@@ -1,5 +1,6 @@
 package dev.primacy.agent.server;
 
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_AGENT_NOT_RESTARTED;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_DISK_FULL;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_DISK_LOW;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_NO_WAL_RECEIVED;
@@ -16,6 +17,7 @@ import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.os.BackgroundTask;
+import dev.primacy.os.InstalledProgram;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.datadir.InstalledVersion;
 import dev.primacy.postgres.datadir.LocalServerSettings;
@@ -137,6 +139,18 @@ public final class ServerWatch {
             .filter(one -> roundsSeen.getOrDefault(one.getKind(), 0) >= ROUNDS_UNTIL_SHOWN)
             .toList());
     findings.publish("its PostgreSQL version", version);
+    findings.publish("its Primacy version", checkInstallation());
+  }
+
+  private static List<ServerFinding> checkInstallation() {
+    return InstalledProgram.isReplaced()
+        ? List.of(
+            Findings.warning(
+                SERVER_FINDING_KIND_AGENT_NOT_RESTARTED,
+                "",
+                "Primacy was installed, but the agent was not restarted, so the earlier version still runs",
+                "on its host, without stopping PostgreSQL: systemctl restart primacy-agent"))
+        : List.of();
   }
 
   static Optional<ServerFinding> review(Disk disk) {

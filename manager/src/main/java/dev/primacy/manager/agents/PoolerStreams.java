@@ -106,6 +106,7 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
             PoolerStatus.newBuilder()
                 .setName(truncateToOneLine(report.getName()))
                 .setProblem(truncateToOneLine(report.getProblem()))
+                .setNotRestarted(report.getNotRestarted())
                 .build())
         .toList();
   }

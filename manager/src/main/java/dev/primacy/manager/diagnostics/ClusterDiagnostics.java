@@ -3,6 +3,7 @@ package dev.primacy.manager.diagnostics;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.CONTROLLER_FAILED;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.FAILOVER_READY;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.NODE_ERROR;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.NOT_RESTARTED;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLERS_READY;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLER_ERROR;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.PRIMARY_SERVES;
@@ -77,6 +78,13 @@ final class ClusterDiagnostics {
   private static void addPoolers(List<Diagnostic> found, ClusterStatus cluster) {
     List<String> working = new ArrayList<>();
     for (PoolerStatus pooler : cluster.getPoolersList()) {
+      if (pooler.getNotRestarted()) {
+        found.add(
+            NOT_RESTARTED.create(
+                "Primacy was installed, but the adapter of %s was not restarted"
+                    .formatted(pooler.getName()),
+                "on its host: systemctl try-restart 'primacy-pooler@*'"));
+      }
       if (pooler.getProblem().isEmpty()) {
         working.add(pooler.getName());
       } else {

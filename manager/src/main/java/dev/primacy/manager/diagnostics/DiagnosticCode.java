@@ -23,6 +23,8 @@ public enum DiagnosticCode {
   MANAGER_OUTSIDE_GROUP(SEVERITY_PROBLEM),
   /** An even number of managers survives no more failures than one less. */
   EVEN_MANAGERS(SEVERITY_PROBLEM),
+  /** Primacy was installed after a manager or an adapter had started. */
+  NOT_RESTARTED(SEVERITY_WARNING),
   /** The managers lack the record of a cluster whose agents run. */
   RECORD_LOST(SEVERITY_PROBLEM),
   /** A bug has interrupted the manager's work for the cluster. */

@@ -4,6 +4,7 @@ import static dev.primacy.manager.diagnostics.DiagnosticCode.EVEN_MANAGERS;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.MANAGERS_READY;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.MANAGER_OUTSIDE_GROUP;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.MANAGER_UNREACHABLE;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.NOT_RESTARTED;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.NO_LEADER;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.RECORD_LOST;
 
@@ -60,7 +61,18 @@ final class ManagerDiagnostics {
     if (found.isEmpty()) {
       found.add(MANAGERS_READY.create("managers: all %d take part".formatted(size), ""));
     }
+    status.getManagersList().stream()
+        .filter(ManagerStatus::getNotRestarted)
+        .forEach(manager -> found.add(explainNotRestarted(manager.getId())));
     return found;
+  }
+
+  private static Diagnostic explainNotRestarted(String id) {
+    return NOT_RESTARTED.createFor(
+        id,
+        "Primacy was installed, but manager %s was not restarted, so the earlier version still runs"
+            .formatted(id),
+        "on its host, while the other managers run: systemctl restart primacy-manager");
   }
 
   private static Diagnostic explainNoLeader(StatusResponse status) {

@@ -11,6 +11,7 @@ import dev.primacy.core.id.ManagerId;
 import dev.primacy.manager.config.BuildVersion;
 import dev.primacy.manager.config.ManagerSettings;
 import dev.primacy.manager.peers.PeerManagers;
+import dev.primacy.os.InstalledProgram;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -73,6 +74,7 @@ public final class ManagerStatusMapper {
         self.apply(
             newStatusBuilder(settings.id(), Optional.of(settings.self().api()))
                 .setVersion(BuildVersion.TEXT)
+                .setNotRestarted(InstalledProgram.isReplaced())
                 .setZone(settings.zone())));
     return List.copyOf(all.values());
   }
@@ -81,7 +83,10 @@ public final class ManagerStatusMapper {
       ManagerStatus.Builder base, Optional<PingResponse> answer) {
     return answer
         .map(a -> {
-          ManagerStatus.Builder status = base.setVersion(a.getVersion()).setZone(a.getZone());
+          ManagerStatus.Builder status =
+              base.setVersion(a.getVersion())
+                  .setNotRestarted(a.getNotRestarted())
+                  .setZone(a.getZone());
           return a.getWaits().isEmpty()
               ? status.setRole(toRole(a.getLeading())).setApplied(a.getApplied()).build()
               : status.setRole(ManagerRole.MANAGER_ROLE_WAITING).setWaits(a.getWaits()).build();

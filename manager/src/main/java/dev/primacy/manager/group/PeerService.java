@@ -27,6 +27,7 @@ import dev.primacy.manager.config.ManagerSettings;
 import dev.primacy.manager.config.OtherManagers;
 import dev.primacy.manager.peers.JoinedGroup;
 import dev.primacy.manager.rpc.RequestRouter;
+import dev.primacy.os.InstalledProgram;
 import dev.primacy.tls.TlsFiles;
 import dev.primacy.wire.ApiEnums;
 import io.grpc.stub.StreamObserver;
@@ -79,6 +80,7 @@ public final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase
             .setLeading(log.role() == LogStatus.Role.LEADER)
             .setApplied(log.applied())
             .setVersion(BuildVersion.TEXT)
+            .setNotRestarted(InstalledProgram.isReplaced())
             .setFeatureLevel(AllClusters.NEWEST_LEVEL)
             .setGroup(membership.group().toString())
             .addAllFounders(membership.founders())

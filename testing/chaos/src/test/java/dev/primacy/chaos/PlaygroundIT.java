@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.core.TestPostgres;
+import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -95,6 +96,66 @@ class PlaygroundIT {
     }
     assertThat(home.resolve("pg/n1/data/PG_VERSION")).exists();
     assertThat(processes()).isEmpty();
+  }
+
+  /** A package upgrade replaces Java, and removes the jars, whose names contain their versions. */
+  @Test
+  void runningProcessesStayWholeWhenTheirInstallationIsReplaced() throws IOException {
+    RealCluster.rehearseOnce();
+    shell("cp -a '%s/.' runtime".formatted(System.getProperty("java.home")));
+    Map<String, String> own = Map.of("PRIMACY_CACHE", "", "PRIMACY_JAVA_HOME", home + "/runtime");
+    try (Run.Started playground =
+        Run.start(
+            home,
+            own,
+            "playground",
+            "--nodes",
+            "2",
+            "--bin-dir=" + TestPostgres.selected(),
+            "--dir",
+            home + "/pg")) {
+      await()
+          .atMost(READY)
+          .until(() -> playground.said().stream().anyMatch(line -> line.startsWith("ready")));
+      assertThat(succeed("check", "--wait", "60")).doesNotContain("not restarted");
+
+      shell(
+          """
+          sed -i 's/%s/%s/' runtime/lib/jspawnhelper
+          rm -r pg/program/lib
+          kill -9 $(head -qn 1 pg/n?/data/postmaster.pid)
+          """
+              .formatted(Runtime.version(), "9" + Runtime.version().toString().substring(1)));
+
+      await()
+          .atMost(READY)
+          .until(() -> playground.said().stream().anyMatch(line -> line.contains("write gap")));
+      assertThat(succeed("check", "--wait", "60"))
+          .contains(
+              "n1, n2: Primacy was installed, but the agent was not restarted",
+              "Primacy was installed, but manager m1 was not restarted",
+              "manager m2 was not");
+      String standby = succeed("status").replaceFirst("(?s).*(n\\d) +\\S+ +standby.*", "$1");
+      var _ = succeed("reinit", standby, "--yes");
+      for (String process : List.of("m1", "m2", "m3", "n1", "n2")) {
+        assertThat(home.resolve("pg/" + process + "/log"))
+            .content()
+            .doesNotContain("NoClassDefFound", "ServiceConfigurationError", "files are missing");
+      }
+    }
+  }
+
+  private void shell(String script) {
+    var ended = ProgramRunner.run(List.of("sh", "-e"), "cd " + home + "\n" + script, READY);
+    assertThat(ended.failure()).isEmpty();
+  }
+
+  private String succeed(String... arguments) {
+    try (Run.Started command = Run.start(home, arguments)) {
+      Run run = command.end(READY);
+      assertThat(run.exit()).as("%s", run).isZero();
+      return String.join("\n", run.out());
+    }
   }
 
   @Test
