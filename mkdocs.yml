@@ -115,6 +115,7 @@ nav:
           - reference/postgresql.md
           - reference/detection.md
           - reference/source.md
+          - reference/giving-up-data.md
           - reference/known-gaps.md
           - reference/glossary.md
       - Measurements:

@@ -56,7 +56,7 @@ public final class LocalFactsCollector implements AutoCloseable {
 
   private static final String DIVERGED =
       "PostgreSQL was started here without standby.signal, and wrote WAL that the primary does not"
-          + " have; these data no longer count, and the node is cloned as soon as a primary runs";
+          + " have; these data no longer count, but stay until an operator gives them up";
   private static final String NO_FILE_HANDLES = "Too many open files";
 
   private final LocalInstance instance;

@@ -20,6 +20,7 @@ import dev.primacy.api.v1.ZoneLossOutcome;
 import dev.primacy.core.cluster.ClusterTopology;
 import dev.primacy.core.cluster.LossPolicy;
 import dev.primacy.core.cluster.PromotionPriority;
+import dev.primacy.core.cluster.RebuildGround;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.evidence.Observation;
@@ -83,6 +84,9 @@ public final class ApiEnums {
 
   public static final EnumMapping<RebuildReason, dev.primacy.api.v1.RebuildReason> REBUILD_REASON =
       EnumMapping.of(RebuildReason.class, dev.primacy.api.v1.RebuildReason.class);
+
+  public static final EnumMapping<RebuildGround, dev.primacy.api.v1.RebuildGround> REBUILD_GROUND =
+      EnumMapping.of(RebuildGround.class, dev.primacy.api.v1.RebuildGround.class);
 
   public static final EnumMapping<Observation.Seen, Seen> SEEN =
       EnumMapping.of(Observation.Seen.class, Seen.class);

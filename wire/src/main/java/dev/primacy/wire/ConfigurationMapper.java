@@ -40,7 +40,8 @@ public final class ConfigurationMapper {
           .getSourceBuilder()
           .addAllHosts(source.hosts())
           .setArchive(source.archive())
-          .setSlot(source.slot());
+          .setSlot(source.slot())
+          .setMaxDataLoss(source.maxDataLoss());
     }
     return builder
         .addAllParameters(write(postgres.parameters()))
@@ -64,7 +65,8 @@ public final class ConfigurationMapper {
   }
 
   private static SourceSettings read(dev.primacy.api.v1.SourceSettings source) {
-    return new SourceSettings(source.getHostsList(), source.getArchive(), source.getSlot());
+    return new SourceSettings(
+        source.getHostsList(), source.getArchive(), source.getSlot(), source.getMaxDataLoss());
   }
 
   private static dev.primacy.api.v1.BackupSettings write(BackupSettings backup) {

@@ -25,6 +25,7 @@ import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.preflight.FailoverReadiness;
+import dev.primacy.core.preflight.RebuildPreflight;
 import dev.primacy.core.preflight.StandbySettingsCheck;
 import dev.primacy.core.view.ClusterView;
 import java.util.Comparator;
@@ -65,6 +66,9 @@ public final class NodeStatusMapper {
     node.rebuild()
         .filter(_ -> !builder.getObserved())
         .ifPresent(r -> builder.setRebuild(ApiEnums.REBUILD_REASON.write(r.reason())));
+    RebuildPreflight rebuild = new RebuildPreflight(view, id);
+    rebuild.findDivergedWal().map(RebuildMapper::write).ifPresent(builder::setDivergedWal);
+    builder.setKeepsData(rebuild.needsConsent());
     observations
         .report()
         .ifPresent(h -> {

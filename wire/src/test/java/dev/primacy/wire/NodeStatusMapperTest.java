@@ -10,6 +10,7 @@ import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.TopologyNode;
 import dev.primacy.api.v1.Verdict;
+import dev.primacy.core.cluster.RebuildGround;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.control.TopologyBuilder;
@@ -126,7 +127,9 @@ final class NodeStatusMapperTest {
     assertThat(status(trio).getState()).isEqualTo("promoting");
 
     trio.sees("b", PrimaryBuilder.aPrimary().at("2:120").lineage("1:100 2").build())
-        .apply(new ReplicatedCommand.OrderRebuild(new NodeId("a"), RebuildReason.NO_DATA));
+        .apply(
+            new ReplicatedCommand.OrderRebuild(
+                new NodeId("a"), RebuildReason.NO_DATA, RebuildGround.NO_DATA));
     assertThat(status(trio).getRole()).isEqualTo(Role.ROLE_PRIMARY);
     assertThat(status(trio).getState()).isEqualTo("unconfirmed");
     assertThat(status(trio, "a").getRole()).isEqualTo(Role.ROLE_STANDBY);

@@ -152,6 +152,10 @@ public final class FailoverCommand extends FormattedCommand {
   }
 
   private void execute(ManagerClient managers, String name, FailoverResponse plan) {
+    if (!yes || plan.getOtherSiteBytes() > 0) {
+      ForcedFailoverText.format(name, plan).forEach(context.err()::println);
+      context.err().flush();
+    }
     ConfirmationPrompt.ask(
         context, yes, "Make %s primary instead of %s?".formatted(plan.getTo(), plan.getFrom()));
     FailoverResponse response = send(managers, name, false);

@@ -9,9 +9,11 @@ import dev.primacy.cli.command.ConfirmationPrompt;
 import dev.primacy.cli.command.FormattedCommand;
 import dev.primacy.cli.command.RemoteOptions;
 import dev.primacy.cli.command.Seconds;
+import dev.primacy.core.units.Amounts;
 import dev.primacy.operatorclient.ManagerClient;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -22,6 +24,7 @@ import picocli.CommandLine.Option;
     description = {
       "Replaces all data of a standby by a new copy of the primary's.",
       "The old data are deleted when the copy is complete, unless clone.command reuses them with --delta.",
+      "A node that only waits for your consent to give up its own WAL is rewound, if that is possible.",
       "The primary continues to serve."
     })
 public final class ReinitCommand extends FormattedCommand {
@@ -54,7 +57,7 @@ public final class ReinitCommand extends FormattedCommand {
     ManagedClusterCheck.requireManaged(
         new AwaitedStatus(managers, request.getCluster(), Duration.ZERO).fetch());
     RebuildFollower rebuild = new RebuildFollower(managers, request.getCluster(), node, context);
-    var _ = rebuild.fetchStatus(); // refuses a wrong name before the question
+    describeLoss(rebuild.fetchStatus()).ifPresent(context::printMessage);
     ConfirmationPrompt.ask(
         context,
         yes,
@@ -73,5 +76,21 @@ public final class ReinitCommand extends FormattedCommand {
     context.printMessage(begun + "; Ctrl-C does not stop that");
     rebuild.follow(before, Duration.ofSeconds(wait));
     print(answer, () -> List.of(node + " has a new copy, and streams again"));
+  }
+
+  private static Optional<String> describeLoss(NodeStatus node) {
+    if (node.hasDivergedWal()) {
+      return Optional.of(
+          "%s would lose the commits in %s of WAL after %s; the primary lacks them, and keeps the %s that it has written since"
+              .formatted(
+                  node.getName(),
+                  Amounts.formatBytes(node.getDivergedWal().getBytes()),
+                  node.getDivergedWal().getFork().getLsn(),
+                  Amounts.formatBytes(node.getDivergedWal().getOtherBytes())));
+    }
+    return Optional.of(
+            node.getName()
+                + " would lose any commits that the primary lacks; the primary loses nothing")
+        .filter(_ -> !node.getState().matches("streaming|catching_up"));
   }
 }

@@ -14,7 +14,8 @@ import picocli.CommandLine.Mixin;
 /** The {@code history} command: lists a cluster's changes of primary that the log still records. */
 @Command(
     name = "history",
-    description = "Lists the latest changes of primary, and who sent which request.")
+    description =
+        "Lists the latest changes of primary and rebuilds of nodes, and who sent which request.")
 public final class HistoryCommand extends FormattedCommand {
 
   @Mixin private final ClusterParameter cluster = new ClusterParameter();

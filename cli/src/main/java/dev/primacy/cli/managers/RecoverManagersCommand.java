@@ -226,7 +226,15 @@ final class RecoverManagersCommand extends RemoteCommand {
   }
 
   private void execute(ManagerClient managers, String name) {
-    ConfirmationPrompt.ask(context, yes, "Take over cluster %s?".formatted(name));
+    ConfirmationPrompt.ask(
+        context,
+        yes,
+        "Take over cluster %s%s?"
+            .formatted(
+                name,
+                gone.isEmpty()
+                    ? ""
+                    : ", and LOSE the commits that are only on " + String.join(", ", gone)));
     RecoverClusterResponse done = send(managers, name, false);
     if (!done.getRecovered()) {
       RecoveryText.format(done, ZoneId.systemDefault()).forEach(context.out()::println);

@@ -28,6 +28,14 @@ public final class ForcedFailoverText {
       lines.add("  ??  " + describeGap(gap, plan));
     }
     lines.addAll(describeLoss(plan));
+    if (plan.getOtherSiteBytes() > 0 && (plan.getGapsCount() > 0 || plan.hasAllowedLoss())) {
+      lines.add(
+          "  ??  the other site has %d bytes of WAL that %s lacks; it would keep them and stop following, unless source.max_data_loss there allows that loss"
+              .formatted(plan.getOtherSiteBytes(), plan.getTo()));
+      lines.add(
+          "      to go on with those commits instead, type there: primacy site promote %s --dry-run"
+              .formatted(cluster));
+    }
     return List.copyOf(lines);
   }
 

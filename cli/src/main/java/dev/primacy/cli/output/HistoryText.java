@@ -3,6 +3,8 @@ package dev.primacy.cli.output;
 import dev.primacy.api.v1.HistoryResponse;
 import dev.primacy.api.v1.Loss;
 import dev.primacy.api.v1.OperationRecord;
+import dev.primacy.api.v1.RebuildGround;
+import dev.primacy.api.v1.RebuildRecord;
 import dev.primacy.api.v1.RequestRecord;
 import dev.primacy.api.v1.Seen;
 import dev.primacy.cli.terminal.Columns;
@@ -18,8 +20,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The output of the {@code history} command: one line for each recorded change of primary, then one
- * for each request, oldest first.
+ * The output of the {@code history} command: one line for each recorded change of primary, for each
+ * rebuild of a node, and for each request, oldest first.
  */
 public final class HistoryText {
 
@@ -32,6 +34,10 @@ public final class HistoryText {
   public static List<String> format(
       HistoryResponse history, TerminalCapabilities style, ZoneId zone) {
     List<String> lines = new ArrayList<>(formatOperations(history, style, zone));
+    if (history.getRebuildsCount() > 0) {
+      lines.add("");
+      lines.addAll(formatRebuilds(history, style, zone));
+    }
     if (history.getRequestsCount() > 0) {
       Columns columns = new Columns(style, "").addHeader("REQUESTED", "BY", "REQUEST", "ANSWER");
       for (RequestRecord request : history.getRequestsList()) {
@@ -64,6 +70,53 @@ public final class HistoryText {
           Cell.of(describeOutcome(operation, style)));
     }
     return columns.render();
+  }
+
+  private static List<String> formatRebuilds(
+      HistoryResponse history, TerminalCapabilities style, ZoneId zone) {
+    Columns columns =
+        new Columns(style, "").addHeader("REBUILD ORDERED", "NODE", "GIVES UP", "ALLOWED BY");
+    for (RebuildRecord rebuild : history.getRebuildsList()) {
+      columns.addRow(
+          Cell.of(TIME.format(Instant.ofEpochMilli(rebuild.getAtMillis()).atZone(zone))),
+          Cell.of(rebuild.getNode()),
+          Cell.of(describeGivenUp(rebuild)),
+          Cell.of(describeGround(rebuild.getGround())));
+    }
+    return columns.render();
+  }
+
+  private static String describeGivenUp(RebuildRecord rebuild) {
+    if (rebuild.hasWal()) {
+      return "%s of WAL after %s"
+          .formatted(
+              Amounts.formatBytes(rebuild.getWal().getBytes()),
+              rebuild.getWal().getFork().getLsn());
+    }
+    return rebuild.getGround() == RebuildGround.REBUILD_GROUND_NO_DATA
+        ? "nothing"
+        : "its copy of the data";
+  }
+
+  private static String describeGround(RebuildGround ground) {
+    return switch (ground) {
+      case REBUILD_GROUND_NO_DATA -> "proof: it had no data";
+      case REBUILD_GROUND_PRIMARY_HAS_ALL -> "proof: the primary has all its commits";
+      case REBUILD_GROUND_NEVER_ACKNOWLEDGED ->
+          "proof: the failover kept every acknowledged commit";
+      case REBUILD_GROUND_FAILOVER_LIMIT ->
+          "limit: failover.max_data_loss or failover.max_lag_last_seen";
+      case REBUILD_GROUND_SOURCE_LIMIT -> "limit: source.max_data_loss";
+      case REBUILD_GROUND_LOSS_ACCEPTED ->
+          "consent: the loss was accepted when the primary was replaced";
+      case REBUILD_GROUND_REINIT -> "consent: primacy reinit";
+      case REBUILD_GROUND_RESUME -> "consent: primacy resume --give-up";
+      case REBUILD_GROUND_ADOPT -> "consent: primacy adopt --discard";
+      case REBUILD_GROUND_RECOVER -> "consent: primacy managers recover --gone";
+      case REBUILD_GROUND_SITE_FOLLOW -> "consent: primacy site follow";
+      case REBUILD_GROUND_GIVEN_UP_BEFORE -> "an earlier rebuild, or primacy managers recover";
+      case REBUILD_GROUND_UNSPECIFIED, UNRECOGNIZED -> "unknown to this version of primacy";
+    };
   }
 
   static String formatStartTime(OperationRecord operation, ZoneId zone) {

@@ -102,7 +102,11 @@ public final class StatusText {
   private void addCluster(ClusterStatus cluster, List<Diagnostic> ofManagers) {
     lines.add(formatHeadline(cluster, ofManagers));
     if (cluster.getPhase() == Phase.PHASE_FOLLOWING) {
-      lines.add("  takes no writes, and " + describeSource(cluster.getSite()));
+      lines.add(
+          "  takes no writes, and "
+              + (hasLeaderDiverged(cluster)
+                  ? "does not follow its source"
+                  : describeSource(cluster.getSite())));
     } else if (!ObservedClusterDiagnostics.isObserved(cluster)) {
       lines.add("  " + describeDurability(cluster));
     }
@@ -332,6 +336,12 @@ public final class StatusText {
       case TAKEOVER_OBSTACLE_SETTINGS_TOO_LOW -> "settings too low";
       case TAKEOVER_OBSTACLE_UNSPECIFIED, UNRECOGNIZED -> "cannot take over";
     };
+  }
+
+  private static boolean hasLeaderDiverged(ClusterStatus cluster) {
+    return cluster.getNodesList().stream()
+        .anyMatch(
+            n -> n.getKeepsData() && n.getName().equals(cluster.getSite().getStandbyLeader()));
   }
 
   private void addActivity(NodeStatus node) {

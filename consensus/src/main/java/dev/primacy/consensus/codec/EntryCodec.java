@@ -14,6 +14,7 @@ import dev.primacy.wire.ApiEnums;
 import dev.primacy.wire.ConfigurationMapper;
 import dev.primacy.wire.OperationMapper;
 import dev.primacy.wire.PauseMapper;
+import dev.primacy.wire.RebuildMapper;
 import dev.primacy.wire.RevocationMapper;
 import dev.primacy.wire.ValueMapper;
 import java.time.Duration;
@@ -179,18 +180,14 @@ final class EntryCodec {
       case ReplicatedCommand.GrantSyncStandby(var node) ->
           builder.setGrantSyncStandby(
               CommandProto.GrantSyncStandby.newBuilder().setNode(node.name()));
-      case ReplicatedCommand.OrderRebuild(var node, var reason, int takenTimeline) ->
-          builder.setOrderRebuild(
-              CommandProto.OrderRebuild.newBuilder()
-                  .setNode(node.name())
-                  .setReason(ApiEnums.REBUILD_REASON.write(reason))
-                  .setTakenTimeline(takenTimeline));
+      case ReplicatedCommand.OrderRebuild order -> builder.setOrderRebuild(write(order));
       case ReplicatedCommand.RemoveNode(var node) ->
           builder.setRemoveNode(CommandProto.RemoveNode.newBuilder().setNode(node.name()));
       case ReplicatedCommand.BeginPause(var node, var pause) ->
           builder.setBeginPause(PauseMapper.write(node, pause));
-      case ReplicatedCommand.ResumeNode(var node) ->
-          builder.setResumeNode(CommandProto.ResumeNode.newBuilder().setNode(node.name()));
+      case ReplicatedCommand.ResumeNode(var node, boolean givenUp) ->
+          builder.setResumeNode(
+              CommandProto.ResumeNode.newBuilder().setNode(node.name()).setGivenUp(givenUp));
       case ReplicatedCommand.ResumeCluster resume -> builder.setResumeCluster(write(resume));
       case ReplicatedCommand.BeginAdoption(var request) ->
           builder.setBeginAdoption(AdoptionCodec.write(request));
@@ -223,8 +220,20 @@ final class EntryCodec {
     return builder.build();
   }
 
+  private static CommandProto.OrderRebuild write(ReplicatedCommand.OrderRebuild order) {
+    var builder =
+        CommandProto.OrderRebuild.newBuilder()
+            .setNode(order.node().name())
+            .setReason(ApiEnums.REBUILD_REASON.write(order.reason()))
+            .setGround(ApiEnums.REBUILD_GROUND.write(order.ground()))
+            .setTakenTimeline(order.takenTimeline());
+    order.wal().map(RebuildMapper::write).ifPresent(builder::setWal);
+    return builder.build();
+  }
+
   private static CommandProto.ResumeCluster write(ReplicatedCommand.ResumeCluster resume) {
     var builder = CommandProto.ResumeCluster.newBuilder();
+    resume.givenUp().forEach(node -> builder.addGivenUp(node.name()));
     resume
         .primary()
         .ifPresent(p ->
@@ -301,17 +310,14 @@ final class EntryCodec {
       case GRANT_SYNC_STANDBY ->
           new ReplicatedCommand.GrantSyncStandby(
               new NodeId(command.getGrantSyncStandby().getNode()));
-      case ORDER_REBUILD ->
-          new ReplicatedCommand.OrderRebuild(
-              new NodeId(command.getOrderRebuild().getNode()),
-              ApiEnums.REBUILD_REASON.read(command.getOrderRebuild().getReason()),
-              command.getOrderRebuild().getTakenTimeline());
+      case ORDER_REBUILD -> read(command.getOrderRebuild());
       case BEGIN_PAUSE ->
           new ReplicatedCommand.BeginPause(
               PauseMapper.readNode(command.getBeginPause()),
               PauseMapper.read(command.getBeginPause()));
       case RESUME_NODE ->
-          new ReplicatedCommand.ResumeNode(new NodeId(command.getResumeNode().getNode()));
+          new ReplicatedCommand.ResumeNode(
+              new NodeId(command.getResumeNode().getNode()), command.getResumeNode().getGivenUp());
       case RESUME_CLUSTER -> read(command.getResumeCluster());
       case BEGIN_ADOPTION ->
           new ReplicatedCommand.BeginAdoption(AdoptionCodec.read(command.getBeginAdoption()));
@@ -349,6 +355,15 @@ final class EntryCodec {
         activate.hasFloor() ? Optional.of(StateCodec.read(activate.getFloor())) : Optional.empty());
   }
 
+  private static ReplicatedCommand read(CommandProto.OrderRebuild order) {
+    return new ReplicatedCommand.OrderRebuild(
+        new NodeId(order.getNode()),
+        ApiEnums.REBUILD_REASON.read(order.getReason()),
+        ApiEnums.REBUILD_GROUND.read(order.getGround()),
+        order.getTakenTimeline(),
+        order.hasWal() ? Optional.of(RebuildMapper.read(order.getWal())) : Optional.empty());
+  }
+
   private static ReplicatedCommand read(CommandProto.ResumeCluster resume) {
     return new ReplicatedCommand.ResumeCluster(
         Optional.of(resume.getPrimary())
@@ -358,6 +373,7 @@ final class EntryCodec {
                     new NodeId(p.getNode()),
                     new Epoch(p.getEpoch()),
                     ValueMapper.read(p.getLineage()),
-                    new Lsn(p.getFlushed()))));
+                    new Lsn(p.getFlushed()))),
+        resume.getGivenUpList().stream().map(NodeId::new).toList());
   }
 }

@@ -4,6 +4,7 @@ import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Node;
 import dev.primacy.core.cluster.Nodes;
+import dev.primacy.core.cluster.Rebuilds;
 import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.durability.LoggedDurabilityRule.Floor;
 import dev.primacy.core.durability.PrimaryEpoch;
@@ -22,6 +23,7 @@ import dev.primacy.wire.ConfigurationMapper;
 import dev.primacy.wire.EnumMapping;
 import dev.primacy.wire.OperationMapper;
 import dev.primacy.wire.PauseMapper;
+import dev.primacy.wire.RebuildMapper;
 import dev.primacy.wire.RevocationMapper;
 import dev.primacy.wire.ValueMapper;
 import java.util.Optional;
@@ -105,6 +107,8 @@ final class StateCodec {
     state.primaryEpochs().forEach(primaryEpoch -> builder.addPrimaryEpochs(write(primaryEpoch)));
     state.nodes().byId().forEach((id, node) -> builder.addNodes(write(id, node)));
     state.history().forEach(record -> builder.addHistory(OperationMapper.write(record)));
+    state.rebuilds().history().forEach(entry -> builder.addRebuilds(RebuildMapper.write(entry)));
+    state.rebuilds().givenUp().forEach(node -> builder.addGivenUp(node.name()));
     return builder.build();
   }
 
@@ -126,6 +130,9 @@ final class StateCodec {
         PauseMapper.read(state.getPausesList(), state.getResumedAt()),
         state.getAdoptedAt(),
         state.getHistoryList().stream().map(OperationMapper::read).toList(),
+        new Rebuilds(
+            state.getRebuildsList().stream().map(RebuildMapper::read).toList(),
+            state.getGivenUpList().stream().map(NodeId::new).toList()),
         state.getRevision());
   }
 

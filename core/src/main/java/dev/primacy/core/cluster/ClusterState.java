@@ -48,6 +48,7 @@ import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.durability.SyncStandbyGrant;
+import dev.primacy.core.evidence.Completeness;
 import dev.primacy.core.evidence.EpochCause;
 import dev.primacy.core.evidence.FencingEvidence;
 import dev.primacy.core.evidence.Loss;
@@ -80,6 +81,7 @@ import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.OrderedTimeline;
 import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
+import dev.primacy.core.wal.Timeline.PossibleLoss;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -124,6 +126,7 @@ public record ClusterState(
     Pauses pauses,
     long adoptedAt,
     List<OperationRecord> history,
+    Rebuilds rebuilds,
     long revision) {
 
   public ClusterState {
@@ -167,6 +170,7 @@ public record ClusterState(
         Pauses.NONE,
         0,
         List.of(),
+        Rebuilds.NONE,
         generation.toGlobalIndex(index));
   }
 
@@ -285,6 +289,7 @@ public record ClusterState(
         pauses,
         adoptedAt,
         history.subList(Math.max(0, history.size() - count), history.size()),
+        rebuilds.withLast(count),
         revision);
   }
 
@@ -320,7 +325,7 @@ public record ClusterState(
     }
     Draft draft = new Draft(this, index, safeguards);
     switch (command) {
-      case Register c -> draft.registerNode(c);
+      case Register c -> draft.registerNode(c, atMillis);
       case UpdateSettings c when nodes.find(c.node()).isPresent() -> draft.updateSettings(c);
       case ChangeConfiguration c when changesConfiguration(c) -> draft.configure(c);
       case Bootstrap(NodeId node) when !isManaged() && !isObserved() && isStandby(node) ->
@@ -359,20 +364,22 @@ public record ClusterState(
         if (c.reason() != RebuildReason.REQUESTED || !(hasLivePrimary() || isStandbyCluster())) {
           return this;
         }
-        draft.discard(c.node());
+        draft.discard(c.node(), c.ground(), atMillis);
       }
       case OrderRebuild c when (hasLivePrimary() || isStandbyCluster()) && mayLoseData(c.node()) ->
-          draft.orderRebuild(c);
+          draft.orderRebuild(c, atMillis);
       case OrderRebuild c when c.reason() == RebuildReason.REQUESTED && isSpare(c.node()) ->
-          draft.orderRebuild(c);
+          draft.orderRebuild(c, atMillis);
       case ResumeFailovers _ when failovers > 0 -> draft.resumeFailovers();
       case RemoveNode(NodeId node) when isRemovable(node) -> draft.remove(node);
       case BeginPause c when isManaged() && c.node().map(this::isStandby).orElse(true) ->
           draft.pause(c, atMillis);
-      case ResumeNode(NodeId node) when pauses.isNodePaused(node) -> draft.resume(node);
+      case ResumeNode(NodeId node, boolean givenUp) when pauses.isNodePaused(node) ->
+          draft.resume(node, givenUp);
       case ResumeCluster c when isPaused() && c.primary().map(this::mayAdopt).orElse(true) ->
           draft.resume(c, atMillis);
-      case BeginAdoption(Adoption request) when mayBegin(request) -> draft.beginAdoption(request);
+      case BeginAdoption(Adoption request) when mayBegin(request) ->
+          draft.beginAdoption(request, atMillis);
       case Adopted c
           when operation instanceof Adopting(var request, _) && matchesRequest(c, request) ->
           draft.completeAdoption(request, c, atMillis);
@@ -712,6 +719,7 @@ public record ClusterState(
     private int crashes;
     private Pauses pauses;
     private long adoptedAt;
+    private Rebuilds rebuilds;
     private ClusterConfiguration configuration;
     private final List<OperationRecord> history;
 
@@ -733,14 +741,13 @@ public record ClusterState(
       crashes = before.crashes();
       pauses = before.pauses();
       adoptedAt = before.adoptedAt();
+      rebuilds = before.rebuilds();
       history = new ArrayList<>(before.history());
     }
 
-    void registerNode(Register c) {
+    void registerNode(Register c, long atMillis) {
       Optional<Node.Rebuild> rebuild =
-          c.outdated()
-              ? Optional.of(new Node.Rebuild(index, RebuildReason.MISSED_RECOVERY, true))
-              : nodes.find(c.node()).flatMap(Node::rebuild).filter(Node.Rebuild::voidsData);
+          nodes.find(c.node()).flatMap(Node::rebuild).filter(Node.Rebuild::voidsData);
       Optional<Node.Observed> observed =
           c.observed()
               ? Optional.of(Node.Observed.UNTIL_ADOPTED)
@@ -757,6 +764,13 @@ public record ClusterState(
                   rebuild,
                   observed,
                   joined));
+      if (c.outdated()) {
+        giveUpData(
+            new OrderRebuild(
+                c.node(), RebuildReason.MISSED_RECOVERY, RebuildGround.GIVEN_UP_BEFORE),
+            true,
+            atMillis);
+      }
     }
 
     void updateSettings(ReplicatedCommand.UpdateSettings c) {
@@ -886,11 +900,13 @@ public record ClusterState(
       }
 
       nodes = nodes.updateAll(Node::withoutGrant);
-      Node.Rebuild order = new Node.Rebuild(index, RebuildReason.MISSED_RECOVERY, true);
       for (NodeId node : c.gone()) {
-        nodes =
-            nodes.update(
-                node, n -> n.isDiscarded() || n.observed().isPresent() ? n : n.withRebuild(order));
+        if (nodes.find(node).filter(n -> !n.isDiscarded() && n.observed().isEmpty()).isPresent()) {
+          giveUpData(
+              new OrderRebuild(node, RebuildReason.MISSED_RECOVERY, RebuildGround.RECOVER),
+              true,
+              atMillis);
+        }
       }
       if (before.isStandbyCluster()) {
         return;
@@ -929,7 +945,9 @@ public record ClusterState(
       List<Loss> losses = primaryEpochs.stream().flatMap(r -> Loss.of(r, choice).stream()).toList();
       boolean promoted = choice.origin() == PrimaryEpoch.Origin.PROMOTED;
       Timeline timeline =
-          promoted ? new Timeline(choice.timeline(), index) : choice.position().timeline();
+          promoted
+              ? Timeline.ofPromotion(choice.timeline(), index, determinePossibleLoss(choice))
+              : choice.position().timeline();
       lastTimeline = Math.max(lastTimeline, timeline.number());
       if (promoted) {
         rememberTimeline(new OrderedTimeline(timeline, choice.position()));
@@ -964,9 +982,45 @@ public record ClusterState(
               false));
       operation = new Promoting(choice, index);
       nodes = nodes.update(choice.candidate(), Node::asJoined);
+      rebuilds = rebuilds.withoutConsent(List.of(choice.candidate()));
       pauses = pauses.without(choice.candidate()); // it was not out of service yet
 
       replaceLastRecord(history.getLast().withChoice(choice, losses));
+    }
+
+    /** A choice may rest on an unconfirmed one, and then lacks what that one has lost. */
+    private PossibleLoss determinePossibleLoss(PrimaryChoice choice) {
+      if (choice.completeness().stream().anyMatch(Completeness.LossAccepted.class::isInstance)
+          || hasUnconfirmedPromotion(PossibleLoss.ACCEPTED)
+          || mayLackUnknownCommits()) {
+        return PossibleLoss.ACCEPTED;
+      }
+      return choice.completeness().stream().anyMatch(Completeness::mayLoseCommits)
+              || hasUnconfirmedPromotion(PossibleLoss.WITHIN_LIMIT)
+          ? PossibleLoss.WITHIN_LIMIT
+          : PossibleLoss.NONE;
+    }
+
+    private boolean hasUnconfirmedPromotion(PossibleLoss loss) {
+      return primaryEpochs.stream()
+          .skip(1)
+          .anyMatch(e ->
+              e.origin() == PrimaryEpoch.Origin.PROMOTED && e.timeline().hasPossibleLoss(loss));
+    }
+
+    /** No evidence covers a source that has not handed over, or nodes that a recovery gave up. */
+    private boolean mayLackUnknownCommits() {
+      PrimaryEpoch first = primaryEpochs.getFirst();
+      boolean isHandedOver =
+          history.stream()
+              .anyMatch(r ->
+                  r.id() == first.decision()
+                      && r.hasProblem(OperationProblem.Kind.SITE_SWITCHOVER));
+      return (first.origin() == PrimaryEpoch.Origin.SOURCE && !isHandedOver)
+          || nodes.byId().values().stream()
+              .flatMap(node -> node.rebuild().stream())
+              .anyMatch(
+                  r -> r.reason() == RebuildReason.MISSED_RECOVERY && r.order() > first.decision());
     }
 
     /**
@@ -1025,14 +1079,26 @@ public record ClusterState(
           r -> r.id() == c.operation() ? r.withMeasuredLoss(c.primary(), c.bytes()) : r);
     }
 
-    void orderRebuild(OrderRebuild c) {
+    void orderRebuild(OrderRebuild c, long atMillis) {
+      giveUpData(c, false, atMillis);
+    }
+
+    /** Gives every order to rebuild. Only the first copy of a new node leaves no entry. */
+    private void giveUpData(OrderRebuild c, boolean voidsData, long atMillis) {
       lastTimeline = Math.max(lastTimeline, c.takenTimeline());
-      Node.Rebuild order = new Node.Rebuild(index, c.reason(), false);
+      Node.Rebuild order = new Node.Rebuild(index, c.reason(), voidsData);
       nodes = nodes.update(c.node(), node -> node.withRebuild(order));
+      if (c.ground() != RebuildGround.NO_DATA
+          || nodes.find(c.node()).filter(Node::joined).isPresent()) {
+        rebuilds =
+            rebuilds.with(
+                new Rebuilds.Ordered(index, atMillis, c.node(), c.reason(), c.ground(), c.wal()));
+      }
     }
 
     void remove(NodeId node) {
       nodes = nodes.without(node);
+      rebuilds = rebuilds.withoutConsent(List.of(node));
       if (operation instanceof Following f) {
         operation = f.withLeader(f.leader().filter(leader -> !leader.equals(node)));
       }
@@ -1051,7 +1117,8 @@ public record ClusterState(
      * Takes the node's grant, so that its WAL is compared with the primary's before it counts
      * again.
      */
-    void resume(NodeId node) {
+    void resume(NodeId node, boolean givenUp) {
+      rebuilds = rebuilds.withConsent(givenUp ? List.of(node) : List.of());
       if (before.isOutOfService(node) && nodes.grantOf(node).isPresent()) {
         nodes = nodes.update(node, Node::withoutGrant);
       }
@@ -1063,6 +1130,7 @@ public record ClusterState(
       pauses = pauses.withClusterResumed(index);
       resumeFailovers();
       c.primary().ifPresent(promoted -> adopt(promoted, atMillis));
+      rebuilds = rebuilds.withConsent(c.givenUp());
       if (operation instanceof Steady || operation instanceof Promoting) {
         changeRule(primaryEpochs.getLast().newestRule().rule());
       }
@@ -1096,6 +1164,7 @@ public record ClusterState(
     private void keepRunningPrimary(
         NodeId node, Lineage lineage, Lsn flushed, DurabilityRule rule) {
       nodes = nodes.update(node, Node::asJoined);
+      rebuilds = rebuilds.withoutConsent(List.of(node));
       Timeline timeline = lineage.current();
       lastTimeline = Math.max(lastTimeline, timeline.number());
       primaryEpochs.clear();
@@ -1113,7 +1182,7 @@ public record ClusterState(
               false));
     }
 
-    void beginAdoption(Adoption request) {
+    void beginAdoption(Adoption request, long atMillis) {
       // The agents void all grants up to this new number. So even a manager that has missed the
       // release sees that the positions which it remembers are those of other data.
       lastGrant++;
@@ -1124,13 +1193,14 @@ public record ClusterState(
       Optional<Node.Observed> adopting =
           Optional.of(new Node.Observed(OptionalLong.of(request.token())));
       request.standbys().forEach(node -> nodes = nodes.update(node, n -> n.withObserved(adopting)));
-      request.discarded().forEach(this::discard);
+      request.discarded().forEach(node -> discard(node, RebuildGround.ADOPT, atMillis));
     }
 
     void completeAdoption(Adoption request, Adopted c, long atMillis) {
       boolean isSameDatabase = systemId.equals(OptionalLong.of(request.systemId()));
       lastTimeline = Math.max(isSameDatabase ? lastTimeline : 0, c.takenTimeline());
       orderedTimelines.clear();
+      rebuilds = rebuilds.withoutConsent(rebuilds.givenUp());
       systemId = OptionalLong.of(request.systemId());
       adoptedAt = index;
       // Nobody knows by which rules the primary has acknowledged commits so far.
@@ -1139,7 +1209,7 @@ public record ClusterState(
       }
       for (NodeId node : nodes.ids()) {
         if (request.discarded().contains(node)) {
-          discard(node);
+          discard(node, RebuildGround.ADOPT, atMillis);
         } else if (request.keepsDataOf(node) || c.empty().contains(node)) {
           markManaged(node);
         } else {
@@ -1186,10 +1256,11 @@ public record ClusterState(
     }
 
     /** Discarded data may hold more WAL than restored ones, and would win the next failover. */
-    void discard(NodeId node) {
-      Node.Rebuild order =
-          new Node.Rebuild(index, RebuildReason.DISCARDED, safeguards.isOn(DISCARD_VOIDS_DATA));
-      nodes = nodes.update(node, n -> n.withRebuild(order));
+    void discard(NodeId node, RebuildGround ground, long atMillis) {
+      giveUpData(
+          new OrderRebuild(node, RebuildReason.DISCARDED, ground),
+          safeguards.isOn(DISCARD_VOIDS_DATA),
+          atMillis);
     }
 
     /** Keeps the primary epochs, so that subscribers keep their topology. */
@@ -1211,6 +1282,7 @@ public record ClusterState(
           new Following((atMillis << 20) + index, Optional.empty(), handover, acceptedForks);
       primaryEpochs.clear();
       orderedTimelines.clear();
+      rebuilds = rebuilds.withoutConsent(rebuilds.givenUp());
       nodes = nodes.updateAll(Node::withoutGrant);
       history.replaceAll(OperationRecord::supersede);
       resumeFailovers();
@@ -1291,6 +1363,7 @@ public record ClusterState(
     private SyncStandbyGrant issueGrant(NodeId id) {
       lastGrant += safeguards.isOn(UNIQUE_GRANTS) ? 1 : 0;
       SyncStandbyGrant grant = new SyncStandbyGrant(id, lastGrant);
+      rebuilds = rebuilds.withoutConsent(List.of(id));
       nodes = nodes.update(id, node -> node.withGrant(Optional.of(grant)));
       return grant;
     }
@@ -1321,6 +1394,7 @@ public record ClusterState(
           pauses,
           adoptedAt,
           history,
+          rebuilds,
           index);
     }
   }

@@ -11,6 +11,7 @@ import dev.primacy.core.operation.ForcedFailover;
 import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.operation.PhaseTime;
 import dev.primacy.core.operation.Switchover;
+import dev.primacy.core.wal.DivergedWal;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import java.time.Duration;
@@ -132,11 +133,17 @@ public sealed interface ReplicatedCommand {
    *
    * @param takenTimeline a timeline number that would be forgotten with the data, as after a
    *     promotion by hand; 0 for none
+   * @param wal the WAL that is given up, for the history
    */
-  record OrderRebuild(NodeId node, RebuildReason reason, int takenTimeline)
+  record OrderRebuild(
+      NodeId node,
+      RebuildReason reason,
+      RebuildGround ground,
+      int takenTimeline,
+      Optional<DivergedWal> wal)
       implements ReplicatedCommand {
-    public OrderRebuild(NodeId node, RebuildReason reason) {
-      this(node, reason, 0);
+    public OrderRebuild(NodeId node, RebuildReason reason, RebuildGround ground) {
+      this(node, reason, ground, 0, Optional.empty());
     }
   }
 
@@ -154,11 +161,23 @@ public sealed interface ReplicatedCommand {
    */
   record BeginPause(Optional<NodeId> node, Pauses.Pause pause) implements ReplicatedCommand {}
 
-  /** Ends the pause of one node. */
-  record ResumeNode(NodeId node) implements ReplicatedCommand {}
+  /** Ends the pause of one node. With {@code givenUp}, it may lose WAL that the primary lacks. */
+  record ResumeNode(NodeId node, boolean givenUp) implements ReplicatedCommand {
+    public ResumeNode(NodeId node) {
+      this(node, false);
+    }
+  }
 
-  /** Ends the pause of the whole cluster. */
-  record ResumeCluster(Optional<PromotedByHand> primary) implements ReplicatedCommand {
+  /** Ends the pause of the whole cluster. The nodes in {@code givenUp} may lose their own WAL. */
+  record ResumeCluster(Optional<PromotedByHand> primary, List<NodeId> givenUp)
+      implements ReplicatedCommand {
+    public ResumeCluster {
+      givenUp = List.copyOf(givenUp);
+    }
+
+    public ResumeCluster(Optional<PromotedByHand> primary) {
+      this(primary, List.of());
+    }
 
     /**
      * A server that an operator has promoted during the pause, and that is primary from {@code

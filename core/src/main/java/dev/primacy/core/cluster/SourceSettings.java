@@ -9,12 +9,18 @@ import java.util.List;
  * @param hosts the {@code host:port} of each server that may be its primary
  * @param archive whether WAL also comes from {@code backup.restore_command}
  * @param slot the physical replication slot that the standby leader keeps there
+ * @param maxDataLoss how many bytes of WAL a node gives up without proof, after a promotion there
  */
-public record SourceSettings(List<String> hosts, boolean archive, String slot) {
+public record SourceSettings(List<String> hosts, boolean archive, String slot, long maxDataLoss) {
   public static final SourceSettings NONE = new SourceSettings(List.of(), false, "standby_cluster");
 
   public SourceSettings {
     hosts = List.copyOf(hosts);
+  }
+
+  /** Settings that allow no loss. */
+  public SourceSettings(List<String> hosts, boolean archive, String slot) {
+    this(hosts, archive, slot, 0);
   }
 
   public boolean isConfigured() {

@@ -1,8 +1,8 @@
 package dev.primacy.core.decision;
 
-import dev.primacy.core.candidate.TimelineNumbers;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Node;
+import dev.primacy.core.cluster.RebuildGround;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.cluster.ReplicatedCommand.Bootstrap;
@@ -33,6 +33,7 @@ import dev.primacy.core.operation.Operation.StoppingPrimary;
 import dev.primacy.core.operation.OperationRecord;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.preflight.AdoptionPreflight;
+import dev.primacy.core.preflight.RebuildPreflight;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.NoActionReason;
 import dev.primacy.core.wal.Position;
@@ -297,11 +298,9 @@ public final class NodeProvisioning {
             // Before CONFIRM, data are given up only for a node that can bring it about.
             .filter(e ->
                 !(view.state().operation() instanceof Promoting) || mayEndWait(view, e.getKey()))
-            .map(e ->
-                new OrderRebuild(
-                    e.getKey(),
-                    determineRebuildReason(view, e.getKey()),
-                    TimelineNumbers.findHighestUnlogged(view, e.getKey())))
+            .flatMap(e ->
+                new RebuildPreflight(view, e.getKey())
+                    .buildOrder(determineRebuildReason(view, e.getKey())).stream())
             .toList();
     return orders.stream()
         .filter(order -> order.reason() != RebuildReason.DIVERGED_BUT_NEEDED)
@@ -311,6 +310,16 @@ public final class NodeProvisioning {
                 ? Optional.empty()
                 : orders.stream().findFirst())
         .map(order -> order);
+  }
+
+  /** Returns the order for an operator's request. A node that only lacked consent is rewound. */
+  public static OrderRebuild buildReinitOrder(ClusterView view, NodeId id) {
+    RebuildPreflight preflight = new RebuildPreflight(view, id);
+    boolean mayRewind =
+        preflight.needsConsent() && !isEmpty(view, id) && view.state().mayLoseData(id);
+    return preflight.buildOrder(
+        mayRewind ? determineRebuildReason(view, id) : RebuildReason.REQUESTED,
+        RebuildGround.REINIT);
   }
 
   /** Whether the primary will soon be confirmed without a standby. After that, a rewind will do. */

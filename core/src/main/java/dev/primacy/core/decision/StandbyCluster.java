@@ -1,6 +1,5 @@
 package dev.primacy.core.decision;
 
-import dev.primacy.core.candidate.TimelineNumbers;
 import dev.primacy.core.cluster.Node;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
@@ -12,6 +11,7 @@ import dev.primacy.core.node.ObservedSource;
 import dev.primacy.core.operation.Operation.Following;
 import dev.primacy.core.order.CloneOptions;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.preflight.RebuildPreflight;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
@@ -21,15 +21,17 @@ import java.util.Optional;
 
 /** Decides for a cluster that follows another site: which node leads, and which is rebuilt. */
 public record StandbyCluster(ClusterView view, Following following) {
-  /** A failover at the source may give up this much WAL. More looks like a restore or a mistake. */
-  private static final long MOST_REWOUND_BYTES = 64L << 20;
 
   public static Optional<StandbyCluster> of(ClusterView view) {
     return view.state().following().map(following -> new StandbyCluster(view, following));
   }
 
   Optional<ReplicatedCommand> decide() {
-    return completeRebuild().or(this::chooseLeader).or(this::orderRebuild);
+    return completeRebuild()
+        .or(this::withdrawRebuild)
+        .or(this::chooseLeader)
+        .or(this::orderRebuild)
+        .or(this::endConsent);
   }
 
   Goal computeGoal(Node node, AgentReport report) {
@@ -82,12 +84,8 @@ public record StandbyCluster(ClusterView view, Following following) {
     return view.state().nodes().find(id).flatMap(Node::rebuild);
   }
 
-  /** Returns the source's primary, if this node reaches it and may copy it. */
   private Optional<ObservedSource.Server> findSourcePrimary(NodeId id) {
-    return view.findFreshReport(id)
-        .flatMap(r -> r.facts().source())
-        .flatMap(ObservedSource::findOnlyPrimary)
-        .filter(primary -> primary.isUsableFor(view.state().systemId()));
+    return new RebuildPreflight(view, id).findSourcePrimary();
   }
 
   /** Returns where the node's WAL leaves the history of the source's primary. */
@@ -98,17 +96,46 @@ public record StandbyCluster(ClusterView view, Following following) {
 
   /** Whether the node has diverged, and needs no further consent to give up that WAL. */
   public boolean mayRewind(NodeId id) {
-    return findFork(id)
-        .filter(fork -> following.acceptedForks().contains(fork) || isLeftByFailover(id, fork))
-        .isPresent();
+    return findFork(id).isPresent() && new RebuildPreflight(view, id).findGround().isPresent();
   }
 
-  /** No failover gives up WAL that this site has handed over: it holds acknowledged commits. */
-  private boolean isLeftByFailover(NodeId id, Lsn fork) {
-    Position end = findStandby(id).orElseThrow().end();
-    return end.timeline().isBelow(findSourcePrimary(id).orElseThrow().lineage().current())
-        && end.lsn().bytesSince(fork) <= MOST_REWOUND_BYTES
-        && following.handover().filter(own -> fork.isBefore(own.end())).isEmpty();
+  /** A second restore to the same point has the same fork, and gives up other commits. */
+  private Optional<ReplicatedCommand> endConsent() {
+    boolean isUsedUp =
+        !following.acceptedForks().isEmpty()
+            && view.state().nodes().ids().stream()
+                .allMatch(id ->
+                    hasJustHeardUpstream(id)
+                        && findSourcePrimary(id).isPresent()
+                        && findFork(id).isEmpty());
+    return isUsedUp ? Optional.of(new ReplicatedCommand.FollowSource(List.of())) : Optional.empty();
+  }
+
+  /**
+   * Takes an order back if the source has been restored since, to a point before the fork. A
+   * rewind, or the clone after a failed one, would remove more than the order's ground covers.
+   */
+  private Optional<ReplicatedCommand> withdrawRebuild() {
+    return view.state().rebuilds().history().stream()
+        .filter(
+            entry -> findRebuild(entry.node()).filter(r -> r.order() == entry.order()).isPresent())
+        .filter(
+            entry -> entry.wal().filter(wal -> hasSourceLost(entry.node(), wal.fork())).isPresent())
+        .findFirst()
+        .map(entry -> new ReplicatedCommand.CompleteRebuild(entry.node()));
+  }
+
+  private boolean hasSourceLost(NodeId id, Position shared) {
+    int number = shared.timeline().number(); // the sites may know it under different IDs
+
+    return findSourcePrimary(id)
+        .map(ObservedSource.Server::lineage)
+        .filter(history ->
+            history.current().number() != number
+                && history.branches().stream()
+                    .noneMatch(end ->
+                        end.timeline().number() == number && !end.lsn().isBefore(shared.lsn())))
+        .isPresent();
   }
 
   private Optional<ReplicatedCommand> completeRebuild() {
@@ -245,11 +272,8 @@ public record StandbyCluster(ClusterView view, Following following) {
     }
     return nodes.stream()
         .filter(id -> findRebuild(id).isEmpty())
-        .flatMap(id ->
-            findRebuildReason(id).stream()
-                .<ReplicatedCommand>map(reason ->
-                    new ReplicatedCommand.OrderRebuild(
-                        id, reason, TimelineNumbers.findHighestUnlogged(view, id))))
+        .<ReplicatedCommand>flatMap(id ->
+            findRebuildReason(id).flatMap(new RebuildPreflight(view, id)::buildOrder).stream())
         .findFirst();
   }
 

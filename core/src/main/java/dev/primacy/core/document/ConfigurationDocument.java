@@ -22,6 +22,7 @@ import static dev.primacy.core.document.ConfigurationKeys.REMOTE_APPLY;
 import static dev.primacy.core.document.ConfigurationKeys.RESTORE_COMMAND;
 import static dev.primacy.core.document.ConfigurationKeys.SOURCE_ARCHIVE;
 import static dev.primacy.core.document.ConfigurationKeys.SOURCE_HOSTS;
+import static dev.primacy.core.document.ConfigurationKeys.SOURCE_MAX_DATA_LOSS;
 import static dev.primacy.core.document.ConfigurationKeys.SOURCE_SLOT;
 import static dev.primacy.core.document.ConfigurationKeys.STANDBYS;
 import static dev.primacy.core.document.ConfigurationKeys.VERIFY_COMMAND;
@@ -116,13 +117,17 @@ public final class ConfigurationDocument {
     if (!source.slot().equals(SourceSettings.NONE.slot())) {
       put(SOURCE_SLOT, source.slot());
     }
+    if (source.maxDataLoss() > 0) {
+      put(SOURCE_MAX_DATA_LOSS, Units.formatSize(source.maxDataLoss()));
+    }
   }
 
   private SourceSettings toSourceSettings() {
     return new SourceSettings(
         get(SOURCE_HOSTS).isEmpty() ? List.of() : List.of(getText(SOURCE_HOSTS).split(",", -1)),
         Boolean.parseBoolean(getText(SOURCE_ARCHIVE)),
-        get(SOURCE_SLOT).stream().findFirst().orElse(SourceSettings.NONE.slot()));
+        get(SOURCE_SLOT).stream().findFirst().orElse(SourceSettings.NONE.slot()),
+        Units.parseSize(getText(SOURCE_MAX_DATA_LOSS)).orElse(0L));
   }
 
   private BackupSettings toBackupSettings() {

@@ -34,6 +34,7 @@ public final class ConfigurationKeys {
   public static final String SOURCE_HOSTS = "source.hosts";
   public static final String SOURCE_ARCHIVE = "source.archive";
   public static final String SOURCE_SLOT = "source.slot";
+  public static final String SOURCE_MAX_DATA_LOSS = "source.max_data_loss";
   public static final String HBA = "hba";
   public static final String IDENT = "ident";
 
@@ -100,6 +101,7 @@ public final class ConfigurationKeys {
     types.put(SOURCE_HOSTS, ValueType.SERVERS);
     types.put(SOURCE_ARCHIVE, ValueType.SWITCH);
     types.put(SOURCE_SLOT, ValueType.SLOT);
+    types.put(SOURCE_MAX_DATA_LOSS, ValueType.SIZE);
     types.put(HBA, ValueType.TEXT);
     types.put(IDENT, ValueType.TEXT);
     types.put(INITDB + "encoding", ValueType.ofName("UTF8"));

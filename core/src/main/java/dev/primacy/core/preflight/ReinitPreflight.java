@@ -5,6 +5,7 @@ import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.ObservedSource;
+import dev.primacy.core.operation.Operation;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.wal.Position;
 import java.util.Optional;
@@ -36,7 +37,11 @@ public final class ReinitPreflight {
       return Optional.of(Obstacle.IS_PRIMARY);
     }
     Optional<ObservedServer.Primary> primary = view.runningPrimary();
-    if (primary.isEmpty() || !view.isPrimaryUp()) {
+    // A new primary may need just this node to acknowledge its first commit.
+    boolean isAwaited =
+        view.state().operation() instanceof Operation.Promoting
+            && new RebuildPreflight(view, node).needsConsent();
+    if (primary.isEmpty() || !(view.isPrimaryUp() || isAwaited)) {
       return Optional.of(Obstacle.NO_PRIMARY);
     }
     boolean spare = view.state().isSpare(node) && isReplaceable(view, node, primary.get());

@@ -108,8 +108,21 @@ public record ResumePreflight(
     }
     return Optional.of(
         node.isPresent()
-            ? new ReplicatedCommand.ResumeNode(node.get())
-            : new ReplicatedCommand.ResumeCluster(findManualPromotion()));
+            ? new ReplicatedCommand.ResumeNode(node.get(), losesOwnWal(node.get()))
+            : new ReplicatedCommand.ResumeCluster(
+                findManualPromotion(),
+                listAffectedNodes().stream().filter(this::losesOwnWal).toList()));
+  }
+
+  /** To resume without a silent node is no consent to lose whatever it may turn out to hold. */
+  private boolean losesOwnWal(NodeId id) {
+    return givenUp.contains(id)
+        && !view.state().isStandbyCluster()
+        && (node.isPresent() || !view.state().isOutOfService(id))
+        && (findManualPromotion().isPresent()
+            ? !isPrimary(id)
+            : List.of(Finding.OTHER_PRIMARY, Finding.OWN_WAL, Finding.DATA_REPLACED)
+                .contains(checkNode(id)));
   }
 
   public boolean passes(NodeId id) {

@@ -192,6 +192,9 @@ public enum Safeguard {
   /** Data that were discarded at an adoption count for nothing, also in later epochs. */
   DISCARD_VOIDS_DATA,
 
+  /** A node's own WAL is given up only with a proof, within a limit, or with consent. */
+  REBUILD_NEEDS_GROUND,
+
   // The handling of PostgreSQL. Only the simulated server can switch these off.
 
   /** Detaching a standby ends its WAL receiver process. Clearing the setting is not enough. */

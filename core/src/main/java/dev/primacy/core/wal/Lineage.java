@@ -3,6 +3,7 @@ package dev.primacy.core.wal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 
 /**
  * The timeline history of a node's WAL, as PostgreSQL keeps it in {@code N.history}.
@@ -66,6 +67,14 @@ public record Lineage(List<Position> branches, Timeline current) {
       }
     }
     return new Lineage(renamed, current);
+  }
+
+  /** Returns the timelines of this history with a higher number, oldest first. */
+  public List<Timeline> listTimelinesAfter(Timeline earlier) {
+    return IntStream.rangeClosed(0, branches.size())
+        .mapToObj(this::timelineAt)
+        .filter(earlier::isBelow)
+        .toList();
   }
 
   private Timeline timelineAt(int depth) {

@@ -1,6 +1,7 @@
 package dev.primacy.core.wal;
 
 import java.util.Comparator;
+import java.util.List;
 
 /**
  * One timeline of WAL; each promotion begins a new one.
@@ -16,6 +17,10 @@ public record Timeline(int number, long id) implements Comparable<Timeline> {
 
   public static final Timeline FIRST = new Timeline(1, 0);
 
+  // RecoveryGeneration.toGlobalIndex stays below this for a thousand recoveries.
+  private static final long INDEXES = 1L << 50;
+  private static final List<PossibleLoss> LOSSES = List.of(PossibleLoss.values());
+
   private static final Comparator<Timeline> ORDER =
       Comparator.comparingInt(Timeline::number).thenComparingLong(Timeline::id);
 
@@ -25,13 +30,32 @@ public record Timeline(int number, long id) implements Comparable<Timeline> {
     }
   }
 
+  /** What an ordered promotion may have lost. The order is part of the id's format. */
+  public enum PossibleLoss {
+    /** Its node was proven to hold every acknowledged commit. */
+    NONE,
+    /** Asynchronous commits, within the limits of the cluster's policy. */
+    WITHIN_LIMIT,
+    /** Whatever an operator has accepted. */
+    ACCEPTED
+  }
+
   /**
-   * Whether Primacy has ordered it. Its id is then a log index, which {@code
-   * RecoveryGeneration.toGlobalIndex} keeps below this limit for a thousand recoveries. The id of
-   * any other timeline is a hash of 63 bits, and only one in 8,192 is that small.
+   * The timeline of a promotion that was chosen at this log index. The id also says what may be
+   * lost, because the history file is all that reaches another site, and it outlives the log.
    */
+  public static Timeline ofPromotion(int number, long index, PossibleLoss loss) {
+    return new Timeline(number, LOSSES.indexOf(loss) * INDEXES + index);
+  }
+
+  /** Whether Primacy has ordered it. The id of any other timeline is 0, or a much larger hash. */
   public boolean isOrdered() {
-    return id > 0 && id < 1L << 50;
+    return id > 0 && id < LOSSES.size() * INDEXES;
+  }
+
+  /** Whether the id names this loss. That has a meaning only for an ordered timeline. */
+  public boolean hasPossibleLoss(PossibleLoss loss) {
+    return id / INDEXES == LOSSES.indexOf(loss);
   }
 
   /** Whether its number is lower. */

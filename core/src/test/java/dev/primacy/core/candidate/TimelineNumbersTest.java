@@ -3,11 +3,12 @@ package dev.primacy.core.candidate;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.cluster.RebuildGround;
 import dev.primacy.core.cluster.RebuildReason;
-import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Texts;
+import dev.primacy.core.preflight.RebuildPreflight;
 import org.junit.jupiter.api.Test;
 
 final class TimelineNumbersTest {
@@ -57,10 +58,8 @@ final class TimelineNumbersTest {
 
     cluster
         .apply(
-            new ReplicatedCommand.OrderRebuild(
-                Texts.node("d"),
-                RebuildReason.DIVERGED,
-                TimelineNumbers.findHighestUnlogged(cluster.view(), Texts.node("d"))))
+            new RebuildPreflight(cluster.view(), Texts.node("d"))
+                .buildOrder(RebuildReason.DIVERGED, RebuildGround.REINIT))
         .sees("d", aStandby().at("1:100").build());
     assertThat(next()).isEqualTo(3);
   }

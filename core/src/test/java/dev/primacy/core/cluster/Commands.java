@@ -50,7 +50,9 @@ final class Commands {
           new ReplicatedCommand.UpdateSettings(node, NodeSettings.forAddress(node + ":2")));
       commands.add(new ReplicatedCommand.Bootstrap(node));
       commands.add(new ReplicatedCommand.GrantSyncStandby(node));
-      commands.add(new ReplicatedCommand.OrderRebuild(node, RebuildReason.DIVERGED));
+      commands.add(
+          new ReplicatedCommand.OrderRebuild(
+              node, RebuildReason.DIVERGED, RebuildGround.NEVER_ACKNOWLEDGED));
     }
     commands.add(new ReplicatedCommand.Bootstrapped(42));
     state.history().forEach(r -> commands.add(new ReplicatedCommand.MeasureLoss(r.id(), A, 7)));

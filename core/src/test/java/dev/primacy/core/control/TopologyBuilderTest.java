@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.core.cluster.ClusterTopology;
 import dev.primacy.core.cluster.ClusterTopology.Phase;
 import dev.primacy.core.cluster.NodeSettings;
+import dev.primacy.core.cluster.RebuildGround;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.given.ClusterBuilder;
@@ -198,7 +199,9 @@ class TopologyBuilderTest {
   private static void withOneToBeReplaced(ClusterBuilder cluster) {
     cluster
         .withNode("n4", aStandby().streamingFrom(address("n1"), "n4_9").build())
-        .apply(new ReplicatedCommand.OrderRebuild(new NodeId("n4"), RebuildReason.DIVERGED));
+        .apply(
+            new ReplicatedCommand.OrderRebuild(
+                new NodeId("n4"), RebuildReason.DIVERGED, RebuildGround.NEVER_ACKNOWLEDGED));
   }
 
   private static NodeSettings mute(NodeSettings s) {

@@ -7,6 +7,7 @@ import static dev.primacy.core.given.Texts.nodes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.candidate.FailoverCandidate;
+import dev.primacy.core.cluster.RebuildGround;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.control.TopologyBuilder;
@@ -266,7 +267,9 @@ final class AdoptionDecisionsTest {
     assertThat(FailoverCandidate.listPotential(cluster.view()))
         .noneMatch(c -> c.node().equals(node("d")));
     assertThat(adopting("").passes()).isFalse();
-    cluster.apply(new ReplicatedCommand.OrderRebuild(node("d"), RebuildReason.REQUESTED));
+    cluster.apply(
+        new ReplicatedCommand.OrderRebuild(
+            node("d"), RebuildReason.REQUESTED, RebuildGround.REINIT));
     assertThat(goal("d")).isInstanceOf(Goal.Rebuild.class);
   }
 
@@ -285,7 +288,9 @@ final class AdoptionDecisionsTest {
     assertThat(releasing().passes()).isTrue();
     cluster
         .silent("b", 5000)
-        .apply(new ReplicatedCommand.OrderRebuild(node("c"), RebuildReason.REQUESTED));
+        .apply(
+            new ReplicatedCommand.OrderRebuild(
+                node("c"), RebuildReason.REQUESTED, RebuildGround.REINIT));
     assertThat(releasing().checkNode(node("b"))).contains(ReleasePreflight.Finding.AGENT_SILENT);
     assertThat(releasing().checkNode(node("c"))).contains(ReleasePreflight.Finding.REBUILDING);
     assertThat(releasing().buildCommand(false)).isEmpty();

@@ -6,6 +6,7 @@ import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
+import dev.primacy.core.cluster.RebuildGround;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.durability.PrimaryEpoch;
@@ -57,18 +58,23 @@ final class NodeGoalsTest {
             "only an order in the log lets data go",
             trio()
                 .withNode("d", new ObservedServer.Absent())
-                .apply(new ReplicatedCommand.OrderRebuild(Texts.node("d"), RebuildReason.NO_DATA)),
+                .apply(
+                    new ReplicatedCommand.OrderRebuild(
+                        Texts.node("d"), RebuildReason.NO_DATA, RebuildGround.NO_DATA)),
             "a:BePrimary(1 by 1 of (b_2 c_3)) b:BeStandby(b_2) c:BeStandby(c_3) d:Rebuild(a, 3)"),
         arguments(
             "an operator's order waits as long as a rule names the node: its data are evidence",
             trio()
                 .apply(
-                    new ReplicatedCommand.OrderRebuild(Texts.node("c"), RebuildReason.REQUESTED)),
+                    new ReplicatedCommand.OrderRebuild(
+                        Texts.node("c"), RebuildReason.REQUESTED, RebuildGround.REINIT)),
             "a:BePrimary(1 by 1 of (b_2 c_3)) b:BeStandby(b_2) c:Detached"),
         arguments(
             "then the node is cloned, not rewound",
             trio()
-                .apply(new ReplicatedCommand.OrderRebuild(Texts.node("c"), RebuildReason.REQUESTED))
+                .apply(
+                    new ReplicatedCommand.OrderRebuild(
+                        Texts.node("c"), RebuildReason.REQUESTED, RebuildGround.REINIT))
                 .pendingRule(1, "b")
                 .activate(),
             "a:BePrimary(1 by 1 of (b_2)) b:BeStandby(b_2) c:Clone(a, 3)"));
@@ -173,13 +179,17 @@ final class NodeGoalsTest {
                 .sees("a", aStandby().at("1:101").build())
                 .apply(
                     new ReplicatedCommand.OrderRebuild(
-                        Texts.node("a"), RebuildReason.DIVERGED_BUT_NEEDED)),
+                        Texts.node("a"),
+                        RebuildReason.DIVERGED_BUT_NEEDED,
+                        RebuildGround.NEVER_ACKNOWLEDGED)),
             "a:Clone(b, 5) b:BePrimary(2 by 1 of (c_5)) c:BeStandby(c_5)"),
         arguments(
             "it is rewound if other nodes hold its commits",
             chosen()
                 .sees("a", aStandby().at("1:101").build())
-                .apply(new ReplicatedCommand.OrderRebuild(Texts.node("a"), RebuildReason.DIVERGED)),
+                .apply(
+                    new ReplicatedCommand.OrderRebuild(
+                        Texts.node("a"), RebuildReason.DIVERGED, RebuildGround.NEVER_ACKNOWLEDGED)),
             "a:Rebuild(b, 5) b:BePrimary(2 by 1 of (c_5)) c:BeStandby(c_5)"),
         arguments(
             "the followers stand under new admissions; the old primary's disk is left in peace",

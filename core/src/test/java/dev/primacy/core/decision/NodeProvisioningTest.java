@@ -7,11 +7,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.primacy.core.cluster.NodeSettings;
+import dev.primacy.core.cluster.RebuildGround;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.decision.Decision.Commit;
 import dev.primacy.core.decision.Decision.Hold;
 import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.given.FactsBuilder;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
@@ -230,19 +232,25 @@ final class NodeProvisioningTest {
             "the order has been given",
             with(new ObservedServer.Absent())
                 .promised("d")
-                .apply(new ReplicatedCommand.OrderRebuild(id("d"), RebuildReason.NO_DATA)),
+                .apply(
+                    new ReplicatedCommand.OrderRebuild(
+                        id("d"), RebuildReason.NO_DATA, RebuildGround.NO_DATA)),
             NOTHING),
         arguments(
             "copied as ordered, it is admitted",
             with(new ObservedServer.Absent())
-                .apply(new ReplicatedCommand.OrderRebuild(id("d"), RebuildReason.NO_DATA))
+                .apply(
+                    new ReplicatedCommand.OrderRebuild(
+                        id("d"), RebuildReason.NO_DATA, RebuildGround.NO_DATA))
                 .candidate("d", "1:50")
                 .memory("d", m -> m.rebuilt(1_000)),
             "admit d"),
         arguments(
             "what lies there before the copy is done is not admitted",
             with(new ObservedServer.Absent())
-                .apply(new ReplicatedCommand.OrderRebuild(id("d"), RebuildReason.NO_DATA))
+                .apply(
+                    new ReplicatedCommand.OrderRebuild(
+                        id("d"), RebuildReason.NO_DATA, RebuildGround.NO_DATA))
                 .candidate("d", "1:50"),
             NOTHING),
         arguments(
@@ -265,18 +273,19 @@ final class NodeProvisioningTest {
                 .sees("a", diverged),
             "rebuild a DIVERGED"),
         arguments(
-            "somebody promoted it by hand: its timeline is not the primary's, though of one number",
+            "somebody promoted it by hand, and nothing proves that it has acknowledged no commit",
             promotedB().promised("a").sees("a", aStandby().at("2*:110").lineage("1:90 2*").build()),
-            "rebuild a DIVERGED"),
+            NOTHING),
+        arguments(
+            "somebody started it as a primary",
+            with(new ObservedServer.Absent())
+                .promised("d")
+                .facts("d", f -> f.systemId(FactsBuilder.SYSTEM_ID)),
+            NOTHING),
         arguments(
             "only a copy can acknowledge again: nobody else is left",
-            aCluster()
-                .withPrimary("a")
-                .withStandby("b")
-                .pendingRule(1, "")
-                .promised("b")
-                .sees("b", aStandby().at("2*:110").lineage("1:90 2*").build()),
-            "rebuild b DIVERGED"),
+            promotedB().pendingRule(1, "").promised("c").sees("c", diverged),
+            "rebuild c DIVERGED"),
         arguments(
             "before CONFIRM nothing is rewritten where somebody can acknowledge the marker",
             chosenB().promised("a").sees("a", diverged),
@@ -310,7 +319,9 @@ final class NodeProvisioningTest {
             "of two diverged nodes, the second waits for the rewind of the first",
             chosenB()
                 .withNode("d", diverged)
-                .apply(new ReplicatedCommand.OrderRebuild(id("a"), RebuildReason.DIVERGED))
+                .apply(
+                    new ReplicatedCommand.OrderRebuild(
+                        id("a"), RebuildReason.DIVERGED, RebuildGround.NEVER_ACKNOWLEDGED))
                 .sees("c", aStandby().at("1:99").build())
                 .silent("c", 60_000)
                 .promised("a d")
@@ -410,7 +421,7 @@ final class NodeProvisioningTest {
           case ReplicatedCommand.Bootstrap(var node) -> "found " + node;
           case ReplicatedCommand.Bootstrapped(long systemId) -> "founded " + systemId;
           case ReplicatedCommand.GrantSyncStandby(var node) -> "admit " + node;
-          case ReplicatedCommand.OrderRebuild(var node, var reason, _) ->
+          case ReplicatedCommand.OrderRebuild(var node, var reason, _, _, _) ->
               "rebuild " + node + " " + reason;
           case ReplicatedCommand other -> String.valueOf(other);
         };

@@ -7,6 +7,7 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.primacy.core.cluster.CloneSettings;
 import dev.primacy.core.cluster.NodeSettings;
+import dev.primacy.core.cluster.RebuildGround;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand.ChangeConfiguration;
 import dev.primacy.core.cluster.ReplicatedCommand.ChangeRule;
@@ -30,7 +31,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 final class RemovedWalTest {
 
   private static final Decision CLONED =
-      new Decision.Commit(new OrderRebuild(Texts.node("d"), RebuildReason.WAL_REMOVED));
+      new Decision.Commit(
+          new OrderRebuild(
+              Texts.node("d"), RebuildReason.WAL_REMOVED, RebuildGround.PRIMARY_HAS_ALL));
   private static final Decision NOTHING = new Decision.Hold(NoActionReason.NOTHING_TO_DO);
 
   @ParameterizedTest(name = "{0}")
@@ -101,7 +104,9 @@ final class RemovedWalTest {
     assertThat(rule(cluster.given(v -> v.shortFor(10_000)))).hasToString("1 of ()");
     assertThat(NodeProvisioning.decide(cluster.pendingRule(1, "").view()))
         .isEqualTo(
-            new Decision.Commit(new OrderRebuild(Texts.node("b"), RebuildReason.WAL_REMOVED)));
+            new Decision.Commit(
+                new OrderRebuild(
+                    Texts.node("b"), RebuildReason.WAL_REMOVED, RebuildGround.PRIMARY_HAS_ALL)));
   }
 
   @Test
@@ -145,7 +150,12 @@ final class RemovedWalTest {
     var delta = new CloneSettings(Optional.of("restore --delta %d"), false, Optional.empty());
     cluster.apply(
         new ChangeConfiguration(cluster.state().policy(), postgres.with(postgres.backup(), delta)));
-    var view = cluster.apply(new OrderRebuild(Texts.node(node), RebuildReason.WAL_REMOVED)).view();
+    var view =
+        cluster
+            .apply(
+                new OrderRebuild(
+                    Texts.node(node), RebuildReason.WAL_REMOVED, RebuildGround.PRIMARY_HAS_ALL))
+            .view();
     return ((Goal.Rebuild) NodeGoals.computeGoal(view, Texts.node(node)).orElseThrow()).options();
   }
 

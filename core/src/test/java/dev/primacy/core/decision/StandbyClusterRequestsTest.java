@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.core.cluster.ClusterTopology;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.PostgresConfiguration;
+import dev.primacy.core.cluster.RebuildGround;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.cluster.SourceSettings;
@@ -234,7 +235,9 @@ final class StandbyClusterRequestsTest {
 
   @Test
   void aNewCopyOfTheLeaderCrossesTheSitesOnlyIfTheNextLeaderGetsNoWal() {
-    cluster.apply(new ReplicatedCommand.OrderRebuild(node("a"), RebuildReason.REQUESTED));
+    cluster.apply(
+        new ReplicatedCommand.OrderRebuild(
+            node("a"), RebuildReason.REQUESTED, RebuildGround.REINIT));
     assertThat(goal("a")).isEqualTo(new Goal.Detached());
 
     cluster.apply(new ReplicatedCommand.ChooseStandbyLeader(node("b"), FactsBuilder.SYSTEM_ID));

@@ -9,12 +9,16 @@ import static dev.primacy.core.given.Texts.lsn;
 import static dev.primacy.core.given.Texts.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.cluster.PostgresConfiguration;
 import dev.primacy.core.cluster.PromotionPriority;
+import dev.primacy.core.cluster.RebuildGround;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.cluster.SourceSettings;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.FactsBuilder;
 import dev.primacy.core.given.Sites;
+import dev.primacy.core.given.Texts;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.OperationProblem;
@@ -22,8 +26,10 @@ import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.preflight.ForcedFailoverPreflight;
 import dev.primacy.core.view.NoActionReason;
+import dev.primacy.core.wal.DivergedWal;
 import dev.primacy.core.wal.Lineage;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,15 +44,20 @@ final class StandbyClusterTest {
       textBlock =
           """
           1:100      | 1      | x primary 1:100 2                  | false | false
-          1:100      | 1      | x primary 1:90 2                   | true  | true
-          1:99000000 | 1      | x primary 1:90 2                   | false | true
-          1:99000000 | 1      | x primary 1:80 2                   | false | false
+          1:99000000 | 1      | x primary 1:90 2=                  | true  | true
+          1:100      | 1      | x primary 1:90 2=:150 3!           | true  | true
+          1:100      | 1      | x primary 1:90 2                   | false | true
+          1:100      | 1      | x primary 1:90 2~                  | false | true
+          1:100      | 1      | x primary 1:90 2!                  | false | true
+          1:100      | 1      | x primary 1:90 2*:95 3=            | false | true
+          1:100      | 1      | x primary 1:80 2                   | false | false
+          2:100      | 1:90 2 | x primary 1:90 3=                  | false | true
           2:100      | 1:90 2 | x primary 1                        | false | true
           1:100      | 1      | x standby 1:90 2                   | false | false
           1:100      | 1      | x foreign 1:90 2                   | false | false
           1:100      | 1      | x primary 1:90 2; y primary 1:90 3 | false | false
           """)
-  void onlyWhatAFailoverLeavesIsRewoundWithoutConsent(
+  void onlyWhatALosslessFailoverLeavesIsRewoundWithoutConsent(
       String end, String lineage, String source, boolean unasked, boolean withConsent) {
     ClusterBuilder site =
         withSource(aStandbyCluster(), source)
@@ -60,13 +71,42 @@ final class StandbyClusterTest {
   void walThatWasHandedOverIsNotRewoundWithoutConsent() {
     ClusterBuilder site =
         aStoppedSite().apply(new ReplicatedCommand.HandOver(lsn(100))).promised("b");
-    assertThat(mayRewind(withSource(site, "x primary 1:90 2"), "b")).isFalse();
+    assertThat(mayRewind(withSource(withLimit(site, 1000), "x primary 1:90 2"), "b")).isFalse();
+  }
+
+  @Test
+  void theOperatorsLimitReplacesTheProof() {
+    ClusterBuilder site = withSource(aStandbyCluster(), "x primary 1:90 2");
+    assertThat(decide(withLimit(site, 9))).isEqualTo(HOLD);
+    assertThat(decide(withLimit(site, 10)))
+        .isEqualTo(new Decision.Commit(buildRewind(RebuildGround.SOURCE_LIMIT)));
+  }
+
+  @Test
+  void aConsentDoesNotCoverTheNextRestoreToTheSamePoint() {
+    ClusterBuilder site =
+        withSource(aStandbyCluster(), "x primary 1:90 2")
+            .apply(new ReplicatedCommand.FollowSource(List.of(lsn(90))));
+    for (String name : List.of("a", "b", "c")) {
+      site.sees(
+          name,
+          aStandby().at("2:200").lineage("1:90 2").stillReceiving().heardMillisAgo(1).build());
+    }
+    site.apply(((Decision.Commit) decide(site)).command());
+    assertThat(mayRewind(withSource(site, "x primary 1:90 3"), "a")).isFalse();
+  }
+
+  @Test
+  void takesAnOrderBackIfTheSourceIsRestoredBeforeTheRewind() {
+    ClusterBuilder site = aStandbyCluster().apply(buildRewind(RebuildGround.NEVER_ACKNOWLEDGED));
+    assertThat(decide(withSource(site, "x primary 1:50 3")))
+        .isEqualTo(new Decision.Commit(new ReplicatedCommand.CompleteRebuild(node("a"))));
   }
 
   @Test
   void rewindsOneNodeFirst() {
-    ClusterBuilder site = withSource(aStandbyCluster(), "x primary 1:90 2");
-    var first = new ReplicatedCommand.OrderRebuild(node("a"), RebuildReason.DIVERGED);
+    ClusterBuilder site = withSource(aStandbyCluster(), "x primary 1:90 2=");
+    var first = buildRewind(RebuildGround.NEVER_ACKNOWLEDGED);
     assertThat(decide(site)).isEqualTo(new Decision.Commit(first));
     assertThat(decide(site.apply(first))).isEqualTo(HOLD);
   }
@@ -190,6 +230,23 @@ final class StandbyClusterTest {
         .apply(
             new ReplicatedCommand.PromoteSite(
                 new Epoch(9), node("a"), Lineage.FIRST, lsn(100), 1, true));
+  }
+
+  private static ReplicatedCommand buildRewind(RebuildGround ground) {
+    return new ReplicatedCommand.OrderRebuild(
+        node("a"),
+        RebuildReason.DIVERGED,
+        ground,
+        0,
+        Optional.of(new DivergedWal(Texts.at("1:90"), 10, 110)));
+  }
+
+  private static ClusterBuilder withLimit(ClusterBuilder site, long bytes) {
+    return site.apply(
+        new ReplicatedCommand.ChangeConfiguration(
+            site.state().policy(),
+            PostgresConfiguration.NONE.withSource(
+                new SourceSettings(Sites.HOSTS, false, "slot", bytes))));
   }
 
   private static Decision decide(ClusterBuilder site) {

@@ -5,6 +5,7 @@ import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.PromotionPriority;
+import dev.primacy.core.cluster.RebuildGround;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.durability.DurabilityRule;
@@ -18,6 +19,7 @@ import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.preflight.SwitchoverPreflight;
 import dev.primacy.core.view.NoActionReason;
+import dev.primacy.core.wal.DivergedWal;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -45,7 +47,12 @@ final class UnequalNodesTest {
     assertThat(NodeProvisioning.decide(cluster.view()))
         .isEqualTo(
             new Decision.Commit(
-                new ReplicatedCommand.OrderRebuild(Texts.node("a"), RebuildReason.DIVERGED, 0)));
+                new ReplicatedCommand.OrderRebuild(
+                    Texts.node("a"),
+                    RebuildReason.DIVERGED,
+                    RebuildGround.NEVER_ACKNOWLEDGED,
+                    0,
+                    Optional.of(new DivergedWal(Texts.at("1:90"), 10, 110)))));
   }
 
   @Test

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.core.candidate.FailoverCandidate;
 import dev.primacy.core.candidate.PrimaryChoiceResult;
 import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.cluster.RebuildGround;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.cluster.ReplicatedCommand.ChangeRule;
@@ -279,7 +280,9 @@ final class UpstreamsTest {
 
   @Test
   void isClonedFromItsUpstream() {
-    cluster.apply(new ReplicatedCommand.OrderRebuild(node("c"), RebuildReason.NO_DATA));
+    cluster.apply(
+        new ReplicatedCommand.OrderRebuild(
+            node("c"), RebuildReason.NO_DATA, RebuildGround.NO_DATA));
     assertThat(NodeGoals.computeGoal(cluster.view(), node("c")).orElseThrow())
         .isInstanceOfSatisfying(
             Goal.Rebuild.class,

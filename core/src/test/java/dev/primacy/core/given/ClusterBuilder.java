@@ -21,6 +21,7 @@ import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.wal.OrderedTimeline;
 import dev.primacy.core.wal.Timeline;
 import java.util.ArrayList;
 import java.util.List;
@@ -208,13 +209,19 @@ public final class ClusterBuilder {
             state.nodes(),
             state.lastGrant(),
             state.lastTimeline(),
-            state.orderedTimelines(),
+            state.orderedTimelines().stream()
+                .map(t ->
+                    t.timeline().equals(last.timeline())
+                        ? new OrderedTimeline(timeline, t.fork())
+                        : t)
+                .toList(),
             state.failovers(),
             state.crashes(),
             state.configuration(),
             state.pauses(),
             state.adoptedAt(),
             state.history(),
+            state.rebuilds(),
             state.revision());
     return this;
   }

@@ -35,11 +35,18 @@ public final class Texts {
     return new Timeline(number, 0);
   }
 
-  /** Parses {@code 2}, or {@code 2*} for a timeline of that number that was begun by hand. */
+  /**
+   * Parses {@code 2}, or {@code 2*} for a timeline of that number that was begun by hand. Another
+   * site's failover began {@code 2=} without loss, {@code 2~} within a limit, and {@code 2!} by
+   * force.
+   */
   private static Timeline timeline(String text) {
-    return text.endsWith("*")
-        ? new Timeline(Integer.parseInt(text.substring(0, text.length() - 1)), 4711)
-        : timeline(Integer.parseInt(text));
+    int number = Integer.parseInt(text.replaceAll("\\D", ""));
+    int loss = "=~!".indexOf(text.charAt(text.length() - 1));
+    if (loss >= 0) {
+      return Timeline.ofPromotion(number, 17, List.of(Timeline.PossibleLoss.values()).get(loss));
+    }
+    return text.endsWith("*") ? new Timeline(number, 4711L << 50) : timeline(number);
   }
 
   public static Lsn lsn(long value) {

@@ -9,6 +9,7 @@ import static dev.primacy.core.given.Texts.lsn;
 import static dev.primacy.core.given.Texts.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.cluster.RebuildGround;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.given.ClusterBuilder;
@@ -117,7 +118,9 @@ final class SitePreflightTest {
 
   @Test
   void aNodeThatAwaitsItsRewindIsTheLastResort() {
-    site.apply(new ReplicatedCommand.OrderRebuild(node("a"), RebuildReason.DIVERGED));
+    site.apply(
+        new ReplicatedCommand.OrderRebuild(
+            node("a"), RebuildReason.DIVERGED, RebuildGround.NEVER_ACKNOWLEDGED));
     assertThat(check(site).findNextPrimary()).contains(node("b"));
     assertThat(check(site.unheard("b").unheard("c")).findNextPrimary()).contains(node("a"));
   }

@@ -10,7 +10,6 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import dev.primacy.core.given.Texts;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -161,26 +160,14 @@ final class LineageTest {
           """)
   void takesTheIdOfATimelineWithTheSameNumberAndAncestry(
       String own, String other, String expected) {
-    assertThat(parseUnordered(own).withIdsOf(parseUnordered(other)))
-        .isEqualTo(parseUnordered(expected));
+    assertThat(Texts.lineage(own).withIdsOf(Texts.lineage(other)))
+        .isEqualTo(Texts.lineage(expected));
   }
 
   @Test
   void neverTakesTheIdOfAnOrderedTimeline() {
-    Lineage byHand = parseUnordered("1:90 2");
+    Lineage byHand = Texts.lineage("1:90 2");
     assertThat(byHand.withIdsOf(Lineage.FIRST.forkAt(new Lsn(90), new Timeline(2, 17))))
         .isEqualTo(byHand);
-  }
-
-  /** Gives each timeline with a star an ID that is too large for a log index. */
-  private static Lineage parseUnordered(String text) {
-    UnaryOperator<Timeline> hashed =
-        timeline -> new Timeline(timeline.number(), timeline.id() << 45);
-    Lineage parsed = Texts.lineage(text);
-    return new Lineage(
-        parsed.branches().stream()
-            .map(end -> new Position(hashed.apply(end.timeline()), end.lsn()))
-            .toList(),
-        hashed.apply(parsed.current()));
   }
 }

@@ -18,6 +18,7 @@ import dev.primacy.core.decision.StandbyCluster;
 import dev.primacy.core.events.LogLine;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedSource;
+import dev.primacy.core.preflight.RebuildPreflight;
 import dev.primacy.core.preflight.SitePreflight;
 import dev.primacy.core.units.Amounts;
 import dev.primacy.core.view.ClusterView;
@@ -52,8 +53,10 @@ public final class SiteDiagnostics {
             findMissingPrimary().ifPresent(found::add);
           }
           findCountingPrimary().ifPresent(found::add);
-          site.listStandbys().forEach(id -> findDivergence(site, id).ifPresent(found::add));
-          if (!view.state().isPaused()) {
+          List<Diagnostic> diverged =
+              site.listStandbys().stream().flatMap(id -> findDivergence(id).stream()).toList();
+          found.addAll(diverged);
+          if (!view.state().isPaused() && diverged.isEmpty()) {
             found.add(assessPromotion(new SiteStatusMapper(view, details).computePromotionLoss()));
           }
         });
@@ -154,15 +157,22 @@ public final class SiteDiagnostics {
                 "let synchronous_standby_names there name only its own standbys, without *"));
   }
 
-  private Optional<Diagnostic> findDivergence(StandbyCluster site, NodeId id) {
-    return site.findFork(id)
-        .filter(_ -> !site.mayRewind(id))
-        .map(fork ->
+  private Optional<Diagnostic> findDivergence(NodeId id) {
+    RebuildPreflight rebuild = new RebuildPreflight(view, id);
+    return rebuild
+        .findDivergedWal()
+        .filter(_ -> rebuild.needsConsent())
+        .map(wal ->
             SOURCE_DIVERGED.createFor(
                 id.name(),
-                "%s does not follow the source, which lacks its WAL after %s".formatted(id, fork),
-                "if the source has the right data, give that WAL up: primacy site follow "
-                    + cluster));
+                "%s does not follow the source, which lacks its WAL after %s: it keeps these %s, which may be the last copy of acknowledged commits, and lacks the %s that the source has written since"
+                    .formatted(
+                        id,
+                        wal.fork().lsn(),
+                        Amounts.formatBytes(wal.bytes()),
+                        Amounts.formatBytes(wal.otherBytes())),
+                "if the source has the right data, save the rows that you need from %s, then give the rest up: primacy site follow %s"
+                    .formatted(id, cluster)));
   }
 
   private Diagnostic assessPromotion(SourceLag loss) {

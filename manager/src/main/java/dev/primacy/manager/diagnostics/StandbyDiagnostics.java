@@ -39,6 +39,12 @@ record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
                   "to keep them: primacy adopt %1$s; to replace them: primacy reinit %1$s %2$s"
                       .formatted(cluster.getName(), name)));
     }
+    if (node.getKeepsData() && !node.getAgentPaused()) {
+      // SiteDiagnostics has the advice for a site that has diverged from its source.
+      return cluster.getPhase() == Phase.PHASE_FOLLOWING && node.hasDivergedWal()
+          ? Optional.empty()
+          : Optional.of(new StandbyDiagnostics(cluster, node).explainKeptData());
+    }
     if (node.getRole() != Role.ROLE_STANDBY) {
       return Optional.empty();
     }
@@ -65,6 +71,21 @@ record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
         && obstacle != TakeoverObstacle.TAKEOVER_OBSTACLE_PAUSED
         && obstacle != TakeoverObstacle.TAKEOVER_OBSTACLE_PROMOTION_FORBIDDEN
         && obstacle != TakeoverObstacle.TAKEOVER_OBSTACLE_NEVER_SYNC_STANDBY;
+  }
+
+  private Diagnostic explainKeptData() {
+    String wal =
+        node.hasDivergedWal()
+            ? "%s of WAL after %s"
+                .formatted(
+                    Amounts.formatBytes(node.getDivergedWal().getBytes()),
+                    node.getDivergedWal().getFork().getLsn())
+            : "WAL";
+    return buildDiagnostic(
+        "it has %s that the primary lacks, and keeps its data, because that may hold acknowledged commits"
+            .formatted(wal),
+        "save the rows that you need from it, then give the rest up: primacy reinit %s %s"
+            .formatted(cluster.getName(), node.getName()));
   }
 
   private Diagnostic explainSecondPrimary() {

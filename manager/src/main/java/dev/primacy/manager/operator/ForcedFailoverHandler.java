@@ -13,7 +13,9 @@ import dev.primacy.core.operation.ForcedFailover;
 import dev.primacy.core.operation.ForcedFailover.Accepted;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.preflight.ForcedFailoverPreflight;
+import dev.primacy.core.preflight.SitePreflight;
 import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.wal.Position;
 import dev.primacy.manager.control.ReplicatedClusters;
 import dev.primacy.wire.ApiEnums;
 import dev.primacy.wire.OperationMapper;
@@ -129,10 +131,20 @@ record ForcedFailoverHandler(ReplicatedClusters clusters) {
             .addAllGaps(plan.gaps().stream().map(ForcedFailoverHandler::toMessage).toList());
     plan.findAllowedLoss(view).map(OperationMapper::write).ifPresent(builder::setAllowedLoss);
     plan.lacks().ifPresent(builder::setLacksBytes);
+    plan.held().ifPresent(held -> builder.setOtherSiteBytes(measureOtherSiteBeyond(view, held)));
     plan.held().map(ValueMapper::write).ifPresent(builder::setHeld);
     plan.seen().map(ValueMapper::write).ifPresent(builder::setSeen);
     plan.seenMillisAgo().ifPresent(builder::setSeenMillisAgo);
     return builder.build();
+  }
+
+  private static long measureOtherSiteBeyond(ClusterView view, Position held) {
+    return new SitePreflight(view)
+        .listSourceServers()
+        .filter(server -> !server.primary() && server.isUsableFor(view.state().systemId()))
+        .filter(server -> !server.lineage().current().isBelow(held.timeline()))
+        .mapToLong(server -> server.end().bytesSince(held.lsn()))
+        .reduce(0, Math::max);
   }
 
   private static FailoverFinding toMessage(ForcedFailoverPreflight.Finding finding) {

@@ -3,13 +3,13 @@ package dev.primacy.manager.operator;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.ReinitNodeRequest;
 import dev.primacy.api.v1.ReinitNodeResponse;
-import dev.primacy.core.candidate.TimelineNumbers;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Node;
 import dev.primacy.core.cluster.RebuildReason;
-import dev.primacy.core.cluster.ReplicatedCommand.OrderRebuild;
+import dev.primacy.core.decision.NodeProvisioning;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.preflight.RebuildPreflight;
 import dev.primacy.core.preflight.ReinitPreflight;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.manager.control.ReplicatedClusters;
@@ -25,7 +25,8 @@ record ReinitHandler(ReplicatedClusters clusters) {
     NodeId node = ReplicatedClusters.requireNode(state, request.getNode());
     ReplicatedClusters.requireNoPause(state, node);
     if (state.nodes().find(node).flatMap(Node::rebuild).isPresent()
-        && !mayReplaceRunningRebuild(view, node)) {
+        && !mayReplaceRunningRebuild(view, node)
+        && !new RebuildPreflight(view, node).needsConsent()) {
       return ReinitNodeResponse.newBuilder().setUnderWay(true).build();
     }
     Optional<ReinitPreflight.Obstacle> obstacle = ReinitPreflight.findObstacle(view, node);
@@ -35,10 +36,7 @@ record ReinitHandler(ReplicatedClusters clusters) {
               describe(obstacle.get(), node))
           .toException();
     }
-    clusters.applyCommand(
-        state,
-        new OrderRebuild(
-            node, RebuildReason.REQUESTED, TimelineNumbers.findHighestUnlogged(view, node)));
+    clusters.applyCommand(state, NodeProvisioning.buildReinitOrder(view, node));
     return ReinitNodeResponse.getDefaultInstance();
   }
 

@@ -38,6 +38,7 @@ import dev.primacy.tls.CertificateLimits;
 import dev.primacy.wire.ApiEnums;
 import dev.primacy.wire.ClusterStatusMapper;
 import dev.primacy.wire.OperationMapper;
+import dev.primacy.wire.RebuildMapper;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -218,6 +219,9 @@ public record StatusQueries(
       clusters.view(cluster).state().history().stream()
           .map(OperationMapper::write)
           .forEach(response::addOperations);
+      clusters.view(cluster).state().rebuilds().history().stream()
+          .map(RebuildMapper::write)
+          .forEach(response::addRebuilds);
     }
     log.state().requests().stream()
         .filter(recorded -> recorded.cluster().isEmpty() || recorded.cluster().equals(cluster))

@@ -8,6 +8,7 @@ import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.ReinitNodeRequest;
 import dev.primacy.api.v1.ReinitNodeResponse;
 import dev.primacy.core.cluster.Node;
+import dev.primacy.core.cluster.RebuildGround;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand.OrderRebuild;
 import dev.primacy.core.given.ClusterBuilder;
@@ -42,7 +43,9 @@ final class ReinitHandlerTest {
     cluster
         .pendingRule(1, "b")
         .activate()
-        .apply(new OrderRebuild(new NodeId("c"), RebuildReason.WAL_REMOVED));
+        .apply(
+            new OrderRebuild(
+                new NodeId("c"), RebuildReason.WAL_REMOVED, RebuildGround.PRIMARY_HAS_ALL));
     cluster.sees("c", new ObservedServer.Absent());
     assertThat(request("c").getUnderWay()).isTrue();
     cluster.sees("c", ObservedServer.Unresponsive.replayingArchive());
@@ -55,7 +58,9 @@ final class ReinitHandlerTest {
     cluster
         .pendingRule(1, "b")
         .activate()
-        .apply(new OrderRebuild(new NodeId("c"), RebuildReason.DIVERGED));
+        .apply(
+            new OrderRebuild(
+                new NodeId("c"), RebuildReason.DIVERGED, RebuildGround.NEVER_ACKNOWLEDGED));
     cluster.sees("c", new ObservedServer.Down(false));
     assertThat(request("c").getUnderWay()).isTrue();
     cluster.facts("c", f -> f.trouble("the rewind waits for space"));

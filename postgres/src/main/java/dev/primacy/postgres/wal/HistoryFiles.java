@@ -290,10 +290,11 @@ public record HistoryFiles(Path wal) {
     return new Timeline(number, id == null ? hash(branches.toString().getBytes(UTF_8)) : id);
   }
 
+  /** Returns a positive hash that is too large to pass for the ID of an ordered timeline. */
   public static long hash(byte[] content) {
     try {
       byte[] digest = MessageDigest.getInstance("SHA-256").digest(content);
-      return ByteBuffer.wrap(digest).getLong() & Long.MAX_VALUE;
+      return (ByteBuffer.wrap(digest).getLong() & Long.MAX_VALUE) | (1L << 62);
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException("every Java has SHA-256", e);
     }

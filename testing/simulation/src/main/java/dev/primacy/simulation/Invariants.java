@@ -82,6 +82,7 @@ public final class Invariants {
         new NothingReadVanishes(),
         new TimelinesAreUnique(),
         new LateDataAreNotReplaced(),
+        new RebuildsHaveTrueGrounds(),
         new NobodyAcknowledgesWhatItLacks(),
         new CommitsReachAnotherZone());
   }
@@ -125,7 +126,8 @@ public final class Invariants {
     @Override
     public void appended(
         World world, ClusterState before, ReplicatedCommand command, ClusterState after) {
-      if (command instanceof ReplicatedCommand.OrderRebuild(NodeId node, RebuildReason reason, _)
+      if (command
+              instanceof ReplicatedCommand.OrderRebuild(NodeId node, RebuildReason reason, _, _, _)
           && reason == RebuildReason.NO_DATA
           && world.host(node).losses() == 0
           && world.host(node).byHand().isUnmounted()

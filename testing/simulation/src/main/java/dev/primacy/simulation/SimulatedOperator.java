@@ -4,8 +4,10 @@ import dev.primacy.core.cluster.AsyncFallbackPolicy;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Entry.Change.InCluster;
 import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.cluster.RebuildGround;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.decision.NodeProvisioning;
 import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.evidence.EpochCause;
 import dev.primacy.core.evidence.Verdict;
@@ -16,6 +18,8 @@ import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.preflight.AdoptionPreflight;
 import dev.primacy.core.preflight.ForcedFailoverPreflight;
+import dev.primacy.core.preflight.RebuildPreflight;
+import dev.primacy.core.preflight.ReinitPreflight;
 import dev.primacy.core.preflight.ReleasePreflight;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.simulation.engine.SeededRandom;
@@ -64,13 +68,26 @@ final class SimulatedOperator {
             new Switchover(world.raft().state().primary().orElseThrow(), target, "an operator")));
   }
 
-  /** Lets the nodes be cloned that have joined with data of their own. */
-  void reinitObservedNodes() {
+  /** Gives up the data of nodes that have joined with their own, or that wait for consent. */
+  void reinitWaitingNodes() {
     ClusterState state = world.raft().state();
     state.nodes().ids().stream()
         .filter(node ->
             (state.primary().isPresent() || state.isStandbyCluster()) && state.isObserved(node))
-        .forEach(node -> inject(new ReplicatedCommand.OrderRebuild(node, RebuildReason.REQUESTED)));
+        .forEach(node ->
+            inject(
+                new ReplicatedCommand.OrderRebuild(
+                    node, RebuildReason.REQUESTED, RebuildGround.REINIT)));
+    if (state.primary().isPresent()) {
+      request(view ->
+          view.state().nodes().ids().stream()
+              .filter(node ->
+                  view.state().revision() == state.revision()
+                      && new RebuildPreflight(view, node).needsConsent())
+              .filter(node -> ReinitPreflight.findObstacle(view, node).isEmpty())
+              .findFirst()
+              .map(node -> NodeProvisioning.buildReinitOrder(view, node)));
+    }
   }
 
   /** Requests a release, if the leader's checks allow it. */

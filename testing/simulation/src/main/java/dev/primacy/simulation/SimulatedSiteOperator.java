@@ -50,7 +50,7 @@ final class SimulatedSiteOperator {
   /** Takes the next step towards one writable site that the other follows. */
   void repair() {
     World site = random.oneOf(sites);
-    new SimulatedOperator(site).reinitObservedNodes();
+    new SimulatedOperator(site).reinitWaitingNodes();
     carryHandover(site);
     if (sites.stream()
         .allMatch(each -> each.raft().state().isStandbyCluster() && !canMoveEnd(each))) {

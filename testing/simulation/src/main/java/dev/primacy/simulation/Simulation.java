@@ -147,7 +147,7 @@ public final class Simulation {
       world.clock().step();
       if (++steps % 64 == 0) {
         if (!condition.getAsBoolean()) {
-          new SimulatedOperator(world).reinitObservedNodes();
+          new SimulatedOperator(world).reinitWaitingNodes();
           acknowledged = -1;
         } else if (acknowledged < 0) {
           acknowledged = world.clients().acknowledged();

@@ -50,6 +50,8 @@ final class SimulationHistory {
   private final List<Chosen> choices = new ArrayList<>();
   private final BitSet acknowledged = new BitSet();
   private final BitSet read = new BitSet();
+  // Unlike the other sets, this one forgets nothing.
+  private final BitSet everAcknowledged = new BitSet();
   // Commits that were lost with an operator's consent: in the whole run, and by the latest choice.
   private final BitSet lost = new BitSet();
   private final BitSet discarded = new BitSet();
@@ -166,6 +168,10 @@ final class SimulationHistory {
     read.clear();
     unasked.clear();
     positions.putAll(source.positions);
+  }
+
+  BitSet everAcknowledged() {
+    return everAcknowledged;
   }
 
   BitSet discarded() {
@@ -308,6 +314,7 @@ final class SimulationHistory {
       SimulatedHost host, SimulatedWalRecord record, long number, boolean asked, long at) {
     boolean promised = asked || !mayGoUnasked(host.id(), record);
     positions.put(number, record.position());
+    everAcknowledged.set(Math.toIntExact(number));
     if (isGivenUp(host.id(), record, number)) {
       lost.set(Math.toIntExact(number));
       return false;

@@ -31,6 +31,7 @@ public final class ScriptedCanaryTest {
           Safeguard.LEASE_NEEDS_PROVEN_LEADER,
           Safeguard.COMMAND_BOUND_TO_TERM,
           Safeguard.DETACHED_NODE_KNOWN_TO_PRIMARY,
+          Safeguard.REBUILD_NEEDS_GROUND, // in SecondSiteAheadTest
           Safeguard.RULE_NAMES_OTHER_ZONES,
           Safeguard.ADOPTION_BEGINS_IN_DOUBT,
           Safeguard.DISCARD_VOIDS_DATA);

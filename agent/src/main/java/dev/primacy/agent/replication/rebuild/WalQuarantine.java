@@ -23,6 +23,8 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Saves the WAL that only this node has, before the node's data are replaced. Operators can examine
@@ -30,6 +32,7 @@ import java.util.regex.Pattern;
  */
 final class WalQuarantine {
 
+  private static final Logger LOGGER = LoggerFactory.getLogger(WalQuarantine.class);
   private static final int KEPT = 3;
   private static final Pattern NAME = Pattern.compile("\\d+-timeline-\\d+");
 
@@ -129,6 +132,8 @@ final class WalQuarantine {
     kept.sort(Comparator.comparingLong(WalQuarantine::parseToken));
     for (Path old : kept.subList(0, Math.max(0, kept.size() - KEPT))) {
       DurableFiles.deleteTree(old);
+      LOGGER.info(
+          "{} was deleted, because the quarantine keeps only the last {} copies", old, KEPT);
     }
   }
 

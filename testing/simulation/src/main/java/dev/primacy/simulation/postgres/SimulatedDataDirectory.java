@@ -122,7 +122,7 @@ final class SimulatedDataDirectory {
       return new Timeline(number, number);
     }
     return next.filter(planned -> planned.number() == number)
-        .orElseGet(() -> new Timeline(number, random.between(1L << 32, 1L << 62)));
+        .orElseGet(() -> new Timeline(number, random.between(1L << 61, 1L << 62)));
   }
 
   /**

@@ -353,7 +353,7 @@ final class ScenarioCluster implements SimulatedServerNetwork {
           "ActivateRule " + after.primaryEpochs().getLast().newestRule().rule();
       case ReplicatedCommand.GrantSyncStandby(var node) ->
           "GrantSyncStandby " + after.nodes().grantOf(node).orElseThrow();
-      case ReplicatedCommand.OrderRebuild(var node, var reason, _) ->
+      case ReplicatedCommand.OrderRebuild(var node, var reason, _, _, _) ->
           "OrderRebuild " + node + ", " + reason;
       case ReplicatedCommand.BeginPause _,
           ReplicatedCommand.ResumeNode _,

@@ -1,0 +1,192 @@
+package dev.primacy.core.preflight;
+
+import dev.primacy.core.candidate.TimelineNumbers;
+import dev.primacy.core.cluster.Node;
+import dev.primacy.core.cluster.RebuildGround;
+import dev.primacy.core.cluster.RebuildReason;
+import dev.primacy.core.cluster.ReplicatedCommand.OrderRebuild;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.node.ObservedServer.Standby;
+import dev.primacy.core.node.ObservedSource;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.safeguard.Safeguard;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.wal.DivergedWal;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.OrderedTimeline;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.wal.Timeline;
+import dev.primacy.core.wal.Timeline.PossibleLoss;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Finds the ground on which the managers may replace a node's data without asking. If there is
+ * none, the node keeps them (decision 0053).
+ */
+public record RebuildPreflight(ClusterView view, NodeId node) {
+
+  /** The history that the node has to follow, and where its WAL ends. */
+  private record Target(Lineage lineage, Lsn end) {}
+
+  /** Returns the order to rebuild the node; empty if there is no ground for it. */
+  public Optional<OrderRebuild> buildOrder(RebuildReason reason) {
+    return findGround().map(ground -> buildOrder(reason, ground));
+  }
+
+  /** Returns the order for a ground that the caller has, such as an operator's request. */
+  public OrderRebuild buildOrder(RebuildReason reason, RebuildGround ground) {
+    return new OrderRebuild(
+        node, reason, ground, TimelineNumbers.findHighestUnlogged(view, node), findDivergedWal());
+  }
+
+  /** Whether the node cannot follow, and keeps its data until an operator gives them up. */
+  public boolean needsConsent() {
+    return !view.state().isObserved(node)
+        && !isOrdered()
+        && (wasStartedAsPrimary() || findDivergedWal().isPresent())
+        && findGround().isEmpty();
+  }
+
+  private boolean isOrdered() {
+    return view.state()
+        .nodes()
+        .find(node)
+        .flatMap(Node::rebuild)
+        .flatMap(
+            order -> view.findFreshReport(node).filter(r -> r.memory().rebuilt() < order.order()))
+        .isPresent();
+  }
+
+  /** Returns the WAL that a rebuild would remove; empty if there is none, or if that is unknown. */
+  public Optional<DivergedWal> findDivergedWal() {
+    return view.runningStandby(node)
+        .flatMap(standby -> findTarget(standby).flatMap(target -> compare(standby, target)));
+  }
+
+  private static Optional<DivergedWal> compare(Standby standby, Target target) {
+    if (target.lineage().contains(standby.end())) {
+      return Optional.empty();
+    }
+    Position fork = target.lineage().findLastSharedPosition(standby.lineage(), standby.end());
+    return Optional.of(
+        new DivergedWal(
+            fork,
+            standby.end().lsn().bytesSince(fork.lsn()),
+            Math.max(0, target.end().bytesSince(fork.lsn()))));
+  }
+
+  private Optional<Target> findTarget(Standby standby) {
+    if (view.state().isStandbyCluster()) {
+      return findSourcePrimary()
+          .map(source -> new Target(source.lineage().withIdsOf(standby.lineage()), source.end()));
+    }
+    return view.runningPrimary()
+        .map(primary ->
+            new Target(view.state().primaryEpochs().getLast().writtenLineage(), primary.flushed()));
+  }
+
+  /** Returns the source's primary, if the node reaches it and may copy it. */
+  public Optional<ObservedSource.Server> findSourcePrimary() {
+    return view.findFreshReport(node)
+        .flatMap(r -> r.facts().source())
+        .flatMap(ObservedSource::findOnlyPrimary)
+        .filter(primary -> primary.isUsableFor(view.state().systemId()));
+  }
+
+  /** Returns what allows a rebuild now; empty if nothing does. */
+  public Optional<RebuildGround> findGround() {
+    if (view.state().rebuilds().givenUp().contains(node)) {
+      return Optional.of(RebuildGround.RESUME);
+    }
+    if (findAbsent().isPresent() && !wasStartedAsPrimary()) {
+      return Optional.of(RebuildGround.NO_DATA);
+    }
+    return view.runningStandby(node)
+        .flatMap(standby -> findTarget(standby).flatMap(target -> findGround(standby, target)));
+  }
+
+  private Optional<RebuildGround> findGround(Standby standby, Target target) {
+    Optional<DivergedWal> wal = compare(standby, target);
+    if (wal.isEmpty()) {
+      return Optional.of(RebuildGround.PRIMARY_HAS_ALL);
+    }
+    Timeline shared = wal.get().fork().timeline();
+    List<Timeline> own =
+        standby.lineage().listTimelinesAfter(shared).stream()
+            .filter(t -> !standby.end().timeline().isBelow(t))
+            .toList();
+    List<Timeline> other = target.lineage().listTimelinesAfter(shared);
+    // The node only has more of a timeline that a promotion has ended.
+    boolean isLeftBehind = standby.end().timeline().equals(shared) && !other.isEmpty();
+    if ((isLeftBehind
+            && other.getFirst().isOrdered()
+            && other.getFirst().hasPossibleLoss(PossibleLoss.NONE))
+        || view.safeguards().isOff(Safeguard.REBUILD_NEEDS_GROUND)) {
+      return Optional.of(RebuildGround.NEVER_ACKNOWLEDGED);
+    }
+    return view.state().isStandbyCluster()
+        ? findGroundOfStandbyCluster(wal.get(), isLeftBehind)
+        : findReplacingPromotion(standby.end().timeline(), own, other)
+            .flatMap(promotion -> findGroundOfFailover(promotion, wal.get()));
+  }
+
+  /**
+   * What the source's operator has allowed does not count here, where the last copy may be. WAL
+   * that this site has handed over is known to hold acknowledged commits.
+   */
+  private Optional<RebuildGround> findGroundOfStandbyCluster(
+      DivergedWal wal, boolean isLeftBehind) {
+    Operation.Following following = view.state().following().orElseThrow();
+    if (following.acceptedForks().contains(wal.fork().lsn())) {
+      return Optional.of(RebuildGround.SITE_FOLLOW);
+    }
+    return Optional.of(RebuildGround.SOURCE_LIMIT)
+        .filter(_ ->
+            isLeftBehind
+                && wal.bytes() <= view.state().source().maxDataLoss()
+                && following
+                    .handover()
+                    .filter(own -> wal.fork().lsn().isBefore(own.end()))
+                    .isEmpty());
+  }
+
+  /**
+   * Returns the first promotion after the node's last timeline. Its evidence covers only the
+   * timelines that these managers have ordered, and none that was begun by hand or at another site.
+   */
+  private Optional<Timeline> findReplacingPromotion(
+      Timeline last, List<Timeline> own, List<Timeline> other) {
+    List<Timeline> ordered =
+        view.state().orderedTimelines().stream().map(OrderedTimeline::timeline).toList();
+    return other.stream()
+        .takeWhile(ordered::contains)
+        .filter(last::isBelow)
+        .findFirst()
+        .filter(_ -> ordered.containsAll(own));
+  }
+
+  /** A failover can only estimate its loss. Now the real amount is compared with the limit. */
+  private Optional<RebuildGround> findGroundOfFailover(Timeline promotion, DivergedWal wal) {
+    if (promotion.hasPossibleLoss(PossibleLoss.WITHIN_LIMIT)) {
+      long limit = view.state().policy().lossInForce().maxDataLoss().orElse(Long.MAX_VALUE);
+      return Optional.of(RebuildGround.FAILOVER_LIMIT).filter(_ -> wal.bytes() <= limit);
+    }
+    return Optional.of(
+        promotion.hasPossibleLoss(PossibleLoss.NONE)
+            ? RebuildGround.NEVER_ACKNOWLEDGED
+            : RebuildGround.LOSS_ACCEPTED);
+  }
+
+  /** Such data count as absent, because no position tells their WAL from the primary's. */
+  private boolean wasStartedAsPrimary() {
+    return findAbsent().filter(report -> report.facts().systemId().isPresent()).isPresent();
+  }
+
+  private Optional<AgentReport> findAbsent() {
+    return view.findFreshReport(node).filter(r -> r.server() instanceof ObservedServer.Absent);
+  }
+}
