@@ -109,8 +109,6 @@ class PlaygroundIT {
             home,
             own,
             "playground",
-            "--nodes",
-            "2",
             "--bin-dir=" + TestPostgres.selected(),
             "--dir",
             home + "/pg")) {
@@ -132,12 +130,12 @@ class PlaygroundIT {
           .until(() -> playground.said().stream().anyMatch(line -> line.contains("write gap")));
       assertThat(succeed("check", "--wait", "60"))
           .contains(
-              "n1, n2: Primacy was installed, but the agent was not restarted",
+              "Primacy was installed, but the agent was not restarted",
               "Primacy was installed, but manager m1 was not restarted",
               "manager m2 was not");
       String standby = succeed("status").replaceFirst("(?s).*(n\\d) +\\S+ +standby.*", "$1");
       var _ = succeed("reinit", standby, "--yes");
-      for (String process : List.of("m1", "m2", "m3", "n1", "n2")) {
+      for (String process : List.of("m1", "m2", "m3", "n1", "n2", "n3")) {
         assertThat(home.resolve("pg/" + process + "/log"))
             .content()
             .doesNotContain("NoClassDefFound", "ServiceConfigurationError", "files are missing");
