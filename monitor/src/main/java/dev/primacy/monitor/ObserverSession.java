@@ -4,7 +4,6 @@ import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.process.Postmaster;
-import dev.primacy.postgres.process.RunningProcesses;
 import dev.primacy.postgres.session.KeptSession;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
@@ -50,7 +49,7 @@ final class ObserverSession implements AutoCloseable {
   /** Returns the session. Pass each failure, also of a statement, to {@link #recordFailure}. */
   SuperuserSession getOrOpen(Postmaster server) throws SQLException, IOException {
     // A smart shutdown waits for every session, and pg_upgrade drops the database postgres.
-    boolean upgrades = RunningProcesses.readTitle(server.pid()).contains(" -b ");
+    boolean upgrades = MajorUpgradeSigns.isStartedByPgUpgrade(server);
     if (upgrades || !server.acceptsSessions()) {
       close();
       throw new SQLException(upgrades ? "pg_upgrade works on it" : server.status(), NOT_NOW);

@@ -38,6 +38,7 @@ public final class UnmanagedServerObserver implements AutoCloseable {
       from pg_stat_wal_receiver where sender_host <> ''
       """;
 
+  private final LocalServerSettings config;
   private final DataDirectory directory;
   private final DataMountCheck volume;
   private final ObserverSession session;
@@ -47,6 +48,7 @@ public final class UnmanagedServerObserver implements AutoCloseable {
   private long volumeNoted = -1; // the incarnation of the server
 
   public UnmanagedServerObserver(LocalServerSettings config) {
+    this.config = config;
     this.directory = config.directory();
     this.volume = new DataMountCheck(config.volumeNoteFile());
     this.session = new ObserverSession(config);
@@ -62,6 +64,7 @@ public final class UnmanagedServerObserver implements AutoCloseable {
     details.clear();
     try {
       DataDirectory.Contents contents = directory.inspectContents();
+      MajorUpgradeSigns.find(config).ifPresent(details::addFindings);
       if (contents instanceof DataDirectory.Contents.Data(long systemId)
           && !directory.isBeingBootstrapped()) {
         return collectWithData(systemId);

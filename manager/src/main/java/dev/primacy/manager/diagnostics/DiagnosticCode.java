@@ -127,6 +127,8 @@ public enum DiagnosticCode {
   SOURCE_REFUSES(SEVERITY_PROBLEM),
   /** A server of the other site has another system identifier. */
   SOURCE_FOREIGN(SEVERITY_PROBLEM),
+  /** This site takes the writes, and could not follow the other one, as after a major upgrade. */
+  OTHER_SITE_UNUSABLE(SEVERITY_WARNING),
   /** Only standbys answer at the source. Perhaps the sites follow each other. */
   SOURCE_WITHOUT_PRIMARY(SEVERITY_PROBLEM),
   /** Several servers of the source take writes. */

@@ -14,12 +14,15 @@ import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.Role;
+import dev.primacy.api.v1.ServerFindingKind;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
 /** Finds what is wrong in a cluster that Primacy only observes, or is adopting. */
 public final class ObservedClusterDiagnostics {
+  private static final String START_NOTHING =
+      "start nothing outside the steps of the major upgrade";
 
   private ObservedClusterDiagnostics() {}
 
@@ -38,13 +41,22 @@ public final class ObservedClusterDiagnostics {
       for (String words : cluster.getAdoption().getWaitsForList()) {
         found.add(ADOPTION_WAITS.create("the adoption waits: " + words, "to follow it: " + adopt));
       }
+    } else if (isBeingUpgraded(cluster)) {
+      found.add(
+          CLUSTER_OBSERVED.create("no failover until the major upgrade has ended", START_NOTHING));
+      addPrimaries(found, cluster, START_NOTHING);
+      cluster
+          .getNodesList()
+          .forEach(node -> findProblem(node, START_NOTHING).ifPresent(found::add));
     } else {
       found.add(
           CLUSTER_OBSERVED.create(
               "Primacy only observes, and does not fail over",
               "to see what an adoption would change: " + adopt + " --dry-run"));
-      addPrimaries(found, cluster);
-      cluster.getNodesList().forEach(node -> findProblem(node).ifPresent(found::add));
+      addPrimaries(found, cluster, "start the primary and its agent");
+      cluster
+          .getNodesList()
+          .forEach(node -> findProblem(node, "start it by hand").ifPresent(found::add));
     }
     if (!cluster.getPrimary().isEmpty()) {
       found.add(PRIMARY_SERVES.create(cluster.getPrimary() + " is primary", ""));
@@ -59,7 +71,15 @@ public final class ObservedClusterDiagnostics {
     }
   }
 
-  private static void addPrimaries(List<Diagnostic> found, ClusterStatus cluster) {
+  /** One node's report counts for all, because a start of any server can damage linked files. */
+  private static boolean isBeingUpgraded(ClusterStatus cluster) {
+    return cluster.getNodesList().stream()
+        .flatMap(node -> node.getDetails().getFindingsList().stream())
+        .anyMatch(found -> found.getKind() == ServerFindingKind.SERVER_FINDING_KIND_MAJOR_UPGRADE);
+  }
+
+  private static void addPrimaries(
+      List<Diagnostic> found, ClusterStatus cluster, String remedyIfNone) {
     List<String> primaries =
         cluster.getNodesList().stream()
             .filter(node -> node.getRole() == Role.ROLE_PRIMARY)
@@ -79,7 +99,7 @@ public final class ObservedClusterDiagnostics {
           (isInDoubt ? PRIMARY_IN_DOUBT : NO_PRIMARY)
               .create(
                   "no agent reports a running primary, and Primacy will not start or promote one",
-                  "start the primary and its agent"));
+                  remedyIfNone));
     } else if (primaries.size() > 1) {
       found.add(
           UNEXPECTED_PRIMARY.create(
@@ -88,7 +108,7 @@ public final class ObservedClusterDiagnostics {
     }
   }
 
-  private static Optional<Diagnostic> findProblem(NodeStatus node) {
+  private static Optional<Diagnostic> findProblem(NodeStatus node, String remedyIfDown) {
     return switch (node.getState()) {
       case "running", "streaming", "catching_up", "absent", "unexpected_primary" ->
           buildDiagnostic(node, "its agent has not finished the release", "see its agent's log")
@@ -100,7 +120,7 @@ public final class ObservedClusterDiagnostics {
           buildDiagnostic(node, "it does not stream from the primary", "see its PostgreSQL log");
       case "down", "dying" ->
           buildDiagnostic(
-              node, "PostgreSQL does not run, and Primacy will not start it", "start it by hand");
+              node, "PostgreSQL does not run, and Primacy will not start it", remedyIfDown);
       case "foreign" ->
           buildDiagnostic(
               node,

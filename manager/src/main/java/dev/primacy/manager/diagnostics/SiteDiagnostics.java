@@ -1,6 +1,7 @@
 package dev.primacy.manager.diagnostics;
 
 import static dev.primacy.manager.diagnostics.DiagnosticCode.BOTH_SITES_WRITABLE;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.OTHER_SITE_UNUSABLE;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.SITE_NOT_READY;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.SITE_READY;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.SOURCE_COUNTS_ANY_STANDBY;
@@ -46,6 +47,9 @@ public final class SiteDiagnostics {
       return List.of();
     }
     List<Diagnostic> found = new ArrayList<>(findUnusableServers());
+    if (!view.state().isStandbyCluster()) {
+      found.replaceAll(SiteDiagnostics::toWarningOfWritableSite);
+    }
     findSecondWriter().ifPresent(found::addFirst);
     StandbyCluster.of(view)
         .ifPresent(site -> {
@@ -87,6 +91,13 @@ public final class SiteDiagnostics {
                             Long.toUnsignedString(view.state().systemId().orElseThrow())),
                     "name the right hosts: " + formatSetHosts()));
     return Stream.concat(foreign, refusals).distinct().toList();
+  }
+
+  private static Diagnostic toWarningOfWritableSite(Diagnostic unusable) {
+    return OTHER_SITE_UNUSABLE.create(
+        unusable.getMessage()
+            + "; writes here are not affected, but the other site may not get them",
+        "after a major upgrade, install the other site anew; otherwise, " + unusable.getRemedy());
   }
 
   private boolean hasSameDatabase(ObservedSource.Server server) {

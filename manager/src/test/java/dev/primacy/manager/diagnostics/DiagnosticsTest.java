@@ -72,6 +72,24 @@ final class DiagnosticsTest {
   }
 
   @Test
+  void advisesNoStartDuringAMajorUpgrade() {
+    cluster.setPhase(Phase.PHASE_OBSERVING).clearPrimary();
+    cluster.getNodesBuilderList().forEach(node -> node.clearRole().setState("down"));
+    assertThat(diagnose()).extracting(Diagnostic::getRemedy).contains("start it by hand");
+
+    cluster
+        .getNodesBuilder(2)
+        .getDetailsBuilder()
+        .addFindingsBuilder()
+        .setKind(ServerFindingKind.SERVER_FINDING_KIND_MAJOR_UPGRADE)
+        .setRemedy("wait");
+    assertThat(listCodes()).contains("no_primary", "major_upgrade");
+    assertThat(diagnose())
+        .extracting(Diagnostic::getRemedy)
+        .noneMatch(remedy -> remedy.matches(".*(start it|start the|primacy adopt).*"));
+  }
+
+  @Test
   void promisesNoFailoverWithoutALeader() {
     status.getManagersBuilder(1).setRole(ManagerRole.MANAGER_ROLE_FOLLOWER);
     assertThat(listCodes()).containsExactly("no_leader", "primary_serves");

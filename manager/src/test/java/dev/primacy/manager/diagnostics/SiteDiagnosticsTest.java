@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.node.ObservedSource;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -39,6 +40,22 @@ final class SiteDiagnosticsTest {
         .filteredOn(DiagnosticCode.SOURCE_DIVERGED::matches)
         .singleElement()
         .satisfies(found -> assertThat(found.getRemedy()).contains("primacy site follow"));
+  }
+
+  /** A major upgrade ends only when the check of the writable site passes. */
+  @Test
+  void anotherVersionIsAProblemOnlyForTheSiteThatFollows() {
+    var source =
+        new ObservedSource(
+            List.of(), List.of(new ObservedSource.Refusal("x", "it runs PostgreSQL 15")));
+    assertThat(find(aWritableSite().facts("a", facts -> facts.source(source))))
+        .noneMatch(Diagnostics::isProblem)
+        .anyMatch(found -> found.getMessage().contains("it runs PostgreSQL 15"));
+    assertThat(find(withSource(aWritableSite(), "x foreign 1")))
+        .extracting(Diagnostic::getCode)
+        .containsExactly("other_site_unusable");
+    assertThat(find(aStandbyCluster().facts("a", facts -> facts.source(source))))
+        .anyMatch(DiagnosticCode.SOURCE_REFUSES::matches);
   }
 
   @Test

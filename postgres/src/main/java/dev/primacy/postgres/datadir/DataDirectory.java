@@ -39,6 +39,9 @@ public record DataDirectory(Path path) {
     if (Files.exists(path.resolve("PG_VERSION")) && Files.exists(controlFile())) {
       return new Contents.Data(readControlFile().systemId());
     }
+    if (isDisabledByUpgrade()) {
+      return new Contents.Foreign(path + " has the old data that a major upgrade has disabled");
+    }
     // The host's own files stay when Primacy moves the data away.
     boolean movedAway =
         Files.exists(new ReplacementPaths(path).moveLogFile())
@@ -46,6 +49,12 @@ public record DataDirectory(Path path) {
     return movedAway || isEmpty(path)
         ? new Contents.Nothing()
         : new Contents.Foreign(path + " is neither empty nor a data directory of PostgreSQL");
+  }
+
+  /** Returns whether the control file was renamed as by pg_upgrade, so that no server can start. */
+  public boolean isDisabledByUpgrade() {
+    return Files.notExists(controlFile())
+        && Files.exists(controlFile().resolveSibling("pg_control.old"));
   }
 
   /** An empty disk that is mounted or linked for WAL or logs does not count. */

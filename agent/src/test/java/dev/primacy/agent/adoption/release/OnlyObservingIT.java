@@ -8,6 +8,7 @@ import dev.primacy.agent.server.LocalPostgres;
 import dev.primacy.agent.server.OrdinaryUser;
 import dev.primacy.agent.server.TestCluster;
 import dev.primacy.agent.server.TestServer;
+import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
 import dev.primacy.os.ProgramRunner;
@@ -120,13 +121,36 @@ class OnlyObservingIT {
         awaitWords(agent, "cannot log in as the superuser");
         restartWithRule(a, "local all all peer", "-b");
         awaitWords(agent, "pg_upgrade works on it");
+        assertThat(reportsUpgrade(agent)).isTrue();
         restartWithRule(a, "local all all peer", "-k", cluster.root().toString());
         awaitWords(agent, "correct agent.postgres.admin.socket");
         restartWithRule(a, "local all all peer");
         var _ = awaitRole(agent, ObservedServer.Primary.class);
         assertThat(agent.observeAndMaintain().trouble()).isEmpty();
+        reportsTheOtherSignsOfAnUpgrade(a, agent);
       }
     }
+  }
+
+  private static void reportsTheOtherSignsOfAnUpgrade(TestServer server, LocalPostgres agent)
+      throws Exception {
+    server.stopCleanly();
+    assertThat(reportsUpgrade(agent)).isFalse();
+    Path playbook = Files.createDirectory(server.config.stateDir().resolveSibling("major-upgrade"));
+    Path progress = Files.createFile(playbook.resolve("progress.json"));
+    assertThat(reportsUpgrade(agent)).isTrue();
+    Files.delete(progress);
+
+    Path control = server.config.directory().controlFile();
+    Files.move(control, control.resolveSibling("pg_control.old"));
+    assertThat(reportsUpgrade(agent)).isTrue();
+    awaitWords(agent, "a major upgrade has disabled");
+  }
+
+  private static boolean reportsUpgrade(LocalPostgres agent) {
+    var _ = agent.observeAndMaintain();
+    return agent.details().getFindingsList().stream()
+        .anyMatch(found -> found.getKind() == ServerFindingKind.SERVER_FINDING_KIND_MAJOR_UPGRADE);
   }
 
   private static void restartWithRule(TestServer server, String rule, String... options)
