@@ -1,6 +1,7 @@
 """Finds what would make the upgrade fail, or lose something, while the old server runs."""
 
 import collections
+import contextlib
 import copy
 import os
 import shutil
@@ -9,7 +10,7 @@ from . import archive, configuration, standbys
 from .host import Problem, existing, is_mount_point, read, require
 from .server import WORK
 
-PROGRAMS = ("postgres", "initdb", "pg_upgrade", "pg_ctl", "pg_basebackup", "pg_rewind", "psql", "vacuumdb")
+PROGRAMS = ("postgres", "initdb", "pg_upgrade", "pg_dump", "pg_dumpall", "pg_restore", "pg_ctl", "pg_basebackup", "pg_rewind", "psql", "vacuumdb")
 FIRST_THAT_KEEPS_LOGICAL_REPLICATION = 17
 # The old server still holds the memory, and its archive must get nothing from a trial.
 TRIAL = dict(shared_buffers="32MB", huge_pages="off", archive_mode="off", logging_collector="off", log_destination="stderr",
@@ -100,15 +101,23 @@ def missing_standbys(rule, count):
     return f"Too few standbys are kept. Until a clone has ended, commits would reach only {count} of them, and there may be no failover."
 
 
-def trial_start(old, new):
+@contextlib.contextmanager
+def _start_trial(new, **settings):
     """Starts the new, empty server with the old configuration."""
     trial = copy.copy(new)
     trial.socket = WORK
     try:
-        trial.start_closed(**TRIAL)
+        trial.start_closed(**TRIAL, **settings)
     except Problem as problem:
         raise Problem(f"{problem}\nThose files were copies. Correct the old ones, or the `parameters` that Primacy writes into primacy.conf.") from problem
     try:
+        yield trial
+    finally:
+        trial.stop()
+
+
+def trial_start(old, new):
+    with _start_trial(new) as trial:
         available = trial.column("select name from pg_available_extensions", "template1")
         for database in databases(old):
             missing = sorted(set(old.column("select extname from pg_extension", database)) - set(available))
@@ -116,5 +125,39 @@ def trial_start(old, new):
         for name in old.column("select distinct split_part(unnest(setconfig), '=', 1) from pg_db_role_setting"):
             require(not name.isidentifier() or trial.ask(f"select current_setting('{name}', true) is null", "template1") == "f",
                     f"PostgreSQL {new.version()} does not know {name}, which a role or a database sets. Find it with \\drds in psql, and reset it.")
-    finally:
-        trial.stop()
+
+
+def trial_restore(old, new):
+    """Restores the schema as pg_upgrade will, which its --check does not try. The new server is of no use afterwards."""
+    source = copy.copy(old)
+    source.bin = new.bin
+    # Through a file, so that pg_dump does not hold its locks during the restore.
+    file = WORK / "trial.dump"
+
+    def dump(subject, program, *options, database="template1"):
+        try:
+            source.client(program, "--binary-upgrade", "--quote-all-identifiers", "--no-sync", "--lock-wait-timeout=30000", "--file", file, *options,
+                          database=database)
+        except Problem as problem:
+            raise Problem(f"{program} cannot read {subject}:\n{problem}\nAfter a timeout, wait until no session has an exclusive lock on a table.") from problem
+
+    def restore(subject, *command):
+        try:
+            trial.client(*command, file, database="template1")
+        except Problem as problem:
+            raise Problem(f"pg_upgrade would fail, because PostgreSQL {version} refuses {subject} "
+                          f"from {old.ask('show server_version')}:\n{problem}\n"
+                          f"Install the newest minor release of PostgreSQL {new.version()}: it must not be older than that of {old.version()}. "
+                          "If it refuses too, adapt that object to the new version.") from problem
+        finally:
+            file.unlink()
+
+    with _start_trial(new, fsync="off", full_page_writes="off") as trial:
+        version = trial.ask("show server_version", "template1")
+        dump("the roles and tablespaces", "pg_dumpall", "--globals-only")
+        restore("the roles and tablespaces", "psql", "-Xq", "--set=ON_ERROR_STOP=1", "--output=/dev/null", "--file")
+        for database in sorted(databases(old), key=lambda name: name != "template1"):
+            subject = f"the schema of the database {database}"
+            dump(subject, "pg_dump", "--schema-only", "--format=custom", database=database)
+            restore(subject, "pg_restore", "--create", *["--clean"] * (database in ("template1", "postgres")), "--exit-on-error",
+                    "--dbname", "postgres" if database == "template1" else "template1")

@@ -49,7 +49,9 @@ def run(*command, root=False, cwd="/", **variables):
 
 
 def last_lines(text, count=12):
-    return "\n".join([line for line in text.splitlines() if line.strip("- ") and not line.endswith("  ok")][-count:])
+    """Also keeps the error of pg_restore, which a long statement may follow."""
+    lines = [line for line in text.splitlines() if line.strip("- ") and not line.endswith("  ok")]
+    return "\n".join([line for line in lines[:-count] if "pg_restore: error" in line] + lines[-count:])
 
 
 def read(file):

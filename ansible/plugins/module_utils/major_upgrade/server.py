@@ -3,6 +3,7 @@
 import json
 import re
 import shlex
+import shutil
 from pathlib import Path
 
 from .host import AS_POSTGRES, Problem, last_lines, read, rename, run
@@ -12,6 +13,7 @@ AGENT_STATE = Path("/var/lib/primacy/agent")
 WORK = Path("/var/lib/primacy/major-upgrade/work")
 # Settings of a role or a database must neither end nor redirect a superuser's statement.
 SESSION = "-c search_path=pg_catalog -c statement_timeout=0 -c lock_timeout=0 -c default_transaction_read_only=off"
+FIRST_WITH_LOGIN_TRIGGERS = 17
 
 
 class Server:
@@ -40,14 +42,30 @@ class Server:
     def column(self, sql, database="primacy"):
         return json.loads(self.ask(f"select to_json(array({sql}))", database))
 
-    def control(self, name):
-        return re.search(f"(?m)^{name}: *(.*)", run(self.bin / "pg_controldata", self.data))[1]
+    def control(self, name, data=None):
+        return re.search(f"(?m)^{name}: *(.*)", run(self.bin / "pg_controldata", data or self.data))[1]
+
+    def read_disabled_control(self, name):
+        """Reads a copy of the renamed control file, so that the server stays unable to start."""
+        (WORK / "global").mkdir(exist_ok=True)
+        shutil.copy(self.control_file.with_suffix(".old"), WORK / "global/pg_control")
+        return self.control(name, WORK)
 
     def tablespaces(self):
         return [link.resolve() for link in self.data.glob("pg_tblspc/*") if link.is_symlink()]
 
     def options(self, **settings):
         return " ".join("-c " + shlex.quote(f"{name}={value}") for name, value in dict(settings, config_file=self.config_file).items())
+
+    def options_without_writers(self, **settings):
+        """The option -b stops autovacuum, but not the workers of subscriptions and extensions, nor a trigger on the login of pg_dump."""
+        if self.version() >= FIRST_WITH_LOGIN_TRIGGERS:
+            settings["event_triggers"] = "off"
+        return self.options(max_worker_processes=0, **settings)
+
+    def read_setting(self, name):
+        """Reads it from the files, so the server need not run."""
+        return run(self.bin / "postgres", "-C", name, "-D", self.data, "-c", f"config_file={self.config_file}")
 
     def runs(self):
         # After a restart of the host, the number may be another process's.
@@ -66,7 +84,7 @@ class Server:
         self._start(scope, self.options(), AGENT_STATE / "postgresql.log")
 
     def start_closed(self, **settings):
-        self._start([], "-b " + self.options(listen_addresses="", unix_socket_directories=WORK, **settings), WORK / "trial.log")
+        self._start([], "-b " + self.options_without_writers(listen_addresses="", unix_socket_directories=WORK, **settings), WORK / "trial.log")
 
     def _start(self, prefix, options, log):
         begin = log.stat().st_size if log.exists() else 0

@@ -5,6 +5,7 @@ import json
 import os
 import re
 import shutil
+import time
 import zipfile
 
 from . import configuration
@@ -14,10 +15,12 @@ from .host import make_directory, require, run, write
 RELATION_FILE = re.compile(r"((?:base|global|pg_tblspc)/(?:.*/)?\d+)((?:_fsm|_vm|_init)?(?:\.\d+)?)")
 # A standby's copy of a logical slot would keep WAL for ever, and block the synchronization of that slot.
 PRIMARY_ONLY = ("pg_replslot/", "pg_stat/", "pg_log/", "pg_upgrade_output.d")
-# A standby does not start with less than its primary. pg_controldata writes xact for transaction.
+# A standby does not start with less than its primary.
 LIMITS = ("max_connections", "max_worker_processes", "max_wal_senders", "max_prepared_transactions", "max_locks_per_transaction")
 INDEX = "index.json"
 CONTROL = "global/pg_control"
+
+FileState = collections.namedtuple("FileState", "inode size written")
 
 
 def last_checkpoint(server):
@@ -69,6 +72,35 @@ def _inode(file):
     return status.st_dev, status.st_ino
 
 
+def _describe_relations(server):
+    """Returns the inode, size and time of the last write for each file of each relation. A new link changes none of them."""
+    def describe(name):
+        status = os.stat(f"{server.data}/{name}")
+        return FileState((status.st_dev, status.st_ino), status.st_size, status.st_mtime_ns)
+    return {name: {suffix: describe(name + suffix) for suffix in suffixes} for name, suffixes in _relations(walk(server)[1]).items() if "" in suffixes}
+
+
+class Snapshot:
+    """The files of the stopped primary, while they still equal those of its standbys. Reading their contents would take hours."""
+
+    def __init__(self, old):
+        self.old = old
+        self.relations = _describe_relations(old)
+        if old.control_file.stat().st_mtime_ns % 10**9 == 0:
+            time.sleep(1)  # this file system counts whole seconds, and the next write must get another time
+
+    def compare(self, new):
+        """Runs after pg_upgrade. Returns the linked relations that have changed, and whether old files were written after the old server's end."""
+        now = _describe_relations(self.old)
+        origins = {files[""].inode: name for name, files in now.items()}
+        # A map that pg_upgrade has written in a new format counts too. The standby's own one would have the old format.
+        changed = [name for name, files in _describe_relations(new).items()
+                   if files[""].inode in origins and files != self.relations.get(origins[files[""].inode])]
+        end = self.old.control_file.with_suffix(".old").stat().st_mtime_ns
+        is_old_damaged = any(file.written > end for name, files in now.items() if files != self.relations.get(name) for file in files.values())
+        return sorted(changed), is_old_damaged
+
+
 def pack(old, new, output):
     """Writes the files that pg_upgrade has made, and only the names of the relations that it has linked."""
     origins = {_inode(old.data / name): name for name, suffixes in _relations(walk(old)[1]).items() if "" in suffixes}
@@ -79,12 +111,9 @@ def pack(old, new, output):
             left_out.update(name + suffix for suffix in suffixes if suffix != "_init")
         elif "" in suffixes and (origin := origins.get(_inode(new.data / name))):
             links[name] = origin
-            # A map that pg_upgrade has written in a new format is not linked. The standby's own one would have the old format.
-            require(all((new.data / (name + suffix)).stat().st_nlink > 1 for suffix in suffixes),
-                    f"pg_upgrade has linked only a part of {name}, so no standby can be converted. Name them all in: -e clone=HOST,HOST")
             left_out.update(name + suffix for suffix in suffixes)
     with zipfile.ZipFile(output, "w", zipfile.ZIP_DEFLATED, compresslevel=1) as catalogs:
-        catalogs.writestr(INDEX, json.dumps(dict(directories=directories, links=links)))
+        catalogs.writestr(INDEX, json.dumps(dict(directories=directories, links=links, limits={name: new.read_setting(name) for name in LIMITS})))
         for name in files:
             if name not in left_out:
                 catalogs.write(new.data / name, name)
@@ -107,6 +136,7 @@ def unpack(old, new, source, wal, own_files):
                 (new.data / name).mkdir(parents=True, exist_ok=True)
             catalogs.extractall(new.data, [name for name in catalogs.namelist() if name not in (INDEX, CONTROL)])
             _link_relations(old, new, index["links"])
+            _check_limits(new, index["limits"])
             run(new.bin / "initdb", "--sync-only", new.data)
             # It comes last, so that incomplete data cannot start.
             write(new.control_file, catalogs.read(CONTROL).decode("utf-8", "surrogateescape"), mode & 0o640)
@@ -114,11 +144,10 @@ def unpack(old, new, source, wal, own_files):
         os.umask(before)
 
 
-def check_limits(new):
+def _check_limits(new, limits):
     """The upgrade brings a setting into effect that has waited for a restart of the primary."""
-    for name in LIMITS:
-        needed = new.control(name.replace("transaction", "xact") + " setting")
-        own = run(new.bin / "postgres", "-C", name, "-D", new.data, "-c", f"config_file={new.config_file}")
+    for name, needed in limits.items():
+        own = new.read_setting(name)
         require(int(own) >= int(needed), f"This standby would not start, because {name} is {own}, and {needed} on the new primary. Raise it here.")
 
 

@@ -17,9 +17,11 @@ PROGRESS = HOME / "progress.json"
 # The playbook carries it from the primary to the standbys.
 CATALOGS = HOME / "catalogs.zip"
 HOST_FILE = Path("/etc/primacy/primacy.yaml")
+GUIDE = "/usr/share/primacy/docs/guides/major-upgrade.md"
 # The keys of agent.postgres that an upgrade may change.
 PATHS = ("bin_dir", "data_dir", "wal_dir", "config_file", "hba_file")
 FIRST_WITH_CHECKSUMS_BY_DEFAULT = FIRST_THAT_KEEPS_STATISTICS = 18
+NEXT_TRANSACTION = "Latest checkpoint's NextXID"
 # For a standby to catch up. By default, a query there can hold up the replay for 30 s.
 SECONDS = 40
 
@@ -70,8 +72,13 @@ class Steps:
         self._initdb()
         configuration.copy(old, new)
         checks.trial_start(old, new)
-        self._pg_upgrade("--check", "--old-port", old.port, "--socketdir", old.socket, **checks.TRIAL)
-        if not is_primary:
+        self._run_pg_upgrade("--check", "--old-port", old.port, "--socketdir", old.socket, **checks.TRIAL)
+        if is_primary:
+            checks.trial_restore(old, new)
+            self._delete_new_data()
+            self._initdb()
+            configuration.copy(old, new)
+        else:
             self._delete_new_data()
             configuration.copy(old, new, data=WORK / "host-files")
         write(WORK / "primacy.yaml", new_text)
@@ -119,14 +126,14 @@ class Steps:
 
     def _stop_standby(self, end):
         old, why_cloned = self.old, self.progress["why_cloned"]
+        has_all_wal = f"greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) > '{end['location']}'"
         if why_cloned:  # its old data are to be a way back
-            require(self._await(old, f"greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) > '{end['location']}'"),
-                    "This standby lacks the primary's last WAL.")
+            require(self._await(old, has_all_wal), "This standby lacks the primary's last WAL.")
         else:
             self._await(old, f"pg_last_wal_replay_lsn() > '{end['location']}' or pg_is_wal_replay_paused()")
         name = old.ask("select substring(current_setting('primary_conninfo'), $$application_name='?([^' ]+)$$)")
         slot = old.ask("show primary_slot_name")
-        self._record(stopped=time.time())
+        self._record(stopped=time.time(), has_all_wal=old.ask(f"select {has_all_wal}") == "t")
         old.stop()
         # The new server never replays old WAL. A change that is missing now would be missing for ever, and nothing would notice.
         if not why_cloned and standbys.last_checkpoint(old) != end:
@@ -137,13 +144,17 @@ class Steps:
 
     def pack(self, stopped):
         """Runs on the primary. Chooses the standbys that are kept, and packs what they need."""
+        if changed := self.progress["changed"]:
+            stopped = {host: dict(standby, why_cloned=f"the primary's files have changed during pg_upgrade ({changed})") for host, standby in stopped.items()}
         kept, rule = standbys.choose(stopped), self.progress["rule"]
         clones = [f"{host} needs a clone, because {standby['why_cloned'] or 'its upstream does'}." for host, standby in stopped.items() if host not in kept]
         count = sum(not rule or f'"{standby["name"]}"' in rule for standby in kept.values())
         required = min(count, standbys.count_required(rule))
         if stopped and (lack := checks.missing_standbys(rule, count)):
             accept = self.progress["accept"]
-            require("standbys" in accept, "\n".join([*clones, lack, f"To go on in spite of that, add: -e accept={','.join([*accept, 'standbys'])}"]))
+            # A refusal would go back to the old data, so it needs them whole.
+            require("standbys" in accept or self.progress["is_old_damaged"],
+                    "\n".join([*clones, lack, f"To go on in spite of that, add: -e accept={','.join([*accept, 'standbys'])}"]))
             configuration.override(self.new.data, "synchronous_standby_names", f"ANY {required} {rule.split(None, 2)[2]}" if required else "")
         self._record(required=required, slots=[standby["slot"] for standby in kept.values() if standby["slot"]], clones=clones)
         if kept:
@@ -158,11 +169,13 @@ class Steps:
         """Runs on a standby that is kept."""
         wal = self.progress["wal"]
         standbys.unpack(self.old, self.new, CATALOGS, wal and Path(wal), WORK / "standby-files")
-        standbys.check_limits(self.new)
         self._record(is_linked=True)
 
     def go_back(self):
         require(not self._has_passed(), "The new server has been started, so the old data of this node must not be used.")
+        require(not self.progress.get("is_old_damaged"),
+                f"Something has written to {self.old.data} after its server had ended, so it stays down, and nobody can write. "
+                f"Go back with a standby's data, as after step 4 in {GUIDE}")
         # An upgrade by hand may have followed an interrupted check.
         require(not self.new.was_last_started_for_clients(),
                 f"{self.new.data} has been in use since an earlier run, so it stays. If you have upgraded by hand, delete {PROGRESS} on each node.")
@@ -240,19 +253,27 @@ class Steps:
         if self._is_primary_now():
             self._vacuumdb()
 
-    def finish(self):
-        report = self._summary()
-        if self._is_primary_now():
-            if Path("/etc/systemd/system/primacy-backup-full.service").exists():
-                run("systemctl", "start", "--no-block", "primacy-backup-full", root=True)
-                report.append("A full backup has begun. See: journalctl -u primacy-backup-full")
-            else:
-                report.append("Take a full backup now. The old ones restore nothing that was written after the upgrade.")
+    def start_backup(self):
+        """Waits neither for clones nor for a healthy cluster, because no backup protects the new commits yet."""
+        if not self._is_primary_now():
+            return {}
+        if not Path("/etc/systemd/system/primacy-backup-full.service").exists():
+            return dict(report=["Take a full backup now. The old ones restore nothing that was written after the upgrade."])
+        has_failed = run("systemctl", "show", "--property=Result", "--value", "primacy-backup-full", root=True) != "success"
+        if has_failed or not self.progress.get("has_begun_backup"):
+            # The unit does nothing until the agent, which has just adopted the server, calls it the primary.
+            run("timeout", SECONDS, "sh", "-c", "until python3 -I /etc/primacy/is_primary.py; do sleep 1; done")
+            run("systemctl", "start", "--no-block", "primacy-backup-full", root=True)
+            self._record(has_begun_backup=True)
+        return dict(report=["A full backup has begun. See: journalctl -u primacy-backup-full"])
+
+    def finish(self, backup_report):
+        report = self._summary() + backup_report
         if (WORK / "update_extensions.sql").exists():
             report.append(f"Some extensions have newer versions. To take them, run as postgres: psql -f {WORK}/update_extensions.sql")
         if self.progress.get("is_linked"):
             report.append("This standby was converted without a clone.")
-        report += [*self.progress["notes"], f"The old data are in {self.old.data}, and cannot start. To delete them: {HOME}/delete-old-version"]
+        report += [*self.progress["notes"], self._describe_old_data()]
         self.forget()
         return dict(report=report)
 
@@ -287,6 +308,16 @@ class Steps:
                 "Commits wait for a standby, from the first one on." if self.progress.get("required") else "The first commits wait for no standby.",
                 *self.progress.get("clones", [])]
 
+    def _keeps_way_back(self):
+        """The old data of a cloned standby share no file with the new version."""
+        return not self.progress["is_primary"] and not self.progress.get("is_linked")
+
+    def _describe_old_data(self):
+        if not self._keeps_way_back():
+            return f"The old data in {self.old.data} are no way back, and must never start. To delete them: {HOME}/delete-old-version"
+        lack = "" if self.progress["has_all_wal"] else ", but may lack the last commits before the upgrade"
+        return f"This standby keeps your way back in {self.old.data}{lack}. Keep these data until you trust the new version. See: {GUIDE}"
+
     def _vacuumdb(self, *arguments, options=""):
         # Statistics can be made again, so a missing standby must not hang the step.
         self.new.client("vacuumdb", "--all", "--quiet", "--analyze-only", "--jobs", min(4, os.cpu_count()), *arguments,
@@ -315,11 +346,23 @@ class Steps:
             (new.data / name).unlink()
 
     def _pg_upgrade(self, *options, **settings):
+        """Converts the primary. pg_upgrade starts both servers, and no standby gets what they write."""
+        snapshot, next_transaction = standbys.Snapshot(self.old), self.old.control(NEXT_TRANSACTION)
+        self._run_pg_upgrade(*options, **settings)
+        changed, is_old_damaged = snapshot.compare(self.new)
+        self._record(changed=", ".join(changed[:3]), is_old_damaged=is_old_damaged)
+        # pg_upgrade has read this counter before it started the old server, so the new one uses the same transaction IDs again.
+        require(not changed or self.old.read_disabled_control(NEXT_TRANSACTION) == next_transaction,
+                f"The old server has written to tables while pg_upgrade ran ({self.progress['changed']}), so the new data cannot be trusted. "
+                f"Stop whatever has connected to its socket in {WORK}.")
+
+    def _run_pg_upgrade(self, *options, **settings):
         old, new = self.old, self.new
         try:
             # The lock lets the next step wait for a pg_upgrade whose step was killed.
             run("flock", "--close", WORK, new.bin / "pg_upgrade", "--link", "--username", old.user, *options,
-                "-b", old.bin, "-d", old.data, "-o", old.options(), "-B", new.bin, "-D", new.data, "-O", new.options(**settings), cwd=WORK)
+                "-b", old.bin, "-d", old.data, "-o", old.options_without_writers(),
+                "-B", new.bin, "-D", new.data, "-O", new.options_without_writers(**settings), cwd=WORK)
         except Problem as problem:
             logs = new.data / "pg_upgrade_output.d"
             details = [last_lines(read(file)) for file in logs.rglob("*.txt")]
@@ -345,6 +388,9 @@ class Steps:
         paths += [directory for tablespace in old.tablespaces() for directory in tablespace.glob(f"PG_{old.version()}_*")]
         lines = ["#!/bin/sh -e", f"if [ -e {shlex.quote(str(old.control_file))} ]; then echo 'These data are in use again.'; exit 1; fi",
                  f"rm -f {shlex.quote(str((old.data / 'pg_wal').resolve()))}/0*", *(f"rm -rf {shlex.quote(str(path))}" for path in sorted(paths))]
+        if self._keeps_way_back():
+            lines.insert(2, '[ "$1" = --give-up-way-back ] || '
+                            '{ echo "These data are your way back to the old version. To delete them: $0 --give-up-way-back"; exit 1; }')
         with as_root():
             write(HOME / "delete-old-version", "\n".join(lines) + "\n", 0o755)
 

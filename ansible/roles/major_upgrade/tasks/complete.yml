@@ -42,9 +42,17 @@
   vars:
     primacy_situation: The cluster has the new version.
 
+- name: Start a full backup
+  primacy.postgresql.major_upgrade_step:
+    step: start_backup
+  register: primacy_backup_begun
+  when: primacy_stanza is not failed
+
 - name: Say what has failed since the last way back
   ansible.builtin.fail:
-    msg: "{{ primacy_problems + ['The cluster has the new version, and Primacy manages it. Remove the cause, and run the playbook again.'] }}"
+    msg: "{{ primacy_problems + primacy_report + ['The cluster has the new version, and Primacy manages it. Remove the cause, and run the playbook again.'] }}"
+  vars:
+    primacy_reporting_step: primacy_backup_begun
   when: primacy_problems | length > 0
   run_once: true
 
@@ -73,13 +81,17 @@
 - name: Say what is left
   ansible.builtin.fail:
     msg: "{{ primacy_health.stdout_lines + primacy_health.stderr_lines + ['The cluster has the new version, and Primacy manages it, but it is not healthy yet.',
-      'Clones go on without the playbook: see `primacy status`. Take a full backup now, and run the playbook again when they have ended.'] }}"
+      'Any clones go on without the playbook. Run it again when `primacy check` passes.'] + primacy_report }}"
+  vars:
+    primacy_reporting_step: primacy_backup_begun
   when: primacy_health.rc != 0
   run_once: true
 
 - name: End the upgrade
   primacy.postgresql.major_upgrade_step:
     step: finish
+    given:
+      backup_report: "{{ primacy_backup_begun.report | default([]) }}"
   register: primacy_finished
 
 - name: Sum up

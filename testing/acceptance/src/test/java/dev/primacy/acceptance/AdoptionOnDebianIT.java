@@ -182,9 +182,12 @@ class AdoptionOnDebianIT extends OnFreshHosts {
   void goesBackWhenPgUpgradeFails() throws IOException, InterruptedException, SQLException {
     String primary = awaitSteady();
     try (ChaosWriter writer = startWriter(SHOP)) {
-      // No check finds that the new version lacks this column.
+      // The new version lacks this column. The view comes with the release, after the checks.
       String view = "create view old as select checkpoints_timed from pg_stat_bgwriter";
-      String _ = shell("ssh %s '%s'".formatted(primary, psql(view)));
+      String _ =
+          shell(
+              "ssh %s '(while [ -e %s/primacy.token ]; do sleep 0.1; done; %s) >/dev/null 2>&1 &'"
+                  .formatted(primary, DATA, psql(view)));
       assertThat(shell("! " + majorUpgrade()))
           .contains("checkpoints_timed", "Writes stopped for", "The old cluster runs");
       assertThat(writer.awaitMore(1, TIMEOUT)).isTrue();

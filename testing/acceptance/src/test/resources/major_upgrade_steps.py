@@ -1,0 +1,165 @@
+"""Runs the steps of the playbook major_upgrade on a primary and a standby. UpgradeStepsIT starts it in a container, which it changes."""
+
+import os
+import shutil
+import unittest
+from pathlib import Path
+
+from major_upgrade import steps
+from major_upgrade.host import Problem, as_root, become_postgres, delete, make_directory, read, run, write
+from major_upgrade.server import AGENT_STATE, WORK, Server
+
+OLD, NEW = Path("/usr/lib/postgresql/15/bin"), Path("/opt/newest-postgresql/bin")
+ROOT = Path("/var/lib/postgresql/test")
+TEMPLATE = ROOT.with_name("template")
+PORTS = dict(primary=5001, standby=5002, publisher=5003)
+FOUND_BY_INDEX = "set enable_seqscan = off; select count((select 1 from public.t where i = k)) from generate_series(1, 200) k"
+
+
+def setUpModule():
+    # The container runs neither systemd nor an agent.
+    for name, text in {"systemctl": "", "primacy": "", "systemd-run": 'while [ "$1" != setpriv ]; do shift; done; exec "$@"'}.items():
+        write(Path("/usr/local/bin", name), f"#!/bin/sh\n{text}\n", 0o755)
+    make_directory(steps.HOST_FILE.parent, 0o755)
+    steps.HOST_FILE.touch()
+    become_postgres()
+    for directory in AGENT_STATE, steps.HOME, TEMPLATE:
+        make_directory(directory, 0o755)
+    (AGENT_STATE / "observed").touch()
+    run(OLD / "initdb", "--no-sync", "--auth=trust", "--data-checksums", "--wal-segsize=1", TEMPLATE)
+
+
+def build_section(node, programs=OLD):
+    return dict(bin_dir=str(programs), data_dir=f"{ROOT}/{node}-{'old' if programs == OLD else 'new'}", listen=[f"localhost:{PORTS[node]}"],
+                admin=dict(socket="/tmp"))
+
+
+def wrap(program, script):
+    """Returns the new version's programs, with a script in the place of one. It finds the real one in $real."""
+    programs = ROOT / "bin"
+    programs.mkdir()
+    for file in NEW.iterdir():
+        (programs / file.name).symlink_to(file)
+    write(programs / program, f'#!/bin/bash -e\nreal={NEW / program}\n[[ "$*" != *--check* ]] || exec $real "$@"\n{script}\n', 0o755)
+    return programs
+
+
+class Upgrade(unittest.TestCase):
+    def setUp(self):
+        make_directory(ROOT)
+        self.addCleanup(delete, ROOT)
+        self.old = self.create("primary", "shared_preload_libraries = pg_prewarm")
+        self.old_standby = Server(build_section("standby"))
+        self.old.client("pg_basebackup", "-NRC", "--slot=standby", "--checkpoint=fast", "-d", "application_name=standby", "-D", self.old_standby.data)
+        self.start(self.old_standby, "wal_retrieve_retry_interval = 100")
+        self.old.ask("""alter system set synchronous_standby_names = 'ANY 1 ("standby")'""")
+        self.old.ask("select pg_reload_conf()")
+        steps.PROGRESS.unlink(missing_ok=True)
+        self.primary, self.standby = steps.Steps(), steps.Steps()
+
+    def create(self, node, setting):
+        server = Server(build_section(node))
+        shutil.copytree(TEMPLATE, server.data)
+        self.start(server, setting)
+        server.ask("create database primacy strategy file_copy", "postgres")
+        server.ask("create table public.t (i serial primary key)")
+        return server
+
+    def start(self, server, setting):
+        write(server.config_file, f"{read(server.config_file)}\nport = {server.port}\nunix_socket_directories = '/tmp'\n{setting}\n")
+        self.addCleanup(server.stop, "immediate")
+        server.start()
+
+    def await_true(self, server, condition):
+        self.assertTrue(steps.Steps._await(server, condition), condition)
+
+    def subscribe(self):
+        """Returns what lets the publisher write a second hundred of rows."""
+        publisher = self.create("publisher", "wal_level = logical")
+        publisher.ask("create publication p for all tables")
+        self.old.ask(f"create subscription s connection 'host=/tmp port={publisher.port} dbname=primacy' publication p with (copy_data = false)")
+        publisher.ask("insert into public.t select generate_series(1, 100)")
+        self.await_true(self.old, "count(*) = 100 from public.t")
+        return lambda: publisher.ask("insert into public.t select generate_series(101, 200)")
+
+    def check(self, node, programs=NEW):
+        files = [dict(agent=dict(postgres=build_section(node, each))) for each in (OLD, programs)]
+        self.addCleanup(Server(build_section(node, programs)).stop, "immediate")
+        getattr(self, node).check(*files, "", node == "primary", False, 1, ["subscriptions"], [])
+
+    def convert(self, programs=NEW, after_stop=lambda: None):
+        """Returns the standbys that are kept."""
+        self.check("primary", programs)
+        self.check("standby")
+        for node in self.primary, self.standby:
+            node.prepare(1)
+        end = self.primary.stop()["end"]
+        after_stop()
+        (self.old.data / "autoprewarm.blocks").unlink()
+        stopped = self.standby.convert(end)["standby"]
+        self.primary.convert(end)
+        return self.primary.pack(dict(standby=dict(stopped, upstream="")))["kept"]
+
+    def open(self):
+        self.primary.open()
+        self.standby.open()
+
+    def test_a_converted_standby_has_the_rows_of_its_primary(self):
+        self.assertEqual(self.convert(after_stop=self.subscribe()), ["standby"])
+        traces = list(ROOT.glob("primary-*/autoprewarm.blocks"))
+        with as_root():
+            shutil.chown(steps.CATALOGS, "postgres")
+        self.standby.link()
+        self.open()
+        # The standby comes first, because a read on the primary can send it page images.
+        self.assertEqual([node.new.ask(FOUND_BY_INDEX) for node in (self.standby, self.primary)], ["100", "100"])
+        self.assertEqual(traces, [], "an extension's worker has run during pg_upgrade")
+        self.primary.new.ask("insert into public.t values (200)")
+        self.await_true(self.standby.new, "count(*) = 101 from public.t")
+        self.assertEqual(self.primary.new.ask("show max_worker_processes"), "8")
+        self.assertIn("are no way back", self.standby.finish([])["report"][-1])
+
+    def test_goes_back_if_the_old_server_writes_nevertheless(self):
+        # Between the start of the old server and its stop, pg_upgrade calls this program.
+        insert = f"psql -h {WORK} -p 50432 -c 'set synchronous_commit = local' -c 'insert into t values (1)' primacy"
+        programs = wrap("pg_dumpall", f'[[ "$*" != *50432* ]] || {NEW}/{insert}\nexec $real "$@"')
+        with self.assertRaisesRegex(Problem, "The old server has written to tables"):
+            self.convert(programs)
+        self.primary.go_back()
+        self.standby.go_back()
+        self.await_true(self.old_standby, "count(*) = 1 from public.t")
+
+    def test_clones_if_a_linked_file_changes_and_keeps_the_way_back(self):
+        self.old.ask("insert into public.t values (1)")  # so the next row changes no file's size
+        pg_ctl = f"{NEW}/pg_ctl -D {ROOT}/primary-new -l {ROOT}/log -o '-b -c synchronous_standby_names='"
+        programs = wrap("pg_upgrade", f'''$real "$@"; {pg_ctl} start; {NEW}/psql -h /tmp -p 5001 -c 'insert into t values (2)' primacy; {pg_ctl} stop''')
+        self.assertEqual(self.convert(programs), [])
+        with self.assertRaisesRegex(Problem, "Go back with a standby's data"):
+            self.primary.go_back()
+        self.open()
+        self.assertIn("standby needs a clone, because the primary's files have changed", self.primary.await_commits()["report"][-1])
+
+        summary = self.standby.finish([])["report"][-1]
+        self.assertIn(f"keeps your way back in {self.old_standby.data}. Keep", summary)
+        with self.assertRaisesRegex(Problem, "These data are your way back"):
+            run(steps.HOME / "delete-old-version")
+        self.assertTrue((self.old_standby.data / "base").exists())
+        run(steps.HOME / "delete-old-version", "--give-up-way-back")
+        self.assertFalse((self.old_standby.data / "base").exists())
+
+    def test_the_check_finds_a_schema_that_the_new_version_refuses(self):
+        (ROOT / "space").mkdir()
+        self.old_standby.stop()  # it would share the directory of the tablespace
+        self.old.client("psql", "-c", f"create tablespace space location '{ROOT}/space'", "-c", 'create database "a=b c" tablespace space',
+                        options="-c synchronous_commit=local")
+        self.old.ask("set synchronous_commit = local; create view public.v as select checkpoints_timed from pg_stat_bgwriter", "a=b c")
+        started = self.old.ask("select pg_postmaster_start_time()")
+        with self.assertRaisesRegex(Problem, "(?s)refuses the schema of the database a=b c.*checkpoints_timed does not exist.*newest minor release"):
+            self.check("primary")
+        self.primary.go_back()
+        self.assertEqual(self.old.ask("select pg_postmaster_start_time()"), started)
+        self.assertEqual([name[:5] for name in os.listdir(ROOT / "space")], ["PG_15"])
+
+
+if __name__ == "__main__":
+    unittest.main()
