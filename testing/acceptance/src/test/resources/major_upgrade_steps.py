@@ -105,6 +105,9 @@ class Upgrade(unittest.TestCase):
         self.standby.open()
 
     def test_a_converted_standby_has_the_rows_of_its_primary(self):
+        # pg_upgrade links only some files of these tables, which is no change.
+        self.old.ask("create unlogged table public.cache as select 1; create table public.emptied as select 1; delete from public.emptied")
+        self.old.ask("vacuum public.emptied")
         self.assertEqual(self.convert(after_stop=self.subscribe()), ["standby"])
         traces = list(ROOT.glob("primary-*/autoprewarm.blocks"))
         with as_root():
