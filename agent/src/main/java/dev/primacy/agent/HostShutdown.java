@@ -85,6 +85,7 @@ public final class HostShutdown {
       case Goal.BeStandby _,
           Goal.FollowSource _,
           Goal.FollowStandbyLeader _,
+          Goal.Drill _,
           Goal.Enrol _,
           Goal.Bootstrap _,
           Goal.Stopped _,

@@ -87,6 +87,7 @@ final class InstrumentedLocalServer implements LocalServer {
       case LocalEffect.LoadRule _ -> "load_rule";
       case LocalEffect.WriteMarker _ -> "write_marker";
       case LocalEffect.TakeOver _ -> "take_over";
+      case LocalEffect.OpenDrill _ -> "open_drill";
       case LocalEffect.LetGo _ -> "let_go";
       case LocalEffect.Rewind _ -> "rewind";
       case LocalEffect.Clone _ -> "clone";

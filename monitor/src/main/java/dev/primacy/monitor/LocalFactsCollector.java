@@ -19,6 +19,7 @@ import dev.primacy.postgres.WalOriginals;
 import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.AutoConf;
 import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.datadir.DrillNote;
 import dev.primacy.postgres.datadir.StandbyNote;
 import dev.primacy.postgres.disk.DataMountCheck;
 import dev.primacy.postgres.disk.DataMover;
@@ -256,6 +257,9 @@ public final class LocalFactsCollector implements AutoCloseable {
       twins = new TwinTimelines(instance.directory().historyFiles());
       markerReadAt = Lsn.ZERO;
     }
+    if (new DrillNote(instance.directory()).exists()) {
+      return new ServerObservation(observeDrill(running));
+    }
     if (running.isEmpty()) {
       boolean attached = instance.isSharedMemoryAttached();
       return new ServerObservation(
@@ -293,6 +297,19 @@ public final class LocalFactsCollector implements AutoCloseable {
               new ServerObservation(
                   new ObservedServer.Unresponsive(String.valueOf(e.getMessage()))));
     }
+  }
+
+  /** Tells no role and no WAL, so that no decision, health check or upkeep uses a drill's data. */
+  private ObservedServer observeDrill(Optional<Postmaster> running) throws IOException {
+    if (running.isEmpty()) {
+      return new ObservedServer.Down(instance.isSharedMemoryAttached());
+    }
+    if (!running.get().acceptsSessions()) {
+      var _ = closed.observe(running.get()); // a rewind needs to know when replay has ended
+    } else if (!instance.directory().runsAsStandby()) {
+      return ObservedServer.Unresponsive.servingDrill();
+    }
+    return new ObservedServer.Unresponsive("it has the data of a drill, and needs a rebuild");
   }
 
   /** Returns the walsenders of the last observation through which a standby could count twice. */

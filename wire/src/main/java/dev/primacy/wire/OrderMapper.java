@@ -86,6 +86,8 @@ public final class OrderMapper {
       }
       case Goal.FollowSource(var hosts, boolean archive) ->
           builder.getFollowSourceBuilder().addAllHosts(hosts).setArchive(archive);
+      case Goal.Drill(long order, int port) ->
+          builder.getDrillBuilder().setOrder(order).setPort(port);
       case Goal.FollowStandbyLeader(var address, var lineage) ->
           builder
               .getFollowStandbyLeaderBuilder()
@@ -159,6 +161,8 @@ public final class OrderMapper {
               new Goal.FollowStandbyLeader(
                   goal.getFollowStandbyLeader().getAddress(),
                   ValueMapper.read(goal.getFollowStandbyLeader().getLineage())));
+      case DRILL ->
+          Optional.of(new Goal.Drill(goal.getDrill().getOrder(), goal.getDrill().getPort()));
       case PROMISE_ONLY -> Optional.of(new Goal.PromiseOnly());
       case PREPARE_SWITCHOVER ->
           Optional.of(

@@ -1,13 +1,26 @@
 package dev.primacy.wire;
 
 import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedSource;
 import dev.primacy.core.operation.Handover;
+import dev.primacy.core.operation.SiteDrill;
 import dev.primacy.core.wal.Lsn;
 
 /** Converts what one site knows of another to protobuf and back. */
 public final class SiteMapper {
   private SiteMapper() {}
+
+  public static dev.primacy.api.v1.SiteDrill write(SiteDrill drill) {
+    return dev.primacy.api.v1.SiteDrill.newBuilder()
+        .setNode(drill.node().name())
+        .setPort(drill.port())
+        .build();
+  }
+
+  public static SiteDrill read(dev.primacy.api.v1.SiteDrill drill) {
+    return new SiteDrill(new NodeId(drill.getNode()), drill.getPort());
+  }
 
   public static dev.primacy.api.v1.Handover write(Handover handover) {
     return dev.primacy.api.v1.Handover.newBuilder()

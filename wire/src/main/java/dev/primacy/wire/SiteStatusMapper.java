@@ -28,6 +28,7 @@ public record SiteStatusMapper(ClusterView view, Map<NodeId, ServerDetails> deta
         .or(this::findObservedLeader)
         .map(NodeId::name)
         .ifPresent(site::setStandbyLeader);
+    view.state().drill().map(SiteMapper::write).ifPresent(site::setDrill);
     preflight.findSuccessor().ifPresent(site::setSuccessor);
     if (view.state().isStandbyCluster()) {
       site.setPromotionLoss(computePromotionLoss());

@@ -50,6 +50,7 @@ final class EffectFailureMessage {
       case Promote e -> "promote to timeline " + e.timeline();
       case LoadRule e -> "load the durability rule '" + e.rule().formatStandbyNames() + "'";
       case LocalEffect.TakeOver _ -> "prepare PostgreSQL for the adoption";
+      case LocalEffect.OpenDrill drill -> "start PostgreSQL for a drill on port " + drill.port();
       case LocalEffect.LetGo _ -> "make PostgreSQL independent of Primacy";
       case WriteMarker e -> "write the epoch marker of epoch " + e.epoch();
       case Rewind e -> "rewind the data to match " + e.source();

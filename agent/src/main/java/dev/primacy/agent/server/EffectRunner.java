@@ -4,6 +4,7 @@ import dev.primacy.agent.adoption.ServerAdoption;
 import dev.primacy.agent.adoption.release.ServerRelease;
 import dev.primacy.agent.server.lifecycle.ClosedStandbyPromotion;
 import dev.primacy.agent.server.lifecycle.ClusterBootstrapper;
+import dev.primacy.agent.server.lifecycle.DrillServer;
 import dev.primacy.agent.server.lifecycle.InterruptedPromotion;
 import dev.primacy.agent.server.lifecycle.ServerLogExcerpt;
 import dev.primacy.agent.server.lifecycle.ServerStarter;
@@ -148,7 +149,7 @@ final class EffectRunner {
       case CreateDatabaseCluster _ -> config.times().bootstrap();
       case Promote _, StartDetached _, LocalEffect.TakeOver _, LocalEffect.LetGo _ ->
           config.times().patience();
-      case Clone _, Rewind _ -> config.times().copy();
+      case Clone _, Rewind _, LocalEffect.OpenDrill _ -> config.times().copy();
       case Stop _, StopCleanly _, Checkpoint _, Detach _, Attach _, LoadRule _, WriteMarker _ ->
           config.times().effect();
     };
@@ -237,6 +238,8 @@ final class EffectRunner {
               .then(() ->
                   new StandbyAttacher(instance, parts.ipAddress, parts.slots.expectedSlot())
                       .attach(step, observations, deadline));
+      case LocalEffect.OpenDrill step ->
+          new DrillServer(instance, observations).open(step, deadline);
       case Promote step -> promote(step, deadline);
       case LoadRule step -> loadDurabilityRule(step, deadline);
       case WriteMarker step -> commitMarker(step);

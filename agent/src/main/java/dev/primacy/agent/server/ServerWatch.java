@@ -223,7 +223,8 @@ public final class ServerWatch {
     if (facts.server() instanceof ObservedServer.Unresponsive(String reason, _)
         && facts.trouble().isEmpty()
         && !details.hasCopying()
-        && !facts.isStopping()) {
+        && !facts.isStopping()
+        && !facts.server().equals(ObservedServer.Unresponsive.servingDrill())) {
       found.add(
           Findings.warning(
               SERVER_FINDING_KIND_SERVER_NOT_READY,

@@ -186,6 +186,12 @@ public final class RestartCommand extends RemoteCommand {
       throw new CommandFailure(
           Exit.FAILED, Refusal.forObservedCluster(node.getName(), status.getName()).message());
     }
+    if (status.getSite().getDrill().getNode().equals(node.getName())) {
+      throw new CommandFailure(
+          Exit.FAILED,
+          "nothing was restarted, because %s serves a drill; to end it: primacy site follow %s"
+              .formatted(node.getName(), status.getName()));
+    }
     if (node.getAgentPaused()) {
       throw new CommandFailure(
           Exit.FAILED,

@@ -11,6 +11,7 @@ import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -66,6 +67,18 @@ public final class SiteCommand implements Runnable {
     private boolean force;
 
     @Option(
+        names = "--drill",
+        description =
+            "Only let one node take test writes, on another port, until `primacy site follow`. The source, its archive and its clients are not affected.")
+    private boolean drill;
+
+    @Option(
+        names = "--drill-port",
+        paramLabel = "PORT",
+        description = "The port for --drill. Default: " + DrillSteps.DEFAULT_PORT + ".")
+    private @Nullable Integer drillPort;
+
+    @Option(
         names = "--wait",
         paramLabel = "TIME",
         converter = Seconds.class,
@@ -79,8 +92,21 @@ public final class SiteCommand implements Runnable {
     }
 
     @Override
+    public void checkArguments() {
+      if (drillPort != null && (!drill || drillPort < 1)) {
+        throw new CommandFailure(
+            Exit.USAGE, "nothing was done: --drill-port needs --drill, and a port above 0");
+      }
+    }
+
+    @Override
     public void run(ManagerClient managers) {
       SiteClient site = new SiteClient(managers, cluster, wait, context);
+      if (drill) {
+        new DrillSteps(site, consent, context)
+            .begin(drillPort == null ? DrillSteps.DEFAULT_PORT : drillPort);
+        return;
+      }
       var request =
           PromoteSiteRequest.newBuilder()
               .setCluster(site.cluster())

@@ -29,7 +29,8 @@ import picocli.CommandLine.Option;
     name = "follow",
     description = {
       "Makes this site a standby cluster of the writable one, after `primacy site promote` there.",
-      "It gives up the commits that only this site has. Each node is rewound, and keeps their WAL."
+      "It gives up the commits that only this site has. Each node is rewound, and keeps their WAL.",
+      "During a drill, it only ends the drill."
     })
 final class SiteFollowCommand extends RemoteCommand {
   @Mixin private final ClusterParameter cluster = new ClusterParameter();
@@ -60,6 +61,10 @@ final class SiteFollowCommand extends RemoteCommand {
   @Override
   public void run(ManagerClient managers) {
     SiteClient site = new SiteClient(managers, cluster, wait, context);
+    if (site.status().getSite().hasDrill()) {
+      new DrillSteps(site, consent, context).end();
+      return;
+    }
     if (sourceFile == null) {
       follow(site, Optional.empty());
       return;
@@ -67,6 +72,11 @@ final class SiteFollowCommand extends RemoteCommand {
     try (ManagerClient other = RemoteOptions.connectTo(sourceFile, Math.max(1, wait), context)) {
       SiteClient source = new SiteClient(other, cluster, wait, context);
       site.requireOtherSiteOfSameDatabase(source);
+      if (source.status().getSite().hasDrill()) {
+        throw SiteClient.refuse(
+            "the site of %1$s only runs a drill; to end it: primacy site follow %2$s -c %1$s"
+                .formatted(sourceFile, source.cluster()));
+      }
       if (source.isStandbyCluster() || source.status().getSite().hasSuccessor()) {
         throw SiteClient.refuse(
             "the site of %s takes no writes, so the sites would follow each other; for a planned move: primacy site switchover"

@@ -212,8 +212,9 @@ final class SiteSwitchoverCommand implements Runnable {
     if (!target.hasId()) {
       throw SiteClient.refuse("another command has moved the writes meanwhile");
     }
-    if (Stream.of(SOURCE_DIVERGED, SOURCE_FOREIGN)
-        .anyMatch(code -> code.isIn(target.getStatus().getDiagnosticsList()))) {
+    if (target.getStatus().getSite().hasDrill()
+        || Stream.of(SOURCE_DIVERGED, SOURCE_FOREIGN)
+            .anyMatch(code -> code.isIn(target.getStatus().getDiagnosticsList()))) {
       throw SiteClient.refuse("at the site of %s, %s".formatted(toFile, target.getMoveObstacle()));
     }
     if (!target.getMoveObstacle().isEmpty()) {

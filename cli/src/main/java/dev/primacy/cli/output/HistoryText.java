@@ -113,6 +113,7 @@ public final class HistoryText {
       case REBUILD_GROUND_RESUME -> "consent: primacy resume --give-up";
       case REBUILD_GROUND_ADOPT -> "consent: primacy adopt --discard";
       case REBUILD_GROUND_RECOVER -> "consent: primacy managers recover --gone";
+      case REBUILD_GROUND_DRILL -> "consent: primacy site promote --drill";
       case REBUILD_GROUND_SITE_FOLLOW -> "consent: primacy site follow";
       case REBUILD_GROUND_GIVEN_UP_BEFORE -> "an earlier rebuild, or primacy managers recover";
       case REBUILD_GROUND_UNSPECIFIED, UNRECOGNIZED -> "unknown to this version of primacy";

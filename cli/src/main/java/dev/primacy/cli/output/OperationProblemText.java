@@ -93,6 +93,7 @@ public final class OperationProblemText {
       case REBUILD_REASON_DIVERGED -> "diverged";
       case REBUILD_REASON_DIVERGED_BUT_NEEDED ->
           "diverged; too few other nodes hold its commits to risk a rewind";
+      case REBUILD_REASON_DRILL -> "it has served a drill";
       case REBUILD_REASON_DISCARDED -> "an operator has discarded its data";
       case REBUILD_REASON_MISSED_RECOVERY -> "it was missing when the managers were recovered";
       case REBUILD_REASON_WAL_REMOVED -> "the primary has removed WAL that it needs";

@@ -345,7 +345,8 @@ public final class StatusText {
   }
 
   private void addActivity(NodeStatus node) {
-    if (node.getRebuild() != RebuildReason.REBUILD_REASON_UNSPECIFIED) {
+    if (node.getRebuild() != RebuildReason.REBUILD_REASON_UNSPECIFIED
+        && !node.getState().equals("drill")) {
       lines.add(
           "  %s is being rebuilt: %s%s"
               .formatted(

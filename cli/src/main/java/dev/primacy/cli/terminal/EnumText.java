@@ -69,6 +69,7 @@ public final class EnumText {
       case "running", "streaming" -> Tone.GOOD;
       case "connecting",
           "rebuilding",
+          "drill",
           "detached",
           "not_enrolled",
           "catching_up",

@@ -19,6 +19,7 @@ final class SiteCodec {
     var builder = StateProto.Operation.Following.newBuilder().setId(following.id());
     following.leader().map(NodeId::name).ifPresent(builder::setLeader);
     following.handover().map(SiteMapper::write).ifPresent(builder::setHandover);
+    following.drill().map(SiteMapper::write).ifPresent(builder::setDrill);
     following.acceptedForks().forEach(fork -> builder.addAcceptedForks(fork.value()));
     return builder.build();
   }
@@ -30,7 +31,10 @@ final class SiteCodec {
         following.hasHandover()
             ? Optional.of(SiteMapper.read(following.getHandover()))
             : Optional.empty(),
-        following.getAcceptedForksList().stream().map(Lsn::new).toList());
+        following.getAcceptedForksList().stream().map(Lsn::new).toList(),
+        following.hasDrill()
+            ? Optional.of(SiteMapper.read(following.getDrill()))
+            : Optional.empty());
   }
 
   static CommandProto.SiteCommand write(ReplicatedCommand.SiteCommand command) {
@@ -40,6 +44,9 @@ final class SiteCodec {
           builder
               .getFollowSourceBuilder()
               .addAllAcceptedForks(forks.stream().map(Lsn::value).toList());
+      case ReplicatedCommand.BeginDrill(var drill) ->
+          builder.setBeginDrill(SiteMapper.write(drill));
+      case ReplicatedCommand.EndDrill _ -> builder.setEndDrill(true);
       case ReplicatedCommand.HandOver(var end) -> builder.setHandOver(end.value());
       case ReplicatedCommand.ChooseStandbyLeader(var node, long systemId) ->
           builder.getChooseStandbyLeaderBuilder().setNode(node.name()).setSystemId(systemId);
@@ -62,6 +69,9 @@ final class SiteCodec {
       case FOLLOW_SOURCE ->
           new ReplicatedCommand.FollowSource(
               command.getFollowSource().getAcceptedForksList().stream().map(Lsn::new).toList());
+      case BEGIN_DRILL ->
+          new ReplicatedCommand.BeginDrill(SiteMapper.read(command.getBeginDrill()));
+      case END_DRILL -> new ReplicatedCommand.EndDrill();
       case HAND_OVER -> new ReplicatedCommand.HandOver(new Lsn(command.getHandOver()));
       case CHOOSE_STANDBY_LEADER ->
           new ReplicatedCommand.ChooseStandbyLeader(

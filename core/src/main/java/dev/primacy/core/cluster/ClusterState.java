@@ -13,6 +13,7 @@ import dev.primacy.core.cluster.Entry.Change.RecoverCluster;
 import dev.primacy.core.cluster.ReplicatedCommand.ActivateRule;
 import dev.primacy.core.cluster.ReplicatedCommand.Adopted;
 import dev.primacy.core.cluster.ReplicatedCommand.BeginAdoption;
+import dev.primacy.core.cluster.ReplicatedCommand.BeginDrill;
 import dev.primacy.core.cluster.ReplicatedCommand.BeginEpoch;
 import dev.primacy.core.cluster.ReplicatedCommand.BeginForcedFailover;
 import dev.primacy.core.cluster.ReplicatedCommand.BeginPause;
@@ -26,6 +27,7 @@ import dev.primacy.core.cluster.ReplicatedCommand.Choose;
 import dev.primacy.core.cluster.ReplicatedCommand.ChooseStandbyLeader;
 import dev.primacy.core.cluster.ReplicatedCommand.CompleteRebuild;
 import dev.primacy.core.cluster.ReplicatedCommand.Confirm;
+import dev.primacy.core.cluster.ReplicatedCommand.EndDrill;
 import dev.primacy.core.cluster.ReplicatedCommand.FollowSource;
 import dev.primacy.core.cluster.ReplicatedCommand.GrantSyncStandby;
 import dev.primacy.core.cluster.ReplicatedCommand.HandOver;
@@ -74,6 +76,7 @@ import dev.primacy.core.operation.Operation.Steady;
 import dev.primacy.core.operation.Operation.StoppingPrimary;
 import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.operation.OperationRecord;
+import dev.primacy.core.operation.SiteDrill;
 import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.wal.Lineage;
@@ -399,6 +402,14 @@ public record ClusterState(
       case ChooseStandbyLeader c when operation instanceof Following f && isStandby(c.node()) ->
           draft.chooseStandbyLeader(f, c);
       case CompleteRebuild(NodeId node) when isStandbyCluster() -> draft.completeRebuild(node);
+      case BeginDrill(var drill)
+          when operation instanceof Following f
+              && f.drill().isEmpty()
+              && isStandby(drill.node())
+              && !isOutOfService(drill.node()) ->
+          draft.beginDrill(f, drill, atMillis);
+      case EndDrill _ when operation instanceof Following f && f.drill().isPresent() ->
+          draft.endDrill(f);
       case PromoteSite c
           when isStandbyCluster() && epoch.isBefore(c.epoch()) && isStandby(c.preferred()) ->
           draft.promoteSite(c, atMillis);
@@ -471,6 +482,16 @@ public record ClusterState(
   /** Present if this is a standby cluster. */
   public Optional<Following> following() {
     return operation instanceof Following following ? Optional.of(following) : Optional.empty();
+  }
+
+  /** Present while a node of this standby cluster serves a drill. */
+  public Optional<SiteDrill> drill() {
+    return following().flatMap(Following::drill);
+  }
+
+  /** Whether this node serves a drill. */
+  public boolean isInDrill(NodeId node) {
+    return drill().filter(drill -> drill.node().equals(node)).isPresent();
   }
 
   public SourceSettings source() {
@@ -1100,7 +1121,9 @@ public record ClusterState(
       nodes = nodes.without(node);
       rebuilds = rebuilds.withoutConsent(List.of(node));
       if (operation instanceof Following f) {
-        operation = f.withLeader(f.leader().filter(leader -> !leader.equals(node)));
+        operation =
+            f.withLeader(f.leader().filter(leader -> !leader.equals(node)))
+                .withDrill(f.drill().filter(drill -> !drill.node().equals(node)));
       }
       pauses = pauses.without(node);
     }
@@ -1279,7 +1302,12 @@ public record ClusterState(
     void follow(Optional<Handover> handover, List<Lsn> acceptedForks, long atMillis) {
       epoch = epoch.next();
       operation =
-          new Following((atMillis << 20) + index, Optional.empty(), handover, acceptedForks);
+          new Following(
+              (atMillis << 20) + index,
+              Optional.empty(),
+              handover,
+              acceptedForks,
+              Optional.empty());
       primaryEpochs.clear();
       orderedTimelines.clear();
       rebuilds = rebuilds.withoutConsent(rebuilds.givenUp());
@@ -1289,7 +1317,7 @@ public record ClusterState(
     }
 
     void acceptForks(Following f, FollowSource c) {
-      operation = new Following(f.id(), f.leader(), f.handover(), c.acceptedForks());
+      operation = new Following(f.id(), f.leader(), f.handover(), c.acceptedForks(), f.drill());
     }
 
     void handOver(Switchover request, HandOver c, long atMillis) {
@@ -1311,6 +1339,16 @@ public record ClusterState(
 
     void completeRebuild(NodeId node) {
       nodes = nodes.update(node, n -> n.withGrant(Optional.empty()));
+    }
+
+    void beginDrill(Following f, SiteDrill drill, long atMillis) {
+      operation = f.withDrill(Optional.of(drill));
+      giveUpData(
+          new OrderRebuild(drill.node(), RebuildReason.DRILL, RebuildGround.DRILL), true, atMillis);
+    }
+
+    void endDrill(Following f) {
+      operation = f.withDrill(Optional.empty());
     }
 
     void promoteSite(PromoteSite c, long atMillis) {

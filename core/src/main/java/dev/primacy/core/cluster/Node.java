@@ -90,6 +90,11 @@ public record Node(
         joined);
   }
 
+  /** Whether it serves a drill, or has not been rebuilt since one. */
+  public boolean hasDrillData() {
+    return rebuild.filter(order -> order.reason() == RebuildReason.DRILL).isPresent();
+  }
+
   public boolean isDiscarded() {
     return rebuild.filter(order -> order.reason() == RebuildReason.DISCARDED).isPresent();
   }

@@ -27,6 +27,8 @@ public enum RebuildGround {
   RECOVER,
   /** Consent: primacy site follow. */
   SITE_FOLLOW,
+  /** Consent: primacy site promote --drill. */
+  DRILL,
   /** A recovery or an unfinished rebuild gave the data up, before the node joined again. */
   GIVEN_UP_BEFORE
 }

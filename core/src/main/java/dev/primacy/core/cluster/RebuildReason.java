@@ -15,5 +15,12 @@ public enum RebuildReason {
   /** It has diverged before CONFIRM, and its data must stay intact until a clone is complete. */
   DIVERGED_BUT_NEEDED,
   /** An operator gave up its data at an adoption. They may be those of any database. */
-  DISCARDED
+  DISCARDED,
+  /** It has served a drill. The rebuild begins when that ends. */
+  DRILL;
+
+  /** Whether a rewind is all that the node needs. */
+  public boolean isUndoneByRewind() {
+    return this == DIVERGED || this == DRILL;
+  }
 }

@@ -10,6 +10,7 @@ import dev.primacy.core.operation.Adoption;
 import dev.primacy.core.operation.ForcedFailover;
 import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.operation.PhaseTime;
+import dev.primacy.core.operation.SiteDrill;
 import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.wal.DivergedWal;
 import dev.primacy.core.wal.Lineage;
@@ -240,6 +241,12 @@ public sealed interface ReplicatedCommand {
 
   /** Ends the rebuild of a node in a standby cluster, where no grant does that. */
   record CompleteRebuild(NodeId node) implements SiteCommand {}
+
+  /** Begins a drill. It voids the node's data, and orders the rebuild that follows the drill. */
+  record BeginDrill(SiteDrill drill) implements SiteCommand {}
+
+  /** Ends a drill, so that its node is rebuilt. */
+  record EndDrill() implements SiteCommand {}
 
   /**
    * Begins the epoch in which a standby cluster gets a primary.

@@ -41,6 +41,8 @@ public record DisplayedNode(
     UNKNOWN,
     DETACHED,
     REBUILDING,
+    /** It takes the writes of a drill. */
+    DRILL,
     UNRESPONSIVE,
     DYING,
     DOWN,
@@ -186,6 +188,9 @@ public record DisplayedNode(
     if (view.isForeign(report)) {
       return State.FOREIGN;
     }
+    if (report.server().equals(ObservedServer.Unresponsive.servingDrill())) {
+      return State.DRILL;
+    }
     if (view.state().nodes().find(id).flatMap(Node::rebuild).isPresent()
         && !view.state().isObserved(id)
         && !(report.server() instanceof ObservedServer.Standby)) {
@@ -260,7 +265,9 @@ public record DisplayedNode(
     if (state == State.DUPLICATE) {
       return Verdict.DUPLICATE;
     }
-    if (state == State.REBUILDING || view.observations(id).report().isEmpty()) {
+    if (state == State.REBUILDING
+        || state == State.DRILL
+        || view.observations(id).report().isEmpty()) {
       return Verdict.UNKNOWN;
     }
     return server

@@ -188,6 +188,7 @@ public final class Failover {
                     || couldEndWait(view, choice.candidate(), n))
             .filter(n -> !UnfollowedPrimary.isPassedOver(view, begun, n))
             .flatMap(n -> view.findFreshReport(n).stream())
+            .filter(r -> !view.hasDiscardedData(r))
             .anyMatch(r -> mayBecomeCandidate(view, begun, r) && r.facts().trouble().isEmpty());
     return othersMayCome && !view.hasOperationLasted(view.times().patience());
   }

@@ -414,8 +414,7 @@ public final class NodeGoals {
     if (node.rebuild().isPresent()) {
       Node.Rebuild order = node.rebuild().get();
       // A node without data has nothing to keep intact, and may repeat an interrupted rewind.
-      boolean mayRewind =
-          order.reason() == RebuildReason.DIVERGED || NodeProvisioning.isEmpty(view, id);
+      boolean mayRewind = order.reason().isUndoneByRewind() || NodeProvisioning.isEmpty(view, id);
       return buildRebuildGoal(view, id, order, !mayRewind);
     }
     // A stopped old primary stays stopped while the new one starts, unless it has to acknowledge.
@@ -463,7 +462,7 @@ public final class NodeGoals {
     // does not help a node that only lacks WAL, either: it has nothing to rewind.
     boolean cloneOnly =
         needed
-            || rebuild.voidsData()
+            || (rebuild.voidsData() && !rebuild.reason().isUndoneByRewind())
             || rebuild.reason() == RebuildReason.WAL_REMOVED
             || rebuild.reason() == RebuildReason.REQUESTED;
     return new Goal.Rebuild(

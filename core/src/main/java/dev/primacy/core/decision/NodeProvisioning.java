@@ -335,11 +335,8 @@ public final class NodeProvisioning {
   private static boolean isRewindAwaited(ClusterView view) {
     return !view.hasOperationLasted(LONGEST_REWIND)
         && view.state().nodes().byId().entrySet().stream()
-            .filter(e ->
-                e.getValue()
-                    .rebuild()
-                    .filter(r -> r.reason() == RebuildReason.DIVERGED)
-                    .isPresent())
+            .filter(
+                e -> e.getValue().rebuild().filter(r -> r.reason().isUndoneByRewind()).isPresent())
             .filter(e -> mayEndWait(view, e.getKey()))
             .anyMatch(e -> view.findFreshReport(e.getKey()).isPresent());
   }

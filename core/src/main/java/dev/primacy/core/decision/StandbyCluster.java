@@ -38,6 +38,10 @@ public record StandbyCluster(ClusterView view, Following following) {
     if (mayStillBePrimary(report)) {
       return new Goal.Stopped();
     }
+    if (node.hasDrillData() && view.state().isInDrill(report.node())) {
+      return new Goal.Drill(
+          node.rebuild().orElseThrow().order(), following.drill().orElseThrow().port());
+    }
     if (node.rebuild().isPresent()) {
       return computeRebuildGoal(node.rebuild().get(), report);
     }
@@ -280,6 +284,7 @@ public record StandbyCluster(ClusterView view, Following following) {
   /** Includes a node that replays its new data, and one whose agent restarts. */
   private boolean isBeingRebuilt(NodeId id) {
     return findRebuild(id).isPresent()
+        && !view.state().isInDrill(id)
         && !view.state().isOutOfService(id)
         && !view.observations(id).isSilentFor(view.now(), view.times().patience());
   }
@@ -336,7 +341,7 @@ public record StandbyCluster(ClusterView view, Following following) {
     if (begun.isPresent() && report.facts().trouble().isEmpty()) {
       return begun.get();
     }
-    boolean rewinds = order.reason() == RebuildReason.DIVERGED;
+    boolean rewinds = order.reason().isUndoneByRewind();
     Optional<String> source =
         rewinds
             ? findSourcePrimary(report.node()).map(ObservedSource.Server::address)

@@ -219,6 +219,8 @@ public final class NodeEvents {
                       .formatted(node, load.rule().formatStandbyNames())));
       case LocalEffect.TakeOver _ ->
           Optional.of(info(node + " prepares PostgreSQL for the adoption"));
+      case LocalEffect.OpenDrill drill ->
+          Optional.of(info(node + " restarts PostgreSQL for a drill, on port " + drill.port()));
       case LocalEffect.LetGo _ ->
           Optional.of(info(node + " makes PostgreSQL independent of Primacy"));
       case LocalEffect.WriteMarker _ -> Optional.empty();

@@ -327,6 +327,7 @@ final class StateChanges {
     String because = node + " is rebuilt, because ";
     return switch (reason) {
       case NO_DATA -> info(node + " is cloned, because it has no data");
+      case DRILL -> info(node + " begins a drill, and is rewound when that ends");
       case DISCARDED -> info(because + "an operator has discarded its data");
       case REQUESTED -> info(because + "an operator has requested it");
       case DIVERGED, DIVERGED_BUT_NEEDED -> info(because + "its WAL has diverged");

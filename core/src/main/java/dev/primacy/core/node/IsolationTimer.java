@@ -67,6 +67,7 @@ final class IsolationTimer {
           Goal.CatchUp _,
           Goal.FollowSource _,
           Goal.FollowStandbyLeader _,
+          Goal.Drill _,
           Goal.StopPrimary _,
           Goal.Stopped _,
           Goal.Paused _,

@@ -134,4 +134,12 @@ public sealed interface LocalEffect {
       this(asPrimary, Optional.empty());
     }
   }
+
+  /**
+   * Marks the data as those of a drill, and restarts the server as a primary on {@code port}. Until
+   * a rebuild, the server is never observed as a primary or a standby again.
+   *
+   * @param order serves as the ID of the drill's timeline
+   */
+  record OpenDrill(long order, int port) implements LocalEffect {}
 }

@@ -7,6 +7,7 @@ import dev.primacy.core.node.LocalEffect.CreateDatabaseCluster;
 import dev.primacy.core.node.LocalEffect.Detach;
 import dev.primacy.core.node.LocalEffect.LetGo;
 import dev.primacy.core.node.LocalEffect.LoadRule;
+import dev.primacy.core.node.LocalEffect.OpenDrill;
 import dev.primacy.core.node.LocalEffect.Promote;
 import dev.primacy.core.node.LocalEffect.Rewind;
 import dev.primacy.core.node.LocalEffect.StartDetached;
@@ -30,7 +31,13 @@ public final class LongRunningEffects {
 
   public static boolean includes(LocalEffect effect) {
     return switch (effect) {
-      case CreateDatabaseCluster _, Clone _, Rewind _, Promote _, StartDetached _, TakeOver _ ->
+      case CreateDatabaseCluster _,
+          Clone _,
+          Rewind _,
+          Promote _,
+          StartDetached _,
+          TakeOver _,
+          OpenDrill _ ->
           true;
       case Stop _,
           StopCleanly _,
@@ -54,6 +61,7 @@ public final class LongRunningEffects {
                   && prepare.primaryGoal().timeline().equals(promote.timeline()));
       case TakeOver takeOver ->
           goal instanceof Goal.Adopt adopt && adopt.token() == takeOver.token();
+      case OpenDrill _ -> goal instanceof Goal.Drill;
       case Clone clone -> isWanted(clone.token(), clone.source(), goal);
       case Rewind rewind -> isWanted(rewind.token(), rewind.source(), goal);
       // The server goes on starting by itself, so nothing is lost by not waiting for it.

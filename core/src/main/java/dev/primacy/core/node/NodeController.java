@@ -330,6 +330,7 @@ public final class NodeController {
       case Goal.CatchUp catchUp -> StandbySteps.catchUp(catchUp, now);
       case Goal.FollowSource source -> StandbyClusterSteps.followSource(source, now);
       case Goal.FollowStandbyLeader leader -> StandbyClusterSteps.followLeader(leader, now);
+      case Goal.Drill drill -> StandbyClusterSteps.openDrill(drill, now);
       case Goal.Paused _ -> new Rest(Why.PAUSED);
       case Goal.Observe observe -> AdoptionSteps.observe(observe, now);
       case Goal.Adopt adopt -> AdoptionSteps.adopt(adopt, now);

@@ -68,6 +68,11 @@ public sealed interface ObservedServer {
       return new Unresponsive("it replays archived WAL");
     }
 
+    /** A server that takes the writes of a drill, and no sessions on its own port. */
+    public static Unresponsive servingDrill() {
+      return new Unresponsive("it serves a drill");
+    }
+
     public Unresponsive(String reason) {
       this(reason, Optional.empty());
     }

@@ -97,6 +97,18 @@ final class StandbyClusterSteps {
         : StandbySteps.ensureDetached(context);
   }
 
+  static NodeControllerResult openDrill(Goal.Drill goal, StepContext context) {
+    if (context.server().equals(ObservedServer.Unresponsive.servingDrill())) {
+      return new Rest(Why.AS_ORDERED);
+    }
+    if (!context.hasData()) {
+      return new Rest(Why.NO_DATA);
+    }
+    return context.proven()
+        ? new Do(new LocalEffect.OpenDrill(goal.order(), goal.port()))
+        : new Rest(Why.LEADER_UNPROVEN);
+  }
+
   /** Starts the server, unless it only needs more WAL from a good upstream to let the agent in. */
   private static NodeControllerResult awaitStandby(
       StepContext context, Predicate<Upstream> isWanted) {

@@ -83,16 +83,26 @@ public sealed interface Operation {
    * @param handover present if the cluster gave up its primary in a planned move
    * @param acceptedForks an operator has given up all WAL that leaves the source's history at these
    *     positions
+   * @param drill present during a drill, which ends at the latest with this operation
    */
   record Following(
-      long id, Optional<NodeId> leader, Optional<Handover> handover, List<Lsn> acceptedForks)
+      long id,
+      Optional<NodeId> leader,
+      Optional<Handover> handover,
+      List<Lsn> acceptedForks,
+      Optional<SiteDrill> drill)
       implements Operation {
     public Following {
       acceptedForks = List.copyOf(acceptedForks);
     }
 
     public Following withLeader(Optional<NodeId> next) {
-      return new Following(id, next, handover, acceptedForks);
+      return new Following(id, next, handover, acceptedForks, drill);
+    }
+
+    /** Returns a copy with another drill, or without one. */
+    public Following withDrill(Optional<SiteDrill> next) {
+      return new Following(id, leader, handover, acceptedForks, next);
     }
   }
 }

@@ -32,6 +32,7 @@ public sealed interface Goal {
           CatchUp _,
           FollowSource _,
           FollowStandbyLeader _,
+          Drill _,
           PromiseOnly _,
           StopPrimary _,
           Stopped _,
@@ -57,6 +58,7 @@ public sealed interface Goal {
           CatchUp _,
           FollowSource _,
           FollowStandbyLeader _,
+          Drill _,
           Rebuild _ ->
           false;
     };
@@ -312,4 +314,11 @@ public sealed interface Goal {
    * @param address {@code host:port}
    */
   record FollowStandbyLeader(String address, Lineage lineage) implements Goal {}
+
+  /**
+   * Take writes that count for nothing, apart from the cluster, its archive and its clients.
+   *
+   * @param order the number of the rebuild order that will undo them
+   */
+  record Drill(long order, int port) implements Goal {}
 }

@@ -190,7 +190,8 @@ public record ResumePreflight(
   }
 
   private boolean isBeingRebuilt(AgentReport report) {
-    return !ClusterView.isRunning(report.server())
+    return (!ClusterView.isRunning(report.server())
+            || view.state().nodes().find(report.node()).filter(Node::hasDrillData).isPresent())
         && wantedPrimary.isEmpty()
         && view.state().nodes().find(report.node()).flatMap(Node::rebuild).isPresent();
   }

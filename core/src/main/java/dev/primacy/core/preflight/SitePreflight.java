@@ -12,6 +12,7 @@ import dev.primacy.core.node.ObservedSource;
 import dev.primacy.core.operation.Handover;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.OperationProblem;
+import dev.primacy.core.operation.SiteDrill;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
@@ -202,13 +203,23 @@ public record SitePreflight(ClusterView view) {
 
   /** Whether the next primary could commit at once, with those standbys that meet the condition. */
   public boolean hasStandbysToCommit(Predicate<NodeId> isReady) {
+    return hasStandbysToCommit(listCandidates().stream().filter(isReady));
+  }
+
+  /**
+   * The same with all running standbys, and with the node of a drill, which a promotion rewinds.
+   */
+  public boolean hasStandbysToCommitAfterDrill() {
+    return hasStandbysToCommit(
+        Stream.concat(
+            listCandidates().stream(), view.state().drill().map(SiteDrill::node).stream()));
+  }
+
+  private boolean hasStandbysToCommit(Stream<NodeId> standbys) {
     ClusterState state = view.state();
     NodeId next = findNextPrimary().orElseThrow();
     long ready =
-        listCandidates().stream()
-            .filter(isReady)
-            .filter(id -> view.canAcknowledgeFor(next, id) && !view.isDelayed(id))
-            .count();
+        standbys.filter(id -> view.canAcknowledgeFor(next, id) && !view.isDelayed(id)).count();
     return ready >= state.policy().required()
         || (state.asyncFallbackDelay().isPresent() && ready == state.nodes().size() - 1);
   }

@@ -191,10 +191,14 @@ public record ClusterView(
         .anyMatch(node -> findFreshReport(node).filter(r -> r.isBeyond(state)).isPresent());
   }
 
-  /** Whether the node still has the data that an operator gave up at an adoption. */
+  /** Whether the node still has the data that an operator gave up at an adoption or for a drill. */
   public boolean hasDiscardedData(AgentReport report) {
     return hasVoidData(report)
-        && state.nodes().find(report.node()).filter(Node::isDiscarded).isPresent();
+        && state
+            .nodes()
+            .find(report.node())
+            .filter(node -> node.isDiscarded() || node.hasDrillData())
+            .isPresent();
   }
 
   /** Returns the nodes whose servers run as primaries, whatever the log says. */

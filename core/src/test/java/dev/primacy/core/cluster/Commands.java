@@ -15,6 +15,7 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Adoption;
 import dev.primacy.core.operation.ForcedFailover;
 import dev.primacy.core.operation.OperationProblem;
+import dev.primacy.core.operation.SiteDrill;
 import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
@@ -212,6 +213,8 @@ final class Commands {
     for (NodeId node : List.of(A, UNKNOWN_NODE)) {
       commands.add(new ReplicatedCommand.ChooseStandbyLeader(node, 42));
       commands.add(new ReplicatedCommand.CompleteRebuild(node));
+      commands.add(new ReplicatedCommand.BeginDrill(new SiteDrill(node, 5499)));
+      commands.add(new ReplicatedCommand.EndDrill());
       for (Epoch epoch : List.of(state.epoch(), state.epoch().next())) {
         commands.add(
             new ReplicatedCommand.PromoteSite(epoch, node, Lineage.FIRST, Texts.lsn(100), 3, true));

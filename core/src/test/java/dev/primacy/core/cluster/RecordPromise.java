@@ -115,7 +115,8 @@ enum RecordPromise {
     @Override
     boolean isKept(Step step) {
       return step.after().nodes().byId().values().stream()
-              .allMatch(node -> node.grant().isEmpty() && node.rebuild().isEmpty())
+              .allMatch(node ->
+                  node.grant().isEmpty() && (node.rebuild().isEmpty() || node.hasDrillData()))
           && step.after().primaryEpochs().equals(step.before().primaryEpochs());
     }
   },

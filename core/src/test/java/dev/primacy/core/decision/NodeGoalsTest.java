@@ -333,6 +333,7 @@ final class NodeGoalsTest {
   private static String say(Goal goal) {
     return switch (goal) {
       case Goal.FollowSource _, Goal.FollowStandbyLeader _ -> "follow";
+      case Goal.Drill _ -> "drill";
 
       case Goal.Enrol(long highest) -> "Enrol(" + highest + ")";
       case Goal.Bootstrap(long token) -> "Bootstrap(" + token + ")";

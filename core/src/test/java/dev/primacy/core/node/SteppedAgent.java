@@ -255,6 +255,7 @@ public final class SteppedAgent {
           "promotes it to timeline %s with rule %d".formatted(timeline, number);
       case LocalEffect.LoadRule(long number, _) -> "loads rule " + number;
       case LocalEffect.TakeOver _ -> "takes over";
+      case LocalEffect.OpenDrill _ -> "opens a drill";
       case LocalEffect.LetGo(boolean asPrimary, _) ->
           asPrimary ? "lets go of a primary" : "lets go of a standby";
       case LocalEffect.WriteMarker(var epoch, _, _) -> "writes the marker of " + epoch;

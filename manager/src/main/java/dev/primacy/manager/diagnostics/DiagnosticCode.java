@@ -141,6 +141,8 @@ public enum DiagnosticCode {
   BOTH_SITES_WRITABLE(SEVERITY_PROBLEM),
   /** A standby cluster could not be promoted, or could not commit afterwards. */
   SITE_NOT_READY(SEVERITY_PROBLEM),
+  /** A node of a standby cluster serves a drill. */
+  SITE_DRILL(SEVERITY_WARNING),
   /** A standby cluster could be promoted, with the stated loss. */
   SITE_READY(SEVERITY_OK),
 

@@ -2,6 +2,7 @@ package dev.primacy.manager.diagnostics;
 
 import static dev.primacy.manager.diagnostics.DiagnosticCode.BOTH_SITES_WRITABLE;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.OTHER_SITE_UNUSABLE;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.SITE_DRILL;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.SITE_NOT_READY;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.SITE_READY;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.SOURCE_COUNTS_ANY_STANDBY;
@@ -19,6 +20,7 @@ import dev.primacy.core.decision.StandbyCluster;
 import dev.primacy.core.events.LogLine;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedSource;
+import dev.primacy.core.operation.SiteDrill;
 import dev.primacy.core.preflight.RebuildPreflight;
 import dev.primacy.core.preflight.SitePreflight;
 import dev.primacy.core.units.Amounts;
@@ -57,6 +59,7 @@ public final class SiteDiagnostics {
             findMissingPrimary().ifPresent(found::add);
           }
           findCountingPrimary().ifPresent(found::add);
+          view.state().drill().map(this::describeDrill).ifPresent(found::add);
           List<Diagnostic> diverged =
               site.listStandbys().stream().flatMap(id -> findDivergence(id).stream()).toList();
           found.addAll(diverged);
@@ -157,6 +160,14 @@ public final class SiteDiagnostics {
                 "if primacy site switchover was interrupted, repeat it" + promote));
   }
 
+  private Diagnostic describeDrill(SiteDrill drill) {
+    return SITE_DRILL.createFor(
+        drill.node().name(),
+        "%s serves a drill on port %d, and is no standby until it is rewound"
+            .formatted(drill.node(), drill.port()),
+        "to end the drill, and give up its writes: primacy site follow " + cluster);
+  }
+
   public Optional<Diagnostic> findCountingPrimary() {
     return preflight.listSourcePrimaries().stream()
         .filter(ObservedSource.Server::countsAnyStandby)
@@ -192,7 +203,7 @@ public final class SiteDiagnostics {
           "this site cannot be promoted, because no node that may become primary runs with the source's data",
           "wait for the first copy, or repair the nodes");
     }
-    return preflight.hasStandbysToCommit(_ -> true)
+    return preflight.hasStandbysToCommitAfterDrill()
         ? SITE_READY.create(describeLoss(loss), "")
         : SITE_NOT_READY.create(
             describeLoss(loss) + ", and its commits would wait for a missing standby",

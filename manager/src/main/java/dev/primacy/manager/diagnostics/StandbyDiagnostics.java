@@ -45,7 +45,8 @@ record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
           ? Optional.empty()
           : Optional.of(new StandbyDiagnostics(cluster, node).explainKeptData());
     }
-    if (node.getRole() != Role.ROLE_STANDBY) {
+    if (node.getRole() != Role.ROLE_STANDBY
+        || (cluster.getSite().hasDrill() && node.getState().equals("drill"))) {
       return Optional.empty();
     }
     StandbyDiagnostics standby = new StandbyDiagnostics(cluster, node);

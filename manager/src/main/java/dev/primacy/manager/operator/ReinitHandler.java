@@ -24,6 +24,13 @@ record ReinitHandler(ReplicatedClusters clusters) {
     ClusterState state = view.state();
     NodeId node = ReplicatedClusters.requireNode(state, request.getNode());
     ReplicatedClusters.requireNoPause(state, node);
+    if (state.isInDrill(node)) {
+      throw Refusal.of(
+              Refusal.Reason.NOT_READY,
+              "%s serves a drill, so nothing was done; to end it: primacy site follow %s"
+                  .formatted(node, state.id().name()))
+          .toException();
+    }
     if (state.nodes().find(node).flatMap(Node::rebuild).isPresent()
         && !mayReplaceRunningRebuild(view, node)
         && !new RebuildPreflight(view, node).needsConsent()) {
@@ -51,7 +58,7 @@ record ReinitHandler(ReplicatedClusters clusters) {
         .filter(report ->
             reason == RebuildReason.WAL_REMOVED
                 ? report.server().equals(ObservedServer.Unresponsive.replayingArchive())
-                : reason == RebuildReason.DIVERGED && report.facts().trouble().isPresent())
+                : reason.isUndoneByRewind() && report.facts().trouble().isPresent())
         .isPresent();
   }
 

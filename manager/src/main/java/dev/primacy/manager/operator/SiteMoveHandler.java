@@ -103,6 +103,9 @@ record SiteMoveHandler(
     if (view.state().isPaused()) {
       return Optional.of("it is paused; first: primacy resume " + status.getName());
     }
+    if (view.state().drill().isPresent()) {
+      return Optional.of("a drill runs; first: primacy site follow " + status.getName());
+    }
     Optional<String> problem =
         status.getDiagnosticsList().stream()
             .filter(Diagnostics::isProblem)

@@ -39,6 +39,9 @@ record SiteRoleHandler(
   private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
 
   SiteChangeResponse promote(PromoteSiteRequest request) {
+    if (request.getDrillPort() != 0) {
+      return new DrillHandler(clusters).begin(request);
+    }
     ClusterView view =
         request.hasHandover()
             ? awaitLastWal(request)
@@ -98,6 +101,12 @@ record SiteRoleHandler(
       lines.add(
           "this site has handed the writes over, so the other one may take them; if that move was only interrupted, repeat instead: primacy site switchover");
     }
+    view.state()
+        .drill()
+        .ifPresent(drill ->
+            lines.add(
+                "the drill ends: %s gives up all that was written in it, and becomes a standby"
+                    .formatted(drill.node())));
     if (!preflight.hasStandbysToCommit(_ -> true)) {
       lines.add(
           "too few standbys run here, so commits will wait; start one, or lower synchronous.standbys first");
@@ -106,6 +115,9 @@ record SiteRoleHandler(
   }
 
   SiteChangeResponse follow(FollowSiteRequest request) {
+    if (request.getEndDrill()) {
+      return new DrillHandler(clusters).end(request);
+    }
     ClusterView view = clusters.requireManagedView(request.getCluster());
     ClusterState state = view.state();
     ReplicatedClusters.requireNoPause(state);
@@ -245,7 +257,7 @@ record SiteRoleHandler(
       case SOURCE_TAKES_WRITES ->
           refuse(
               Reason.NOT_READY,
-              "the source still takes writes, on %s. To move them without loss: primacy site switchover; to have two writable sites: primacy site promote %s --force"
+              "the source still takes writes, on %s. To move them without loss: primacy site switchover; for a test: primacy site promote --drill; to have two writable sites: primacy site promote %s --force"
                   .formatted(
                       new SitePreflight(view).listSourcePrimaries().getFirst().address(), cluster));
       case SOURCE_REFUSES ->

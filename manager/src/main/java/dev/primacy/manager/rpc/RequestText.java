@@ -95,6 +95,7 @@ final class RequestText {
           "id",
           "successor",
           "source_hosts",
+          "end_drill",
           "failover_slots" ->
           "";
       case "manager", "certificate" -> " " + text;

@@ -150,6 +150,11 @@ public enum AgentFile {
       "primacy.standby",
       new Fates(WRITTEN, WRITTEN, DELETED, DELETED),
       "Says that the server follows another node, or has written WAL on that node's timeline."),
+  DRILL(
+      DATA,
+      "primacy.drill",
+      new Fates(DELETED, DELETED, DELETED, DELETED),
+      "Says that the data are those of a drill, which must reach no archive, client or other node."),
   WAL_END_AT_FOLLOW(
       DATA,
       "primacy.held",

@@ -16,6 +16,7 @@ import dev.primacy.core.TestPorts;
 import dev.primacy.core.TestPostgres;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
+import dev.primacy.localcluster.NodePostgres;
 import dev.primacy.manager.diagnostics.DiagnosticCode;
 import dev.primacy.os.DurableFiles;
 import java.io.IOException;
@@ -45,6 +46,7 @@ class SecondSiteGuideIT {
   private ChaosCluster paris;
   private Iterator<String> blocks;
   private int balancerPort;
+  private int drillPort;
 
   @BeforeEach
   void startTheFirstSite() throws IOException {
@@ -52,6 +54,7 @@ class SecondSiteGuideIT {
     berlin = sites.first();
     paris = sites.second();
     blocks = GUIDE.readBlocks("sh").iterator();
+    drillPort = TestPorts.reserve();
     configureBalancer();
     String backup = installPgBackRest();
     sites.start(
@@ -81,6 +84,7 @@ class SecondSiteGuideIT {
             sites.connectionString(), Duration.ofMillis(50), Duration.ofSeconds(10))) {
       loseTheLeaderAndTheSourcesPrimary(leader);
       try (OtherProgram _ = OtherProgram.start(berlin, "haproxy", "-db", "-f", "haproxy.cfg")) {
+        runADrill();
         moveTo(paris, writer);
         assertThat(requireSuccess(berlin, formatMove(berlin, paris)))
             .doesNotContain("they stopped");
@@ -120,6 +124,53 @@ class SecondSiteGuideIT {
         berlin.await(
             "a failover", RealCluster.SOON, status -> status.getClusters(0).getEpoch() > 1);
     var _ = sites.awaitFollowing(paris);
+  }
+
+  private void runADrill() throws IOException {
+    NodePostgres production = berlin.server(berlin.findPrimary());
+    long postmaster = production.findPostmaster().orElseThrow().pid();
+    NodeId leader = sites.awaitFollowing(paris);
+    PlannedNode spare =
+        paris.plan().nodes().stream()
+            .filter(node -> !node.id().equals(leader))
+            .findFirst()
+            .orElseThrow();
+    assertThat(runNextBlock()).contains(spare.id() + " takes the writes of a drill");
+    assertThat(queryPort(berlin, "host=127.0.0.1 port=" + drillPort)).isEqualTo("" + drillPort);
+    assertThat(
+            runOnPrimary(
+                berlin,
+                "psql -qAt -h %s -p %d -c 'create table drilled ()' -c 'show archive_mode' -c 'show max_worker_processes'"
+                    .formatted(spare.socketDir(), drillPort)))
+        .isEqualTo("off\n0\n");
+
+    String port = production.executeSql("show port");
+    assertThat(
+            queryPort(
+                berlin,
+                "host=127.0.0.1,127.0.0.1 port=%d,%s target_session_attrs=primary"
+                    .formatted(spare.postgres().port(), port)))
+        .isEqualTo(port);
+    production.executeSql("create table during_drill ()");
+    await()
+        .atMost(RealCluster.SOON)
+        .until(
+            () -> !paris.server(leader).executeSql("select to_regclass('during_drill')").isEmpty());
+    assertThat(requireRefusal(berlin, "site follow --yes --force --source " + clientFile(paris)))
+        .contains("only runs a drill");
+    assertThat(requireRefusal(berlin, formatMove(berlin, paris))).contains("a drill runs");
+
+    assertThat(runNextBlock()).contains("has ended");
+    var _ = sites.awaitFollowing(paris);
+    assertThat(
+            paris
+                .server(spare.id())
+                .executeSql("select to_regclass('during_drill'), to_regclass('drilled')"))
+        .isEqualTo("during_drill|");
+    assertThat(spare.dataDir().resolve("pg_wal"))
+        .as("nothing of the drill's timeline is left for a later archiver")
+        .isDirectoryNotContaining("glob:**/0000006*");
+    assertThat(production.findPostmaster().orElseThrow().pid()).isEqualTo(postmaster);
   }
 
   private void moveTo(ChaosCluster site, ChaosWriter writer) throws IOException, SQLException {
@@ -198,6 +249,7 @@ class SecondSiteGuideIT {
     String block =
         blocks
             .next()
+            .replace("5499", "" + drillPort)
             .replace("berlin.yaml", clientFile(berlin))
             .replace("paris.yaml", clientFile(paris))
             .replace("orders.yaml", file(berlin, "demo.yaml").toString())

@@ -7,6 +7,7 @@ import dev.primacy.os.DurableFiles;
 import dev.primacy.os.TaskSupervisor;
 import dev.primacy.os.WallClock;
 import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.datadir.DrillNote;
 import dev.primacy.postgres.process.Postmaster;
 import dev.primacy.postgres.session.KeptSession;
 import java.io.IOException;
@@ -59,6 +60,7 @@ public final class ArchiverWatch implements AutoCloseable {
       long running =
           Postmaster.of(instance.config().dataDir())
               .filter(p -> !closed && p.isAlive() && p.acceptsSessions())
+              .filter(_ -> !new DrillNote(instance.directory()).exists())
               .map(Postmaster::incarnation)
               .orElse(0L);
       if (running != incarnation) {

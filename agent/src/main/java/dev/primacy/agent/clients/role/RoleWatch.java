@@ -124,6 +124,9 @@ public final class RoleWatch implements AutoCloseable {
     if (!now.memory().managesServer()) {
       return Role.UNKNOWN; // the command may belong to another tool now
     }
+    if (now.memory().goal() instanceof Goal.Drill) {
+      return Role.STOPPED; // its own port is closed
+    }
     if (now.memory().goal() instanceof Goal.Rebuild rebuild
         && now.memory().rebuilt() < rebuild.order()) {
       return Role.STOPPED; // a rewind starts and stops the server for its own needs

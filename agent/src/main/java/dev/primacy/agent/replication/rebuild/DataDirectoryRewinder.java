@@ -32,6 +32,7 @@ import dev.primacy.postgres.disk.UnloggedHints;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.session.SessionOptions;
 import dev.primacy.postgres.wal.HistoryFiles.Fork;
+import dev.primacy.postgres.wal.WalFileNames;
 import dev.primacy.postgres.wal.WholeRecords;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -465,6 +466,7 @@ final class DataDirectoryRewinder {
     if (hasGap && !hasArchive()) {
       return lacksWal();
     }
+    deleteSegmentsAbove(control.timeline());
     AgentFile.deleteStale(Fates::atRewind, AgentFile.Place.STATE, config.stateDir());
     AgentFile.deleteStale(Fates::atRewind, AgentFile.Place.DATA, draftDirectory().path());
     new CopiedDataDirectory(draftDirectory()).adopt(config, Optional.of(source), token);
@@ -494,6 +496,19 @@ final class DataDirectoryRewinder {
       }
     }
     return false;
+  }
+
+  /**
+   * Deletes what {@code pg_rewind} has kept of higher timelines, such as a drill's. PostgreSQL
+   * offers each old segment to the archive before it removes it. The quarantine has a copy.
+   */
+  private void deleteSegmentsAbove(int timeline) throws IOException {
+    Path wal = draftDirectory().walDirectory();
+    for (String name : DurableFiles.listNames(wal)) {
+      if (WalFileNames.isSegment(name) && WalFileNames.parseTimeline(name) > timeline) {
+        DurableFiles.delete(wal.resolve(name));
+      }
+    }
   }
 
   EffectOutcome putBack() throws IOException {

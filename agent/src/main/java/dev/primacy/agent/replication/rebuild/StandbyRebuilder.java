@@ -19,6 +19,7 @@ import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.datadir.DrillNote;
 import dev.primacy.postgres.datadir.StandbyNote;
 import dev.primacy.postgres.disk.DataMover;
 import dev.primacy.postgres.disk.DiskSpace;
@@ -154,6 +155,13 @@ public final class StandbyRebuilder {
     }
     awaitCleanup(deadline);
     if (isDone(effect.token())) {
+      return EffectOutcome.DONE;
+    }
+    DrillNote drill = new DrillNote(instance.directory());
+    if (drill.isUnused()) { // pg_rewind would find nothing to do, and a clone would follow
+      new StandbyNote(instance.directory()).write();
+      drill.delete();
+      instance.directory().writeToken(effect.token());
       return EffectOutcome.DONE;
     }
     DataDirectoryRewinder rewinder =

@@ -14,6 +14,7 @@ import dev.primacy.postgres.config.ConfigurationFiles;
 import dev.primacy.postgres.config.HostOwnedFiles;
 import dev.primacy.postgres.config.StandbyLimits;
 import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.datadir.DrillNote;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.StaleLockFiles;
 import dev.primacy.postgres.datadir.WalEndAtFollow;
@@ -80,6 +81,13 @@ public final class ServerStarter {
     if (!(directory.inspectContents() instanceof DataDirectory.Contents.Data)) {
       return EffectOutcome.failed("the data directory contains no data");
     }
+    prepareFiles(deadline);
+    return launchWithLimits(mayLower && directory.findCleanWalEnd().isPresent(), deadline);
+  }
+
+  /** Writes the files of a stopped server for its start as a detached standby. */
+  void prepareFiles(Deadline deadline) throws SQLException, IOException {
+    DataDirectory directory = instance.directory();
     HostOwnedFiles files = new HostOwnedFiles(instance.config());
     files.refresh();
     files.refreshPassFile();
@@ -92,7 +100,6 @@ public final class ServerStarter {
     // its ancestry.
     directory.historyFiles().forgetPreparations();
     new WalEndAtFollow(directory).restore(new WalOriginals(instance)::saveCopy);
-    return launchWithLimits(mayLower && directory.findCleanWalEnd().isPresent(), deadline);
   }
 
   /**
@@ -135,7 +142,8 @@ public final class ServerStarter {
     return launch(new TreeMap<>(), deadline);
   }
 
-  private EffectOutcome launch(SortedMap<String, String> raised, Deadline deadline)
+  /** The same, with further settings on the command line. */
+  EffectOutcome launch(SortedMap<String, String> further, Deadline deadline)
       throws SQLException, IOException {
     LocalServerSettings config = instance.config();
     List<ServerFinding> obstacles = ConfigurationFiles.findObstacles(config);
@@ -147,7 +155,7 @@ public final class ServerStarter {
     ServerLogRotation.create(config.serverLog());
     ServerLogExcerpt serverLog = ServerLogExcerpt.startAtCurrentEnd(config);
     new StaleLockFiles(config).remove();
-    Process process = new ProgramRunner(buildCommand(config, raised)).start(config.serverLog());
+    Process process = new ProgramRunner(buildCommand(config, further)).start(config.serverLog());
     // Until its postmaster is there, an observation would take the server for one that has failed.
     deadline
         .limitTo(POSTMASTER_TIMEOUT)
@@ -167,7 +175,7 @@ public final class ServerStarter {
   }
 
   private static List<String> buildCommand(
-      LocalServerSettings config, SortedMap<String, String> raised) throws IOException {
+      LocalServerSettings config, SortedMap<String, String> further) throws IOException {
     // In a new session, neither a signal to the agent's process group nor the agent's end reaches
     // the server.
     List<String> command = new ArrayList<>(List.of("setsid"));
@@ -175,7 +183,10 @@ public final class ServerStarter {
     command.addAll(List.of("-D", config.dataDir().toString()));
     SortedMap<String, String> settings =
         OwnedSettings.buildCommandLineSettings(config, config.directory().readMajorVersion());
-    settings.putAll(raised);
+    if (new DrillNote(config.directory()).exists()) {
+      settings.putAll(DrillServer.buildIsolatingSettings(config));
+    }
+    settings.putAll(further);
     settings.put("data_directory", config.dataDir().toString()); // a file would override -D
     settings.forEach((name, value) -> command.addAll(List.of("-c", name + "=" + value)));
     if (!config.isConfigFileInDataDir()) {

@@ -56,6 +56,8 @@ final class SimulatedEffectSteps {
           case LoadRule e -> loadRule(e.number(), SimulatedSyncStandbyNames.of(e.rule()));
           case LocalEffect.TakeOver e -> takeOver(e);
           case LocalEffect.LetGo(boolean asPrimary, _) -> letGo(asPrimary);
+          case LocalEffect.OpenDrill _ ->
+              throw new IllegalStateException("no simulated operator begins the drill of a site");
           case WriteMarker e -> writeMarker(e);
           case Rewind e -> rewind(e);
           case Clone e -> copy(e);

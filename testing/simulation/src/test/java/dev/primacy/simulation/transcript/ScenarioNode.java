@@ -218,6 +218,7 @@ final class ScenarioNode {
       case Goal.Detached _ -> "be detached";
       case Goal.Observe _ -> "observe";
       case Goal.Adopt _ -> "adopt";
+      case Goal.Drill _ -> "serve a drill";
       case Goal.Paused _ -> "pause";
       case Goal.PromiseOnly _ -> "only promise";
       case Goal.PrepareSwitchover _ -> "prepare to go";
@@ -239,6 +240,7 @@ final class ScenarioNode {
       case LocalEffect.Promote(var timeline, _, _, _) -> "promotes to timeline " + timeline;
       case LocalEffect.LoadRule(_, var rule) -> "loads " + rule;
       case LocalEffect.TakeOver _ -> "takes over";
+      case LocalEffect.OpenDrill _ -> "opens a drill";
       case LocalEffect.LetGo(boolean asPrimary, _) ->
           asPrimary ? "lets go of a primary" : "lets go of a standby";
       case LocalEffect.WriteMarker(var epoch, _, _) -> "writes marker " + epoch;
