@@ -10,6 +10,7 @@ import dev.primacy.api.v1.PromoteSiteRequest;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.SiteChangeResponse;
 import dev.primacy.cli.command.CommandContext;
+import dev.primacy.cli.command.Interruptions;
 import dev.primacy.cli.command.RemoteOptions;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
 import dev.primacy.cli.command.Seconds;
@@ -36,7 +37,7 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     description = {
       "Moves the writes to the standby cluster, and lets the old site follow it. No commit is lost.",
-      "If the command is interrupted, repeat it: until then, neither site may take writes."
+      "A closed terminal or Ctrl-C does not stop a move. If the command is killed, repeat it."
     })
 final class SiteSwitchoverCommand implements Runnable {
   @Mixin private final ClusterParameter cluster = new ClusterParameter();
@@ -89,6 +90,7 @@ final class SiteSwitchoverCommand implements Runnable {
   private void move(SiteClient from, SiteClient to) {
     from.requireOtherSiteOfSameDatabase(to);
     requireRoles(from, to);
+    Optional<HandOverSiteRequest> request = Optional.empty();
     if (!to.isStandbyCluster() || from.handsOverTo(to)) {
       context.printMessage(
           to.isStandbyCluster()
@@ -98,13 +100,21 @@ final class SiteSwitchoverCommand implements Runnable {
       if (consent.dryRun) {
         return;
       }
-    } else if (!begin(from, to)) {
-      return;
+    } else {
+      request = prepare(from, to);
+      if (request.isEmpty()) {
+        return;
+      }
     }
-    if (to.isStandbyCluster()) {
-      carryHandover(from, to);
+    Interruptions.outliveTerminal(context);
+    try (var _ =
+        Interruptions.defer(context, "a move that is half done leaves both sites read-only")) {
+      request.ifPresent(first -> begin(from, first));
+      if (to.isStandbyCluster()) {
+        carryHandover(from, to);
+      }
+      to.awaitPrimary();
     }
-    to.awaitPrimary();
     context
         .out()
         .println(
@@ -141,8 +151,8 @@ final class SiteSwitchoverCommand implements Runnable {
     return "primacy site promote %s -c %s".formatted(site.cluster(), file);
   }
 
-  /** Returns false after a dry run. */
-  private boolean begin(SiteClient from, SiteClient to) {
+  /** Returns the request that begins the move; empty after a dry run. */
+  private Optional<HandOverSiteRequest> prepare(SiteClient from, SiteClient to) {
     awaitReady(from, to);
     GetSiteResponse target = to.fetch(true);
     var request =
@@ -163,22 +173,23 @@ final class SiteSwitchoverCommand implements Runnable {
         Stream.concat(plan.getConsequencesList().stream(), describeArchiveRisks(target)).toList(),
         "Move the writes from %s to %s? They stop for some seconds, and open transactions are cancelled."
             .formatted(fromFile, toFile))) {
-      return false;
+      return Optional.empty();
     }
     awaitReady(from, to); // the question may have been open for long
+    return Optional.of(
+        request
+            .setSuccessor(to.last().getId())
+            .clearFailoverSlots()
+            .addAllFailoverSlots(to.last().getFailoverSlotsList())
+            .setDryRun(false)
+            .build());
+  }
+
+  private void begin(SiteClient from, HandOverSiteRequest request) {
     context.printMessage(
-        "the move begins; if this command is interrupted, repeat it, or else writes stay stopped");
-    var _ =
-        from.send(o ->
-            o.handOverSite(
-                request
-                    .setSuccessor(to.last().getId())
-                    .clearFailoverSlots()
-                    .addAllFailoverSlots(to.last().getFailoverSlotsList())
-                    .setDryRun(false)
-                    .build()));
+        "the move begins; if this command is killed, repeat it, or else writes stay stopped");
+    var _ = from.send(o -> o.handOverSite(request));
     lastSeenWritable = OptionalLong.of(System.nanoTime());
-    return true;
   }
 
   private Stream<String> describeArchiveRisks(GetSiteResponse target) {

@@ -54,6 +54,11 @@ public record CommandContext(
     return charset.canEncode() && charset.newEncoder().canEncode('─');
   }
 
+  /** Whether the command is the whole process, and not called within another program. */
+  boolean ownsProcess() {
+    return err.equals(System.err);
+  }
+
   /** Prints a message to standard error, apart from the results. */
   public void printMessage(String sentence) {
     err.println("primacy: " + sentence);

@@ -11,12 +11,18 @@ public final class ConfirmationPrompt {
   private ConfirmationPrompt() {}
 
   /**
+   * Returns only with consent. From then on, a closed terminal no longer ends the command.
+   *
    * @param yes whether the operator has already confirmed with {@code --yes}
    */
   public static void ask(CommandContext shell, boolean yes, String question) {
-    if (yes) {
-      return;
+    if (!yes) {
+      requireYes(shell, question);
     }
+    Interruptions.outliveTerminal(shell);
+  }
+
+  private static void requireYes(CommandContext shell, String question) {
     Console console = shell.isTerminal() ? System.console() : null;
     if (console == null) {
       throw new CommandFailure(

@@ -3,8 +3,10 @@ package dev.primacy.cli.daemon;
 import dev.primacy.agent.Agent;
 import dev.primacy.agent.config.AgentSettings;
 import dev.primacy.cli.command.CommandContext;
+import dev.primacy.cli.command.Signals;
 import dev.primacy.cli.config.HostConfiguration;
 import dev.primacy.os.BackgroundTask;
+import dev.primacy.postgres.process.Libc;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -71,7 +73,8 @@ public final class AgentCommand implements Runnable {
     if (agents.size() == 1) {
       agents.getFirst().serveHealthOnLoopback();
     }
-    ReloadSignal.installHandler(reloader::reload);
+    Libc.stopIgnoring(Libc.SIGHUP);
+    var _ = Signals.handle("HUP", reloader::reload);
     // If one agent ends, the process ends, so that its service manager restarts all of them.
     return "the agent exited: "
         + CompletableFuture.anyOf(

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.primacy.cli.Main;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.localcluster.StartupCacheTraining;
+import dev.primacy.postgres.process.Libc;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -172,6 +173,10 @@ record Run(int exit, List<String> out, List<String> err) {
 
     void kill() {
       process.destroyForcibly().onExit().join();
+    }
+
+    void signal(int number) {
+      Libc.kill((int) process.pid(), number);
     }
 
     void terminate() {

@@ -19,6 +19,7 @@ import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.localcluster.NodePostgres;
 import dev.primacy.manager.diagnostics.DiagnosticCode;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.process.Libc;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -85,10 +86,10 @@ class SecondSiteGuideIT {
       loseTheLeaderAndTheSourcesPrimary(leader);
       try (OtherProgram _ = OtherProgram.start(berlin, "haproxy", "-db", "-f", "haproxy.cfg")) {
         runADrill();
-        moveTo(paris, writer);
+        requireMove(runNextBlock(), paris, writer);
         assertThat(requireSuccess(berlin, formatMove(berlin, paris)))
             .doesNotContain("they stopped");
-        moveTo(berlin, writer);
+        requireMove(runNextMoveAgainstSignals(), berlin, writer);
       }
     }
     assertThat(requireSuccess(paris, "history"))
@@ -173,8 +174,24 @@ class SecondSiteGuideIT {
     assertThat(production.findPostmaster().orElseThrow().pid()).isEqualTo(postmaster);
   }
 
-  private void moveTo(ChaosCluster site, ChaosWriter writer) throws IOException, SQLException {
-    assertThat(runNextBlock()).contains("they stopped for about", "follows it");
+  private String runNextMoveAgainstSignals() {
+    String[] words = readNextBlock().strip().replaceFirst("^primacy ", "").split(" ", -1);
+    try (Run.Started command = Run.start(berlin, words)) {
+      await()
+          .atMost(RealCluster.RECOVERY_TIMEOUT)
+          .pollInterval(Duration.ofMillis(10))
+          .until(() ->
+              command.hasEnded() || command.saidOnError().toString().contains("the move begins"));
+      List.of(Libc.SIGHUP, Libc.SIGINT, Libc.SIGTERM).forEach(command::signal);
+      Run run = command.end(RealCluster.RECOVERY_TIMEOUT);
+      assertThat(run.exit()).as("%s", run).isZero();
+      return String.join("\n", run.out());
+    }
+  }
+
+  private void requireMove(String said, ChaosCluster site, ChaosWriter writer)
+      throws IOException, SQLException {
+    assertThat(said).contains("they stopped for about", "follows it");
     assertThat(writer.awaitMore(5, RealCluster.SOON)).isTrue();
     assertThat(writer.compare().lost()).isEmpty();
     String port = "" + site.plan().node(site.findPrimary()).postgres().port();
@@ -245,19 +262,21 @@ class SecondSiteGuideIT {
     }
   }
 
+  private String readNextBlock() {
+    return blocks
+        .next()
+        .replace("5499", "" + drillPort)
+        .replace("berlin.yaml", clientFile(berlin))
+        .replace("paris.yaml", clientFile(paris))
+        .replace("orders.yaml", file(berlin, "demo.yaml").toString())
+        .replace("orders", "demo")
+        .replace("pg1,pg2", formatHosts(berlin))
+        .replace("pg3,pg4", formatHosts(paris));
+  }
+
   private String runNextBlock() throws IOException {
-    String block =
-        blocks
-            .next()
-            .replace("5499", "" + drillPort)
-            .replace("berlin.yaml", clientFile(berlin))
-            .replace("paris.yaml", clientFile(paris))
-            .replace("orders.yaml", file(berlin, "demo.yaml").toString())
-            .replace("orders", "demo")
-            .replace("pg1,pg2", formatHosts(berlin))
-            .replace("pg3,pg4", formatHosts(paris));
     StringBuilder said = new StringBuilder();
-    for (String line : block.lines().toList()) {
+    for (String line : readNextBlock().lines().toList()) {
       String[] parts = line.replaceFirst("^primacy ", "").split(" >", -1);
       String out = requireSuccess(berlin, parts[0]);
       if (parts.length > 1) {
