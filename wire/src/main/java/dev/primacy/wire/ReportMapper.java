@@ -123,6 +123,7 @@ public final class ReportMapper {
     facts.token().ifPresent(builder::setToken);
     facts.storedTimeline().map(ValueMapper::write).ifPresent(builder::setStoredTimeline);
     builder.setArchivedTimeline(facts.archivedTimeline());
+    facts.noCommitAfter().map(Lsn::value).ifPresent(builder::setNoCommitAfter);
     facts.trouble().ifPresent(builder::setTrouble);
     facts.source().map(SiteMapper::write).ifPresent(builder::setSource);
     facts.watchdog().map(Duration::toMillis).ifPresent(builder::setWatchdogMillis);
@@ -162,6 +163,9 @@ public final class ReportMapper {
                     ? Optional.of(ValueMapper.read(facts.getStoredTimeline()))
                     : Optional.empty(),
                 facts.getArchivedTimeline(),
+                facts.hasNoCommitAfter()
+                    ? Optional.of(new Lsn(facts.getNoCommitAfter()))
+                    : Optional.empty(),
                 facts.getFailoverSlotsList(),
                 facts.getRefusedServersList(),
                 facts.hasWatchdogMillis()

@@ -253,6 +253,7 @@ class RoundTripTest {
             Optional.of(new LocalFacts.Shutdown(true, 4, "archiver", true, "PANIC: no space")),
             Optional.of(new Timeline(3, 77)),
             5,
+            Optional.of(new Lsn(88)),
             List.of("cdc"),
             List.of("n2"),
             Optional.of(Duration.ofSeconds(6)),

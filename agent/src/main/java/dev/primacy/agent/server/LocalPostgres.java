@@ -2,6 +2,7 @@ package dev.primacy.agent.server;
 
 import dev.primacy.agent.adoption.AdoptionWriteGap;
 import dev.primacy.agent.adoption.ServerAdoption;
+import dev.primacy.agent.replication.rebuild.CommitSearch;
 import dev.primacy.agent.replication.source.SourceWatch;
 import dev.primacy.agent.server.lifecycle.ReplayUnblocker;
 import dev.primacy.agent.server.lifecycle.ServerLogRotation;
@@ -57,6 +58,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   private final UnmanagedServerObserver observer;
   private final ServerLogRotation serverLog;
   private final SourceWatch source;
+  private final CommitSearch commits;
   private final ReplayUnblocker replayUnblocker;
   private final Supplier<ServerParts> newParts;
   private volatile ServerParts parts;
@@ -101,6 +103,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     configuration = new ReceivedConfiguration(instance);
     observer = new UnmanagedServerObserver(instance.config());
     source = new SourceWatch(instance);
+    this.commits = new CommitSearch(instance);
     serverLog = new ServerLogRotation(config.serverLog());
     replayUnblocker = new ReplayUnblocker(instance, acknowledges);
     newParts = () -> new ServerParts(instance, observeSoon, committed, names);
@@ -150,15 +153,16 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
 
   @Override
   public LocalFacts observe() {
-    return source.addTo(
-        goal.managesServer() ? observeThen(this::addEffectResults) : observeUnmanaged(), goal);
+    return commits.addTo(
+        source.addTo(
+            goal.managesServer() ? observeThen(this::addEffectResults) : observeUnmanaged(), goal));
   }
 
   @Override
   public LocalFacts observeAndMaintain() {
     serverLog.rotateIfNeeded(gate); // a released server still writes there
     if (goal.managesServer()) {
-      return source.addTo(observeThen(this::maintain), goal);
+      return commits.addTo(source.addTo(observeThen(this::maintain), goal));
     }
     LocalFacts facts = observeUnmanaged();
     // Before the managers accept the agent, these may be the wrong disks.

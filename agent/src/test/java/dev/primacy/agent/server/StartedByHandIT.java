@@ -3,6 +3,7 @@ package dev.primacy.agent.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalEffect.Attach;
 import dev.primacy.core.node.LocalEffect.Clone;
 import dev.primacy.core.node.LocalEffect.Detach;
@@ -11,6 +12,7 @@ import dev.primacy.core.node.LocalEffect.Promote;
 import dev.primacy.core.node.LocalEffect.StartDetached;
 import dev.primacy.core.node.LocalEffect.Stop;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.postgres.datadir.StandbyNote;
 import dev.primacy.postgres.process.Postmaster;
@@ -61,6 +63,25 @@ class StartedByHandIT {
     assertThat(b.facts().server()).isInstanceOf(ObservedServer.Down.class);
     b.does(new StartDetached());
     TestCluster.attach(b, a, 21);
+  }
+
+  @Test
+  void aPromotionByHandIsHarmlessUntilItsFirstCommit() throws Exception {
+    b.does(new LocalEffect.Detach());
+    assertThat(b.sql("select pg_promote()")).isEqualTo("t");
+    DivergedServers.run(b, "begin; create table public.aborted (); rollback");
+    b.stopCleanly();
+    b.does(new StartDetached());
+    TestCluster.await().until(() -> b.facts().noCommitAfter().isPresent());
+    Lsn fork = b.standby().lineage().branches().getFirst().lsn();
+    assertThat(b.facts().noCommitAfter()).hasValue(fork);
+
+    assertThat(b.sql("select pg_promote()")).isEqualTo("t");
+    DivergedServers.run(b, "set synchronous_commit = local; create table public.committed ()");
+    b.stopCleanly();
+    b.does(new StartDetached());
+    TestCluster.await().until(() -> b.standby().settled());
+    assertThat(b.config.directory().segments().hasNoCommit(fork, b.standby().end())).isFalse();
   }
 
   @Test

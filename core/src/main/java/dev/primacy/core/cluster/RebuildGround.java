@@ -7,7 +7,7 @@ package dev.primacy.core.cluster;
 public enum RebuildGround {
   /** Proof: the node has no data. */
   NO_DATA,
-  /** Proof: the node's WAL is a part of the primary's history. */
+  /** Proof: all commits in the node's WAL are a part of the primary's history. */
   PRIMARY_HAS_ALL,
   /** Proof: the failover that left this WAL behind has kept every acknowledged commit. */
   NEVER_ACKNOWLEDGED,

@@ -1,5 +1,6 @@
 package dev.primacy.core.node;
 
+import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Timeline;
 import java.time.Duration;
 import java.util.Collections;
@@ -36,6 +37,8 @@ import java.util.stream.Stream;
  * @param watchdog the timeout of the host's watchdog, while it is armed and the agent means to keep
  *     it so
  * @param source empty until the agent has asked all hosts that {@code source.hosts} names now
+ * @param noCommitAfter a standby's WAL from there to its end holds no commit; only read where that
+ *     WAL may have diverged
  */
 public record LocalFacts(
     OptionalLong systemId,
@@ -49,6 +52,7 @@ public record LocalFacts(
     Optional<Shutdown> shutdown,
     Optional<Timeline> storedTimeline,
     int archivedTimeline,
+    Optional<Lsn> noCommitAfter,
     List<String> failoverSlots,
     List<String> refusedServers,
     Optional<Duration> watchdog,
@@ -98,6 +102,7 @@ public record LocalFacts(
         Optional.empty(),
         Optional.empty(),
         0,
+        Optional.empty(),
         List.of(),
         List.of(),
         Optional.empty(),
@@ -126,6 +131,11 @@ public record LocalFacts(
 
   public LocalFacts withRefusedServers(List<String> nodes) {
     return copyWith(copy -> copy.refusedServers = nodes);
+  }
+
+  /** Returns these facts for a standby whose WAL has no commit after this position. */
+  public LocalFacts withNoCommitAfter(Lsn position) {
+    return copyWith(copy -> copy.noCommitAfter = Optional.of(position));
   }
 
   public LocalFacts withArchivedTimeline(int number) {
@@ -167,6 +177,7 @@ public record LocalFacts(
         copy.shutdown,
         copy.storedTimeline,
         copy.archivedTimeline,
+        copy.noCommitAfter,
         copy.failoverSlots,
         copy.refusedServers,
         copy.watchdog,
@@ -182,6 +193,7 @@ public record LocalFacts(
     Optional<Shutdown> shutdown = shutdown();
     Optional<Timeline> storedTimeline = storedTimeline();
     int archivedTimeline = archivedTimeline();
+    Optional<Lsn> noCommitAfter = noCommitAfter();
     List<String> failoverSlots = failoverSlots();
     List<String> refusedServers = refusedServers();
     Optional<Duration> watchdog = watchdog();

@@ -110,18 +110,20 @@ public record RebuildPreflight(ClusterView view, NodeId node) {
   }
 
   private Optional<RebuildGround> findGround(Standby standby, Target target) {
-    Optional<DivergedWal> wal = compare(standby, target);
-    if (wal.isEmpty()) {
+
+    Position end = findEndOfCommits(standby);
+    if (target.lineage().contains(standby.end()) || target.lineage().contains(end)) {
       return Optional.of(RebuildGround.PRIMARY_HAS_ALL);
     }
-    Timeline shared = wal.get().fork().timeline();
+    DivergedWal wal = compare(standby, target).orElseThrow();
+    Timeline shared = wal.fork().timeline();
     List<Timeline> own =
         standby.lineage().listTimelinesAfter(shared).stream()
-            .filter(t -> !standby.end().timeline().isBelow(t))
+            .filter(t -> !end.timeline().isBelow(t))
             .toList();
     List<Timeline> other = target.lineage().listTimelinesAfter(shared);
     // The node only has more of a timeline that a promotion has ended.
-    boolean isLeftBehind = standby.end().timeline().equals(shared) && !other.isEmpty();
+    boolean isLeftBehind = end.timeline().equals(shared) && !other.isEmpty();
     if ((isLeftBehind
             && other.getFirst().isOrdered()
             && other.getFirst().hasPossibleLoss(PossibleLoss.NONE))
@@ -129,9 +131,9 @@ public record RebuildPreflight(ClusterView view, NodeId node) {
       return Optional.of(RebuildGround.NEVER_ACKNOWLEDGED);
     }
     return view.state().isStandbyCluster()
-        ? findGroundOfStandbyCluster(wal.get(), isLeftBehind)
-        : findReplacingPromotion(standby.end().timeline(), own, other)
-            .flatMap(promotion -> findGroundOfFailover(promotion, wal.get()));
+        ? findGroundOfStandbyCluster(wal, isLeftBehind)
+        : findReplacingPromotion(end.timeline(), own, other)
+            .flatMap(promotion -> findGroundOfFailover(promotion, wal));
   }
 
   /**
@@ -179,6 +181,14 @@ public record RebuildPreflight(ClusterView view, NodeId node) {
         promotion.hasPossibleLoss(PossibleLoss.NONE)
             ? RebuildGround.NEVER_ACKNOWLEDGED
             : RebuildGround.LOSS_ACCEPTED);
+  }
+
+  /** The rest of the node's WAL holds no commit, and so needs no other ground. */
+  private Position findEndOfCommits(Standby standby) {
+    return view.findFreshReport(node)
+        .flatMap(report -> report.facts().noCommitAfter())
+        .map(standby.lineage()::toPosition)
+        .orElse(standby.end());
   }
 
   /** Such data count as absent, because no position tells their WAL from the primary's. */

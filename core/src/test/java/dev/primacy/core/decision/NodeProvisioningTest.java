@@ -277,6 +277,13 @@ final class NodeProvisioningTest {
             promotedB().promised("a").sees("a", aStandby().at("2*:110").lineage("1:90 2*").build()),
             NOTHING),
         arguments(
+            "it has committed nothing since that promotion",
+            promotedB()
+                .promised("a")
+                .sees("a", aStandby().at("2*:110").lineage("1:90 2*").build())
+                .facts("a", f -> f.noCommitAfter(90)),
+            "rebuild a DIVERGED"),
+        arguments(
             "somebody started it as a primary",
             with(new ObservedServer.Absent())
                 .promised("d")

@@ -37,6 +37,7 @@ import java.util.function.UnaryOperator;
  */
 public final class ClusterBuilder {
 
+  private boolean keepsTimelineIds;
   private ClusterState state;
   private final ObservationFixtures observationsByNode = new ObservationFixtures();
   private final ViewBuilder view = new ViewBuilder();
@@ -290,7 +291,15 @@ public final class ClusterBuilder {
       throw new IllegalStateException(command + " does not fit " + state);
     }
     state = next;
-    return command instanceof ReplicatedCommand.Choose ? withTimelineOfTests() : this;
+    return command instanceof ReplicatedCommand.Choose && !keepsTimelineIds
+        ? withTimelineOfTests()
+        : this;
+  }
+
+  /** Lets later choices keep the id that the log gives their timeline. */
+  public ClusterBuilder keepTimelineIds() {
+    keepsTimelineIds = true;
+    return this;
   }
 
   /** Tests write a timeline as its number, so the chosen one gets the id that they assume. */

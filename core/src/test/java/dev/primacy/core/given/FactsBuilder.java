@@ -3,6 +3,7 @@ package dev.primacy.core.given;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.ObservedSource;
+import dev.primacy.core.wal.Lsn;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -31,6 +32,8 @@ public final class FactsBuilder {
 
   private Optional<ObservedSource> source = Optional.empty();
 
+  private Optional<Lsn> noCommitAfter = Optional.empty();
+
   private FactsBuilder() {}
 
   public static FactsBuilder facts() {
@@ -57,6 +60,11 @@ public final class FactsBuilder {
 
   public FactsBuilder systemId(long id) {
     systemId = OptionalLong.of(id);
+    return this;
+  }
+
+  public FactsBuilder noCommitAfter(long lsn) {
+    noCommitAfter = Optional.of(new Lsn(lsn));
     return this;
   }
 
@@ -129,6 +137,7 @@ public final class FactsBuilder {
             .withLimits(limits)
             .withRefusedServers(refusedServers)
             .withFailoverSlots(failoverSlots);
+    facts = noCommitAfter.map(facts::withNoCommitAfter).orElse(facts);
     return shutdown.map(facts::withShutdown).orElse(facts);
   }
 }

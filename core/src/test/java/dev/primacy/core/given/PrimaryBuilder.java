@@ -42,6 +42,11 @@ public final class PrimaryBuilder {
     return this;
   }
 
+  public PrimaryBuilder lineage(Lineage history) {
+    lineage = Optional.of(history);
+    return this;
+  }
+
   public PrimaryBuilder loaded(LoggedDurabilityRule rule, long barrier) {
     standbyNames = rule.rule().formatStandbyNames();
     loaded = Optional.of(new ObservedServer.Loaded(rule.number(), new Lsn(barrier)));

@@ -116,10 +116,10 @@ record AdoptionPlans(AdoptionPreflight found) {
               isUnusable(id)
                   ? "clone the primary, but only after you have repaired or emptied the data directory"
                       + describeServerProblem(id)
-                  : "stop PostgreSQL, and DELETE its data: a clone of the primary replaces them");
+                  : "stop PostgreSQL, and DELETE its data: a clone of the primary replaces them, and commits that only this node has are lost");
       case DISCARDED_WHILE_SILENT ->
           plan.addChanges(
-                  "when its agent returns, DELETE its data: a clone of the primary replaces them")
+                  "when its agent returns, DELETE its data: a clone of the primary replaces them, and commits that only this node has are lost")
               .addNotes(
                   "nothing stops its PostgreSQL until then; make sure that no client reaches it");
       default -> plan.clearChanges().clearAfterRestart().clearNotes();

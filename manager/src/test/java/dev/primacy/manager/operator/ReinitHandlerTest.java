@@ -12,6 +12,7 @@ import dev.primacy.core.cluster.RebuildGround;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand.OrderRebuild;
 import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.given.StandbyBuilder;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.manager.control.FakeLog;
@@ -36,6 +37,19 @@ final class ReinitHandlerTest {
         .map(Node.Rebuild::reason)
         .contains(RebuildReason.REQUESTED);
     assertThat(request("c").getUnderWay()).isTrue();
+  }
+
+  @Test
+  void aNodeThatOnlyLackedConsentIsRewoundAndEntersTheHistory() {
+    cluster
+        .pendingRule(1, "b")
+        .activate()
+        .sees("c", StandbyBuilder.aStandby().at("2*:150").lineage("1:90 2*").build());
+    assertThat(request("c").getUnderWay()).isFalse();
+    var entry = cluster.state().rebuilds().history().getLast();
+    assertThat(entry.reason()).isEqualTo(RebuildReason.DIVERGED);
+    assertThat(entry.ground()).isEqualTo(RebuildGround.REINIT);
+    assertThat(entry.wal().orElseThrow().bytes()).isEqualTo(60);
   }
 
   @Test

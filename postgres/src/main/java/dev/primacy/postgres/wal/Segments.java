@@ -142,6 +142,14 @@ public record Segments(Path wal) {
             .isAfter(end);
   }
 
+  /** See {@link WholeRecords#hasNoCommit}. Also false if a file is missing. */
+  public boolean hasNoCommit(Lsn from, Position end) throws IOException {
+    int timeline = end.timeline().number();
+    Optional<Path> file = findLastFile(timeline);
+    return file.isPresent()
+        && new WholeRecords(wal, Files.size(file.get())).hasNoCommit(timeline, from, end.lsn());
+  }
+
   /** See {@link WholeRecords#readRecordAfter}. Also empty if the file is missing. */
   Optional<byte[]> readRecordAfter(int timeline, Lsn end) throws IOException {
     Optional<Path> file = findFile(timeline, end);

@@ -42,6 +42,11 @@ public final class WholeRecords {
   private static final int RECORD_MANAGER = 17;
   private static final int RECORD_SUM = 20;
   private static final int SWITCH = 0x40;
+  // From xact.h: the records of transactions that give a client no result to rely on are an abort,
+  // an assignment and invalidations.
+  private static final int TRANSACTION_MANAGER = 1;
+  private static final int TRANSACTION_OPERATION = 0x70;
+  private static final List<Integer> WITHOUT_RESULT = List.of(0x20, 0x50, 0x60);
 
   // Behind the record's header and the two bytes that announce its data.
   private static final int CHECKPOINT_REDO = RECORD_HEADER + 2;
@@ -254,6 +259,32 @@ public final class WholeRecords {
       end = findNextRecordStart(timeline, start, computeRecordEnd(start, length, segmentBytes));
     }
     return new Lsn(end);
+  }
+
+  /**
+   * Whether all records between two positions are intact, and none commits or prepares a
+   * transaction.
+   *
+   * @param from the end of a record
+   */
+  public boolean hasNoCommit(int timeline, Lsn from, Lsn upTo) throws IOException {
+    Lsn end = from;
+    while (end.isBefore(upTo)) {
+      Lsn next = findIntactEnd(timeline, end, new Lsn(end.value() + 1));
+      if (next.equals(end) || isCommit(timeline, skipPageHeader(end.value()))) {
+        return false;
+      }
+      end = next;
+    }
+    return true;
+  }
+
+  private boolean isCommit(int timeline, long start) throws IOException {
+    int manager = readHeaderByte(timeline, start, RECORD_MANAGER);
+    return manager < 0 // the file has just been removed
+        || (manager == TRANSACTION_MANAGER
+            && !WITHOUT_RESULT.contains(
+                readHeaderByte(timeline, start, RECORD_INFO) & TRANSACTION_OPERATION));
   }
 
   /**

@@ -3,6 +3,7 @@ package dev.primacy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.FrozenProcesses;
@@ -13,6 +14,7 @@ import java.io.File;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -30,11 +32,13 @@ class ByHandIT {
 
   private ChaosCluster cluster;
   private ChaosWriter writer;
+  private long firstEpoch;
 
   @BeforeEach
   void startWriter() throws SQLException {
     cluster = CLUSTER.cluster();
     writer = CLUSTER.startWriter();
+    firstEpoch = CLUSTER.awaitSteady().getEpoch();
   }
 
   @AfterEach
@@ -46,7 +50,8 @@ class ByHandIT {
   @Tag("nightly")
   void aStandbyThatWasPromotedByHandNeverPassesForTheNextPrimary() {
     NodeId primary = cluster.findPrimary();
-    NodePostgres promoted = cluster.server(CLUSTER.testbed().standby(_ -> true));
+    NodeId standby = CLUSTER.testbed().standby(_ -> true);
+    NodePostgres promoted = cluster.server(standby);
     List<FrozenProcesses> managers =
         cluster.fetchStatus().orElseThrow().getManagersList().stream()
             .map(m -> cluster.freezeManager(new ManagerId(m.getId())))
@@ -59,14 +64,17 @@ class ByHandIT {
     } finally {
       managers.forEach(FrozenProcesses::close);
     }
+    awaitRejoin(standby);
     assertThat(writer.awaitMore(SOME_ROWS, RealCluster.SOON)).isTrue();
   }
 
   @Test
   void aStandbyThatWasPromotedByHandAMomentAgoIsNoReasonToLoseARow() {
     NodeId primary = cluster.findPrimary();
-    promoteByHand(cluster.server(CLUSTER.testbed().standby(_ -> true)));
+    NodeId standby = CLUSTER.testbed().standby(_ -> true);
+    promoteByHand(cluster.server(standby));
     var _ = cluster.server(primary).kill();
+    awaitRejoin(standby);
     assertThat(writer.awaitMore(SOME_ROWS, RealCluster.SOON)).isTrue();
   }
 
@@ -106,6 +114,29 @@ class ByHandIT {
       assertThat(restart.waitFor(1, TimeUnit.MINUTES)).isTrue();
     }
     assertThat(writer.awaitMore(SOME_ROWS, RealCluster.SOON)).isTrue();
+  }
+
+  /** The writer may have reached the promoted server. Only an operator gives such a commit up. */
+  private void awaitRejoin(NodeId node) {
+    await()
+        .atMost(RealCluster.RECOVERY_TIMEOUT)
+        .until(() -> {
+          Optional<NodeStatus> now = findStatus(node);
+          if (now.filter(NodeStatus::getKeepsData).isPresent()) {
+            var _ = Run.of(cluster, "reinit", node.name(), "--yes", "--wait", "0");
+          }
+          return now.filter(n ->
+                  n.getState().matches("streaming|running") && n.getPromisedEpoch() > firstEpoch)
+              .isPresent();
+        });
+  }
+
+  private Optional<NodeStatus> findStatus(NodeId node) {
+    return cluster.fetchStatus().stream()
+        .flatMap(status -> status.getClustersList().stream())
+        .flatMap(status -> status.getNodesList().stream())
+        .filter(status -> status.getName().equals(node.name()))
+        .findFirst();
   }
 
   private static void promoteByHand(NodePostgres standby) {

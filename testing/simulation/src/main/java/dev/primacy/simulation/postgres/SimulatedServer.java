@@ -147,14 +147,31 @@ public final class SimulatedServer implements LocalServer {
         && host.safeguards().isOn(SENTINEL_RULE_ON_STANDBY)) {
       disk.names = SimulatedSyncStandbyNames.SENTINEL; // in case a person starts and promotes it
     }
-    return new LocalFacts(
-            OptionalLong.of(disk.systemId),
-            disk.token,
-            instance == null || instance.isOrphaned() ? 0 : instance.incarnation(),
-            true,
-            server(disk, instance),
-            trouble.or(() -> heldUp(disk, instance)))
-        .withArchivedTimeline(host.archivedTimeline());
+    LocalFacts facts =
+        new LocalFacts(
+                OptionalLong.of(disk.systemId),
+                disk.token,
+                instance == null || instance.isOrphaned() ? 0 : instance.incarnation(),
+                true,
+                server(disk, instance),
+                trouble.or(() -> heldUp(disk, instance)))
+            .withArchivedTimeline(host.archivedTimeline());
+    return facts.server() instanceof ObservedServer.Standby s && s.isDetached() && s.settled()
+        ? addCommitSearch(facts, disk.written)
+        : facts;
+  }
+
+  /** Like the agent, it searches a timeline that was begun by hand. */
+  private static LocalFacts addCommitSearch(LocalFacts facts, SimulatedWalRecord last) {
+    for (SimulatedWalRecord r = last; r != null && !last.timeline().isOrdered(); r = r.parent()) {
+      if (!r.timeline().equals(last.timeline())) {
+        return facts.withNoCommitAfter(r.lsn());
+      }
+      if (r.content() instanceof SimulatedWalRecord.Payload.Commit) {
+        break;
+      }
+    }
+    return facts;
   }
 
   /** Observes the server as if it gave no answer in time, if it is running. */
