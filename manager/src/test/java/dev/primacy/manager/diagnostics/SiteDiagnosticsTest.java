@@ -21,7 +21,8 @@ final class SiteDiagnosticsTest {
       textBlock =
           """
           x primary 1; y standby 1   | site_ready
-          x primary 1:90 2           | site_ready
+          x primary 1:90 2=          | site_ready
+          x primary 1:90 2           | source_diverged source_diverged source_diverged
           nobody                     | source_unreachable site_ready
           x standby 1                | source_without_primary site_ready
           x foreign 1                | source_foreign site_ready
