@@ -64,18 +64,25 @@ public final class ReinitCommand extends FormattedCommand {
         "Replace all data of %s in %s by a copy?".formatted(node, request.getCluster()));
     NodeStatus before = rebuild.fetchStatus();
     ReinitNodeResponse answer = managers.sendChange(operator -> operator.reinitNode(request));
+    boolean mayRewind = before.getKeepsData() && before.hasDivergedWal();
     String begun =
         node
             + (answer.getUnderWay()
                 ? ": its data are already being replaced"
-                : ": its data will be replaced by a copy");
+                : ": its data will be " + (mayRewind ? "rewound or " : "") + "replaced by a copy");
     if (wait == 0) {
       print(answer, () -> List.of(begun + "; to see the progress: primacy status"));
       return;
     }
     context.printMessage(begun + "; Ctrl-C does not stop that");
     rebuild.follow(before, Duration.ofSeconds(wait));
-    print(answer, () -> List.of(node + " has a new copy, and streams again"));
+    print(
+        answer,
+        () ->
+            List.of(
+                node
+                    + (mayRewind ? " has given up its own WAL" : " has a new copy")
+                    + ", and streams again"));
   }
 
   private static Optional<String> describeLoss(NodeStatus node) {
