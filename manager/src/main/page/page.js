@@ -15,6 +15,7 @@ const FENCES = {
 };
 const SITE_CHANGES = {
   OPERATION_PROBLEM_KIND_SITE_SWITCHOVER: 'move from the other site',
+  OPERATION_PROBLEM_KIND_SITE_REPLACED: 'promotion of the other site',
   OPERATION_PROBLEM_KIND_SITE_PROMOTED: 'promotion of this site, perhaps without the last commits',
 };
 const STANDINGS = {

@@ -316,6 +316,7 @@ public final class NodeStatusMapper {
             operation -> operation.epoch().equals(state.epoch()) && operation.planned().isEmpty())
         .filter(operation ->
             !operation.hasProblem(OperationProblem.Kind.PROMOTED_BY_HAND)
+                && !operation.hasProblem(OperationProblem.Kind.SITE_REPLACED)
                 && !operation.hasProblem(OperationProblem.Kind.SITE_SWITCHOVER))
         .forEach(failover ->
             standing.setFailoverCause(

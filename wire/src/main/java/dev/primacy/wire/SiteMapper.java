@@ -42,7 +42,7 @@ public final class SiteMapper {
   }
 
   static dev.primacy.api.v1.ObservedSource write(ObservedSource source) {
-    var builder = dev.primacy.api.v1.ObservedSource.newBuilder();
+    var builder = dev.primacy.api.v1.ObservedSource.newBuilder().addAllStarting(source.starting());
     for (ObservedSource.Server server : source.servers()) {
       builder
           .addServersBuilder()
@@ -64,7 +64,8 @@ public final class SiteMapper {
         source.getServersList().stream().map(SiteMapper::read).toList(),
         source.getRefusalsList().stream()
             .map(r -> new ObservedSource.Refusal(r.getAddress(), r.getReason()))
-            .toList());
+            .toList(),
+        source.getStartingList());
   }
 
   private static ObservedSource.Server read(dev.primacy.api.v1.ObservedSource.Host server) {

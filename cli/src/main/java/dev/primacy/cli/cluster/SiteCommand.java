@@ -57,13 +57,16 @@ public final class SiteCommand implements Runnable {
       name = "promote",
       description = {
         "Lets a standby cluster take writes, after its source was lost. The source's last commits may be missing.",
-        "It cannot stop the other site. While both sites work, use `primacy site switchover`."
+        "The other site steps down when it sees this one. While both sites work, use `primacy site switchover`."
       })
   static final class Promote extends RemoteCommand {
     @Mixin private final ClusterParameter cluster = new ClusterParameter();
     @Mixin private final Consent consent = new Consent();
 
-    @Option(names = "--force", description = "Go on although the source may still take writes.")
+    @Option(
+        names = "--force",
+        description =
+            "Go on although the other site may still take writes, or has replaced this one.")
     private boolean force;
 
     @Option(

@@ -95,6 +95,10 @@ public final class ExplainText {
             + ": "
             + describeOutcome(operation));
     addTitledLine("when", HistoryText.formatStartTime(operation, ZoneId.systemDefault()));
+    if (OperationProblemText.isStepDown(operation)) {
+      addTitledLine("why", OperationProblemText.describe(operation));
+      return;
+    }
     if (OperationProblemText.isFromOtherSite(operation)) {
       addSiteOperation(operation);
       return;

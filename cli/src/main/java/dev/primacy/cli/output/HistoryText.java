@@ -135,6 +135,9 @@ public final class HistoryText {
     if (operation.getPlanned().hasSuccessor()) {
       return "move to the other site by " + operation.getPlanned().getRequestedBy();
     }
+    if (OperationProblemText.isStepDown(operation)) {
+      return "promotion of the other site";
+    }
     if (OperationProblemText.isFromOtherSite(operation)) {
       return OperationProblemText.isSitePromotion(operation)
           ? "promotion of this site"

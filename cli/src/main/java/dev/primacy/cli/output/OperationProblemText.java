@@ -60,6 +60,8 @@ public final class OperationProblemText {
       case OPERATION_PROBLEM_KIND_TARGET_LACKS_WAL ->
           "%s did not receive all that %s wrote".formatted(target, primary);
       case OPERATION_PROBLEM_KIND_SITE_SWITCHOVER -> "the other site has handed the writes over";
+      case OPERATION_PROBLEM_KIND_SITE_REPLACED ->
+          "this site has stepped down, because an operator has promoted the other one";
       case OPERATION_PROBLEM_KIND_SITE_PROMOTED ->
           "an operator has promoted this site, which may lack the source's last commits";
       case OPERATION_PROBLEM_KIND_MANAGERS_LOST ->
@@ -75,6 +77,11 @@ public final class OperationProblemText {
     return isSitePromotion(operation)
         || operation.getProblem().getKind()
             == OperationProblemKind.OPERATION_PROBLEM_KIND_SITE_SWITCHOVER;
+  }
+
+  static boolean isStepDown(OperationRecord operation) {
+    return operation.getProblem().getKind()
+        == OperationProblemKind.OPERATION_PROBLEM_KIND_SITE_REPLACED;
   }
 
   static boolean isSitePromotion(OperationRecord operation) {

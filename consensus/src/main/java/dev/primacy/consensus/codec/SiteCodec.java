@@ -1,6 +1,7 @@
 package dev.primacy.consensus.codec;
 
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.cluster.SitePromotions;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;
@@ -37,6 +38,23 @@ final class SiteCodec {
             : Optional.empty());
   }
 
+  static StateProto.SitePromotions write(SitePromotions promotions) {
+    return StateProto.SitePromotions.newBuilder()
+        .setOwn(ValueMapper.write(promotions.own()))
+        .setUnderWay(promotions.underWay())
+        .setWasServing(promotions.wasServing())
+        .setOther(ValueMapper.write(promotions.other()))
+        .build();
+  }
+
+  static SitePromotions read(StateProto.SitePromotions promotions) {
+    return new SitePromotions(
+        ValueMapper.read(promotions.getOwn()),
+        promotions.getUnderWay(),
+        ValueMapper.read(promotions.getOther()),
+        promotions.getWasServing());
+  }
+
   static CommandProto.SiteCommand write(ReplicatedCommand.SiteCommand command) {
     var builder = CommandProto.SiteCommand.newBuilder();
     switch (command) {
@@ -51,6 +69,14 @@ final class SiteCodec {
       case ReplicatedCommand.ChooseStandbyLeader(var node, long systemId) ->
           builder.getChooseStandbyLeaderBuilder().setNode(node.name()).setSystemId(systemId);
       case ReplicatedCommand.CompleteRebuild(var node) -> builder.setCompleteRebuild(node.name());
+      case ReplicatedCommand.StepDown(var epoch, var successor, boolean wasServing) ->
+          builder
+              .getStepDownBuilder()
+              .setEpoch(epoch.number())
+              .setSuccessor(ValueMapper.write(successor))
+              .setWasServing(wasServing);
+      case ReplicatedCommand.TakeWritesBack(var epoch, int taken) ->
+          builder.getTakeWritesBackBuilder().setEpoch(epoch.number()).setTakenTimeline(taken);
       case ReplicatedCommand.PromoteSite c ->
           builder
               .getPromoteSiteBuilder()
@@ -59,7 +85,8 @@ final class SiteCodec {
               .setLineage(ValueMapper.write(c.lineage()))
               .setEnd(c.end().value())
               .setTakenTimeline(c.takenTimeline())
-              .setHandedOver(c.handedOver());
+              .setHandedOver(c.handedOver())
+              .setBesidePrimary(c.besidePrimary());
     }
     return builder.build();
   }
@@ -79,6 +106,15 @@ final class SiteCodec {
               command.getChooseStandbyLeader().getSystemId());
       case COMPLETE_REBUILD ->
           new ReplicatedCommand.CompleteRebuild(new NodeId(command.getCompleteRebuild()));
+      case STEP_DOWN ->
+          new ReplicatedCommand.StepDown(
+              new Epoch(command.getStepDown().getEpoch()),
+              ValueMapper.read(command.getStepDown().getSuccessor()),
+              command.getStepDown().getWasServing());
+      case TAKE_WRITES_BACK ->
+          new ReplicatedCommand.TakeWritesBack(
+              new Epoch(command.getTakeWritesBack().getEpoch()),
+              command.getTakeWritesBack().getTakenTimeline());
       case PROMOTE_SITE -> read(command.getPromoteSite());
       case KIND_NOT_SET -> throw new IllegalArgumentException("unknown kind of command");
     };
@@ -91,6 +127,7 @@ final class SiteCodec {
         ValueMapper.read(c.getLineage()),
         new Lsn(c.getEnd()),
         c.getTakenTimeline(),
-        c.getHandedOver());
+        c.getHandedOver(),
+        c.getBesidePrimary());
   }
 }

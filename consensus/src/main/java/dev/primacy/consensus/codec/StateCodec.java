@@ -5,6 +5,7 @@ import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Node;
 import dev.primacy.core.cluster.Nodes;
 import dev.primacy.core.cluster.Rebuilds;
+import dev.primacy.core.cluster.SitePromotions;
 import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.durability.LoggedDurabilityRule.Floor;
 import dev.primacy.core.durability.PrimaryEpoch;
@@ -101,6 +102,9 @@ final class StateCodec {
             .setConfiguration(ConfigurationMapper.write(state.configuration()))
             .setRevision(state.revision());
     state.systemId().ifPresent(builder::setSystemId);
+    if (!state.sitePromotions().equals(SitePromotions.NONE)) {
+      builder.setSitePromotions(SiteCodec.write(state.sitePromotions()));
+    }
     if (!state.generation().equals(RecoveryGeneration.FIRST)) {
       builder.setGeneration(ValueMapper.write(state.generation()));
     }
@@ -124,6 +128,7 @@ final class StateCodec {
         state.getLastGrant(),
         state.getLastTimeline(),
         state.getOrderedTimelinesList().stream().map(ValueMapper::read).toList(),
+        state.hasSitePromotions() ? SiteCodec.read(state.getSitePromotions()) : SitePromotions.NONE,
         state.getFailovers(),
         state.getCrashes(),
         ConfigurationMapper.read(state.getConfiguration()),

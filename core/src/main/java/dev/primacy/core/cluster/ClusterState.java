@@ -43,7 +43,9 @@ import dev.primacy.core.cluster.ReplicatedCommand.ResumeCluster;
 import dev.primacy.core.cluster.ReplicatedCommand.ResumeFailovers;
 import dev.primacy.core.cluster.ReplicatedCommand.ResumeNode;
 import dev.primacy.core.cluster.ReplicatedCommand.SiteCommand;
+import dev.primacy.core.cluster.ReplicatedCommand.StepDown;
 import dev.primacy.core.cluster.ReplicatedCommand.StopPrimary;
+import dev.primacy.core.cluster.ReplicatedCommand.TakeWritesBack;
 import dev.primacy.core.cluster.ReplicatedCommand.UpdateSettings;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.LeaseTerms;
@@ -123,6 +125,7 @@ public record ClusterState(
     long lastGrant,
     int lastTimeline,
     List<OrderedTimeline> orderedTimelines,
+    SitePromotions sitePromotions,
     int failovers,
     int crashes,
     ClusterConfiguration configuration,
@@ -167,6 +170,7 @@ public record ClusterState(
         0,
         Timeline.FIRST.number(),
         List.of(),
+        SitePromotions.NONE,
         0,
         0,
         configuration,
@@ -286,6 +290,7 @@ public record ClusterState(
         lastGrant,
         lastTimeline,
         orderedTimelines,
+        sitePromotions,
         failovers,
         crashes,
         configuration,
@@ -413,6 +418,10 @@ public record ClusterState(
       case PromoteSite c
           when isStandbyCluster() && epoch.isBefore(c.epoch()) && isStandby(c.preferred()) ->
           draft.promoteSite(c, atMillis);
+      case StepDown c when hasHadPrimary() && epoch.isBefore(c.epoch()) ->
+          draft.stepDown(c, atMillis);
+      case TakeWritesBack c when hasHadPrimary() && epoch.isBefore(c.epoch()) ->
+          draft.takeWritesBack(c, atMillis);
       case UpdateSettings _,
           BeginAdoption _,
           SiteCommand _,
@@ -472,6 +481,11 @@ public record ClusterState(
   /** Whether the cluster follows another site. It then has no primary epochs. */
   public boolean isStandbyCluster() {
     return operation instanceof Following;
+  }
+
+  /** Whether this site has stepped down for the other one, and does not follow it yet. */
+  public boolean isReplaced() {
+    return hasHadPrimary() && sitePromotions.isOtherLater();
   }
 
   /** The node that streams from the other site; empty unless this is a standby cluster. */
@@ -736,6 +750,7 @@ public record ClusterState(
     private long lastGrant;
     private int lastTimeline;
     private final List<OrderedTimeline> orderedTimelines;
+    private SitePromotions sitePromotions;
     private int failovers;
     private int crashes;
     private Pauses pauses;
@@ -758,6 +773,7 @@ public record ClusterState(
       lastGrant = before.lastGrant();
       lastTimeline = before.lastTimeline();
       orderedTimelines = new ArrayList<>(before.orderedTimelines());
+      sitePromotions = before.sitePromotions();
       failovers = before.failovers();
       crashes = before.crashes();
       pauses = before.pauses();
@@ -969,6 +985,10 @@ public record ClusterState(
           promoted
               ? Timeline.ofPromotion(choice.timeline(), index, determinePossibleLoss(choice))
               : choice.position().timeline();
+      if (promoted && sitePromotions.underWay()) {
+        timeline = timeline.asSitePromotion(sitePromotions.own().isBesidePrimary());
+        sitePromotions = sitePromotions.withOwnUnderWay(timeline);
+      }
       lastTimeline = Math.max(lastTimeline, timeline.number());
       if (promoted) {
         rememberTimeline(new OrderedTimeline(timeline, choice.position()));
@@ -1013,6 +1033,7 @@ public record ClusterState(
     private PossibleLoss determinePossibleLoss(PrimaryChoice choice) {
       if (choice.completeness().stream().anyMatch(Completeness.LossAccepted.class::isInstance)
           || hasUnconfirmedPromotion(PossibleLoss.ACCEPTED)
+          || (sitePromotions.underWay() && before.lastConfirmedEpoch().isPresent()) // taken back
           || mayLackUnknownCommits()) {
         return PossibleLoss.ACCEPTED;
       }
@@ -1053,6 +1074,7 @@ public record ClusterState(
       primaryEpochs.clear();
       primaryEpochs.add(primaryEpoch);
       operation = new Steady();
+      sitePromotions = sitePromotions.withNoneUnderWay();
       replaceLastRecord(history.getLast().confirm(atMillis, c.phaseTimes()));
     }
 
@@ -1188,6 +1210,7 @@ public record ClusterState(
         NodeId node, Lineage lineage, Lsn flushed, DurabilityRule rule) {
       nodes = nodes.update(node, Node::asJoined);
       rebuilds = rebuilds.withoutConsent(List.of(node));
+      sitePromotions = sitePromotions.withNoneUnderWay();
       Timeline timeline = lineage.current();
       lastTimeline = Math.max(lastTimeline, timeline.number());
       primaryEpochs.clear();
@@ -1224,6 +1247,8 @@ public record ClusterState(
       lastTimeline = Math.max(isSameDatabase ? lastTimeline : 0, c.takenTimeline());
       orderedTimelines.clear();
       rebuilds = rebuilds.withoutConsent(rebuilds.givenUp());
+      sitePromotions =
+          isSameDatabase ? sitePromotions.withOther(Timeline.FIRST, false) : SitePromotions.NONE;
       systemId = OptionalLong.of(request.systemId());
       adoptedAt = index;
       // Nobody knows by which rules the primary has acknowledged commits so far.
@@ -1353,15 +1378,46 @@ public record ClusterState(
 
     void promoteSite(PromoteSite c, long atMillis) {
       primaryEpochs.add(buildSourceEpoch(c));
-      epoch = c.epoch();
-      lastTimeline = Math.max(lastTimeline, c.takenTimeline());
-      EpochCause cause = new EpochCause(c.preferred(), Verdict.REPLACED_ON_REQUEST, List.of());
-      operation = new ChoosingPrimary(cause, index, Optional.of(c.preferred()), Optional.empty());
-      nodes = nodes.updateAll(Node::withoutGrant);
+      beginSitePromotion(c.takenTimeline(), c.besidePrimary());
       OperationProblem.Kind kind =
           c.handedOver()
               ? OperationProblem.Kind.SITE_SWITCHOVER
               : OperationProblem.Kind.SITE_PROMOTED;
+      beginSiteEpoch(c.epoch(), Optional.of(c.preferred()), kind, atMillis);
+    }
+
+    private void beginSitePromotion(int takenTimeline, boolean besidePrimary) {
+      lastTimeline =
+          Math.max(Math.max(lastTimeline, takenTimeline), sitePromotions.other().number());
+      sitePromotions =
+          sitePromotions.withOwnUnderWay(
+              new Timeline(lastTimeline + 1, 0).asSitePromotion(besidePrimary));
+    }
+
+    /** Keeps the primary epochs, so that a later primary still holds every commit of this site. */
+    void stepDown(StepDown c, long atMillis) {
+      sitePromotions = sitePromotions.withOther(c.successor(), c.wasServing());
+      beginSiteEpoch(c.epoch(), Optional.empty(), OperationProblem.Kind.SITE_REPLACED, atMillis);
+    }
+
+    /** Prefers the last primary, which alone has the unlogged tables and all logical slots. */
+    void takeWritesBack(TakeWritesBack c, long atMillis) {
+      beginSitePromotion(c.takenTimeline(), false);
+      resumeFailovers();
+      beginSiteEpoch(
+          c.epoch(),
+          Optional.of(primaryEpochs.getLast().primary()),
+          OperationProblem.Kind.SITE_PROMOTED,
+          atMillis);
+    }
+
+    private void beginSiteEpoch(
+        Epoch next, Optional<NodeId> preferred, OperationProblem.Kind kind, long atMillis) {
+      epoch = next;
+      EpochCause cause =
+          new EpochCause(primaryEpochs.getLast().primary(), Verdict.REPLACED_ON_REQUEST, List.of());
+      operation = new ChoosingPrimary(cause, index, preferred, Optional.empty());
+      nodes = nodes.updateAll(Node::withoutGrant);
       addToHistory(
           OperationRecord.forFailover(index, epoch, cause, Optional.empty(), atMillis)
               .withProblem(Optional.of(OperationProblem.of(kind))));
@@ -1426,6 +1482,7 @@ public record ClusterState(
           lastGrant,
           lastTimeline,
           orderedTimelines,
+          sitePromotions,
           failovers,
           crashes,
           configuration,

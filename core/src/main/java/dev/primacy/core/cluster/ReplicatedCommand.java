@@ -15,6 +15,7 @@ import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.wal.DivergedWal;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Timeline;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -255,6 +256,7 @@ public sealed interface ReplicatedCommand {
    * @param end the WAL that the new primary must hold, on {@code lineage}
    * @param takenTimeline the highest timeline number that the source may have taken
    * @param handedOver whether the source is known to have stopped at {@code end}
+   * @param besidePrimary whether the source's primary answers, and so is to go on
    */
   record PromoteSite(
       Epoch epoch,
@@ -262,6 +264,22 @@ public sealed interface ReplicatedCommand {
       Lineage lineage,
       Lsn end,
       int takenTimeline,
-      boolean handedOver)
+      boolean handedOver,
+      boolean besidePrimary)
       implements SiteCommand {}
+
+  /**
+   * Begins an epoch without a primary, because the other site has taken the writes with the
+   * timeline {@code successor}.
+   *
+   * @param wasServing whether this site has had a primary since then
+   */
+  record StepDown(Epoch epoch, Timeline successor, boolean wasServing) implements SiteCommand {}
+
+  /**
+   * Begins the epoch in which a replaced site gets a primary again, at an operator's request.
+   *
+   * @param takenTimeline the highest timeline number that the other site may have taken
+   */
+  record TakeWritesBack(Epoch epoch, int takenTimeline) implements SiteCommand {}
 }

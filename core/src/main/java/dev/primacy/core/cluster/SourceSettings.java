@@ -23,6 +23,11 @@ public record SourceSettings(List<String> hosts, boolean archive, String slot, l
     this(hosts, archive, slot, 0);
   }
 
+  /** These settings with other hosts. */
+  public SourceSettings withHosts(List<String> next) {
+    return new SourceSettings(next, archive, slot, maxDataLoss);
+  }
+
   public boolean isConfigured() {
     return archive || !hosts.isEmpty();
   }

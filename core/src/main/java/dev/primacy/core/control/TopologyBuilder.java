@@ -117,6 +117,7 @@ public final class TopologyBuilder {
       ClusterView view, PrimaryEpoch confirmed, NodeId id, Node node, DisplayedNode shown) {
     return node.settings().reads()
         && !view.state().pauses().isNodePaused(id)
+        && !view.state().isReplaced()
         && node.observed().isEmpty()
         && node.rebuild().isEmpty()
         && view.findFreshReport(id)

@@ -35,6 +35,7 @@ import dev.primacy.core.operation.Operation.StoppingPrimary;
 import dev.primacy.core.preflight.FailoverReadiness;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.NoActionReason;
+import dev.primacy.core.view.OtherSite;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -52,6 +53,13 @@ public final class Failover {
   private Failover() {}
 
   public static Decision decide(ClusterView view) {
+    return new OtherSite(view)
+        .findStepDown()
+        .<Decision>map(Commit::new)
+        .orElseGet(() -> continueOperation(view));
+  }
+
+  private static Decision continueOperation(ClusterView view) {
     return switch (view.state().operation()) {
       case Created _ -> new Hold(NoActionReason.NO_NODE_TO_BOOTSTRAP);
       case Bootstrapping _ -> new Hold(NoActionReason.BOOTSTRAPPING);
@@ -119,6 +127,10 @@ public final class Failover {
   }
 
   private static Decision detachAndChoose(ClusterView view, ChoosingPrimary begun) {
+    OtherSite otherSite = new OtherSite(view);
+    if (otherSite.hasTakenOver()) {
+      return new Hold(NoActionReason.SITE_REPLACED);
+    }
     List<FailoverCandidate> candidates = FailoverCandidate.of(view, begun);
     PrimaryChoiceResult result = PrimaryChoiceResult.of(view, begun, candidates);
     if (result.choice().isEmpty()) {
@@ -153,6 +165,9 @@ public final class Failover {
     }
     if (alone && isOldPrimaryIndispensable(view, begun, choice)) {
       return new Hold(NoActionReason.OLD_PRIMARY_NEEDED_AS_STANDBY);
+    }
+    if (otherSite.isUnknown()) {
+      return new Hold(NoActionReason.WAITING_FOR_OTHER_SITE);
     }
     return new Commit(new Choose(view.state().epoch(), choice));
   }

@@ -239,6 +239,9 @@ public final class NodeGoals {
     if (view.hasDiscardedData(report)) {
       return new Goal.Stopped(); // as a standby, it would show the discarded rows
     }
+    if (view.state().isReplaced()) {
+      return computeAtReplacedSite(report);
+    }
     Optional<PrimaryEpoch> old =
         PrimaryChoiceResult.listReinstatableEpochs(view).stream()
             .filter(r -> r.primary().equals(id))
@@ -281,6 +284,18 @@ public final class NodeGoals {
       case ObservedServer.Standby _, ObservedServer.Absent _, ObservedServer.Unusable _ ->
           new Goal.Detached();
     };
+  }
+
+  /** The primary stops cleanly. All nodes then run as standbys, so that their rows can be read. */
+  private static Goal computeAtReplacedSite(AgentReport report) {
+    boolean hasStopped =
+        report.server() instanceof ObservedServer.Standby
+            || !(ClusterView.isRunning(report.server()) || report.facts().isStopping());
+    Goal last = report.memory().goal();
+    if (hasStopped || !last.mayLeavePrimaryRunning()) {
+      return new Goal.Detached();
+    }
+    return last instanceof Goal.Stopped ? last : new Goal.StopPrimary();
   }
 
   private static Goal computeForCandidate(ClusterView view, ChoosingPrimary begun, NodeId id) {
@@ -327,6 +342,7 @@ public final class NodeGoals {
       ObservedServer.Primary primary) {
     return report.memory().isEvidenceFor(primaryEpoch.grant())
         && primary.lineage().current().equals(primaryEpoch.timeline())
+        && view.state().sitePromotions().allowsReinstating(primaryEpoch.timeline())
         && !view.isStuck(primary);
   }
 

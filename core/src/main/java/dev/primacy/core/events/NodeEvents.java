@@ -186,6 +186,11 @@ public final class NodeEvents {
       case LocalEffect.Stop _ when report.server() instanceof ObservedServer.Down ->
           Optional.of(info(node + " terminates the remaining processes of PostgreSQL"));
       case LocalEffect.Stop _ -> Optional.of(info(node + " stops PostgreSQL"));
+      case LocalEffect.StopCleanly _ when report.facts().isPrimaryOfReplacedSite() ->
+          Optional.of(
+              warning(
+                  node
+                      + " shuts PostgreSQL down, because the other site was promoted and takes the writes; its data stay"));
       case LocalEffect.StopCleanly _ when report.memory().goal() instanceof Goal.StopPrimary ->
           Optional.of(info(node + " shuts PostgreSQL down, as planned"));
       case LocalEffect.StopCleanly _ ->

@@ -233,6 +233,11 @@ final class StateChanges {
           "a move of the writes to the other site begins, requested by "
               + operation.planned().orElseThrow().requestedBy());
     }
+    if (operation.hasProblem(OperationProblem.Kind.SITE_REPLACED)) {
+      return warning(
+          "this site steps down (epoch %s), because the other site was promoted; it takes no writes, and keeps its data"
+              .formatted(operation.epoch()));
+    }
     if (operation.hasProblem(OperationProblem.Kind.SITE_SWITCHOVER)) {
       return info("this site takes the writes over (epoch %s)".formatted(operation.epoch()));
     }

@@ -36,7 +36,8 @@ import java.util.stream.Stream;
  *     certificates
  * @param watchdog the timeout of the host's watchdog, while it is armed and the agent means to keep
  *     it so
- * @param source empty until the agent has asked all hosts that {@code source.hosts} names now
+ * @param source empty until the agent has asked all hosts that {@code source.hosts} names now, and
+ *     again after it has stalled
  * @param noCommitAfter a standby's WAL from there to its end holds no commit; only read where that
  *     WAL may have diverged
  */
@@ -214,6 +215,19 @@ public record LocalFacts(
             stopHeldUpBy(),
             isStopPlanned(),
             cause));
+  }
+
+  /**
+   * Whether the server is a primary, and the agent sees that of a site which has replaced this one.
+   */
+  public boolean isPrimaryOfReplacedSite() {
+    return server instanceof ObservedServer.Primary own
+        && source.stream()
+            .flatMap(site -> site.servers().stream())
+            .anyMatch(other ->
+                other.isOrderedPrimary()
+                    && !other.isBesidePrimary()
+                    && other.isSuccessorOf(systemId, own.lineage().findLastSitePromotion()));
   }
 
   public boolean isStopPlanned() {

@@ -4,6 +4,7 @@ import static dev.primacy.core.safeguard.Safeguard.LEASE_BEFORE_ITS_ORDER;
 import static dev.primacy.core.safeguard.Safeguard.ORDER_NEEDS_PROVEN_LEADER;
 import static dev.primacy.core.safeguard.Safeguard.REFUSE_OLDER_ORDERS;
 import static dev.primacy.core.safeguard.Safeguard.REFUSE_ORDERS_BEFORE_ENROLMENT;
+import static dev.primacy.core.safeguard.Safeguard.REPLACED_SITE_STEPS_DOWN;
 import static dev.primacy.core.safeguard.Safeguard.STOP_AT_LEASE_EXPIRY;
 import static dev.primacy.core.safeguard.Safeguard.WAIT_FOR_DATA_DIRECTORY;
 
@@ -297,6 +298,11 @@ public final class NodeController {
     }
     if (isolation.mustStopServer(memory.goal(), facts.server(), now)) {
       return new Do(new StopCleanly());
+    }
+    if (facts.isPrimaryOfReplacedSite()
+        && (primaryGoal().isPresent() || memory.goal() instanceof Goal.PromiseOnly)
+        && safeguards.isOn(REPLACED_SITE_STEPS_DOWN)) {
+      return new Do(new StopCleanly()); // this site's managers may still be down
     }
     NodeControllerResult step = stepTowards(memory.goal(), buildStepContext(facts, now));
     markerBegun = markerBegun && !(step instanceof Rest);

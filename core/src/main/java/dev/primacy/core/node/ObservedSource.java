@@ -2,20 +2,28 @@ package dev.primacy.core.node;
 
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Timeline;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
  * The hosts of the other site, as one agent has found them in the last few seconds. A host that
- * does not answer is in neither list.
+ * does not answer is in no list.
  *
  * @param servers those that have this node's major version, and let it log in
+ * @param starting the addresses of those that admit nobody, because they start, recover or stop
  */
-public record ObservedSource(List<Server> servers, List<Refusal> refusals) {
+public record ObservedSource(List<Server> servers, List<Refusal> refusals, List<String> starting) {
   public ObservedSource {
     servers = List.copyOf(servers);
     refusals = List.copyOf(refusals);
+    starting = List.copyOf(starting);
+  }
+
+  /** A site at which no server is starting. */
+  public ObservedSource(List<Server> servers, List<Refusal> refusals) {
+    this(servers, refusals, List.of());
   }
 
   /**
@@ -39,6 +47,22 @@ public record ObservedSource(List<Server> servers, List<Refusal> refusals) {
       return history.contains(standby.end())
           ? Optional.empty()
           : Optional.of(history.findLastSharedPosition(standby.lineage(), standby.end()).lsn());
+    }
+
+    /** Whether it has this database, and a later promotion of a site in its history. */
+    public boolean isSuccessorOf(OptionalLong ownSystemId, Timeline ownPromotion) {
+      return ownSystemId.equals(OptionalLong.of(systemId))
+          && lineage.findLastSitePromotion().compareTo(ownPromotion) > 0;
+    }
+
+    /** Whether its site was promoted beside a running primary, which the operator let go on. */
+    public boolean isBesidePrimary() {
+      return lineage.findLastSitePromotion().isBesidePrimary();
+    }
+
+    /** Whether it is a primary that was promoted by Primacy, and not by hand. */
+    public boolean isOrderedPrimary() {
+      return primary && lineage.current().isOrdered();
     }
 
     /** Whether a node with these data, or without any, may copy or follow this server. */

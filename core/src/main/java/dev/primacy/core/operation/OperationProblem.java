@@ -51,6 +51,8 @@ public record OperationProblem(
     MANAGERS_LOST,
     /** The standby cluster took the writes over from the other site, with its handover. */
     SITE_SWITCHOVER,
+    /** An operator promoted the other site, so this one has stepped down. */
+    SITE_REPLACED,
     /** An operator promoted the standby cluster. The source's last commits may be missing. */
     SITE_PROMOTED
   }

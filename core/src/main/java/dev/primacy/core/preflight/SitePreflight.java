@@ -14,6 +14,7 @@ import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.operation.SiteDrill;
 import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.view.OtherSite;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
@@ -46,6 +47,12 @@ public record SitePreflight(ClusterView view) {
     SOURCE_REFUSES,
     /** Standbys of the source answer. Its primary may only stall, or be replaced in a moment. */
     SOURCE_HAS_STANDBYS,
+    /**
+     * A server of the source starts, recovers or stops. It may hold commits that this site lacks.
+     */
+    SOURCE_STARTING,
+    /** This site was replaced, and lacks the commits of its successor. */
+    REPLACED,
     /** The handover names another site, or an earlier time in which this one followed. */
     HANDOVER_NOT_VALID,
     /** No node holds the WAL of the handover yet. */
@@ -119,6 +126,9 @@ public record SitePreflight(ClusterView view) {
 
   /** Checks a promotion without a handover. {@code force} allows it beside a source that runs. */
   public Result checkPromotion(boolean force) {
+    if (new OtherSite(view).preventsWrites()) {
+      return checkTakingBack(force);
+    }
     Optional<Obstacle> obstacle =
         findPromotionObstacle().or(() -> findSignOfWrites().filter(_ -> !force));
     if (obstacle.isPresent()) {
@@ -130,6 +140,9 @@ public record SitePreflight(ClusterView view) {
     }
     if (!force && listSourceServers().findAny().isPresent()) {
       return new Result.Refused(Obstacle.SOURCE_HAS_STANDBYS);
+    }
+    if (!force && !listStartingHosts().isEmpty()) {
+      return new Result.Refused(Obstacle.SOURCE_STARTING);
     }
     // A successor counts on from this site's own numbers.
     long epoch =
@@ -143,6 +156,20 @@ public record SitePreflight(ClusterView view) {
                 Math.max(furthest.end().timeline().number(), view.state().lastTimeline()),
                 Math::max);
     return promote(furthest, epoch + LEFT_FREE, timeline + LEFT_FREE, false);
+  }
+
+  private Result checkTakingBack(boolean force) {
+    ClusterState state = view.state();
+    if (state.isPaused() || !force) {
+      return new Result.Refused(state.isPaused() ? Obstacle.PAUSED : Obstacle.REPLACED);
+    }
+    int timeline =
+        listSourceServers()
+            .mapToInt(server -> server.lineage().current().number())
+            .reduce(
+                Math.max(state.lastTimeline(), state.sitePromotions().other().number()), Math::max);
+    return new Result.Passed(
+        new ReplicatedCommand.TakeWritesBack(view.nextEpoch(), timeline + LEFT_FREE));
   }
 
   /** An operator takes a move back while the node with the last commits is still starting. */
@@ -327,7 +354,8 @@ public record SitePreflight(ClusterView view) {
             holder.lineage(),
             holder.end().lsn(),
             takenTimeline,
-            handedOver));
+            handedOver,
+            !handedOver && !listSourcePrimaries().isEmpty()));
   }
 
   /**
@@ -362,6 +390,13 @@ public record SitePreflight(ClusterView view) {
     return listSources()
         .flatMap(source -> source.servers().stream())
         .filter(server -> view.state().source().hosts().contains(server.address()));
+  }
+
+  /** Returns the source's hosts whose servers start, recover or stop. */
+  public List<String> listStartingHosts() {
+    return view.state().source().hosts().stream()
+        .filter(host -> listSources().anyMatch(source -> source.starting().contains(host)))
+        .toList();
   }
 
   public Stream<ObservedSource> listSources() {

@@ -130,6 +130,10 @@ public enum Safeguard {
 
   /** A host counts as off only if its fence command has confirmed that. A failure never counts. */
   HOST_OFF_IS_CONFIRMED,
+  /** A site that sees its successor stops its primary, and chooses no other. */
+  REPLACED_SITE_STEPS_DOWN,
+  /** After a start, no primary is chosen until an agent has asked the other site. */
+  ASK_OTHER_SITE_FIRST,
 
   // The agent's decisions.
 

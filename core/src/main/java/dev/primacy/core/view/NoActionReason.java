@@ -31,6 +31,10 @@ public enum NoActionReason {
   ADOPTING,
   /** The cluster is a standby cluster. */
   FOLLOWING,
+  /** The other site was promoted later than this one. */
+  SITE_REPLACED,
+  /** No agent has asked the other site since its start or stall. */
+  WAITING_FOR_OTHER_SITE,
   WAITING_FOR_CANDIDATES,
   OLD_PRIMARY_NOT_FENCED,
   WAITING_FOR_LEASE,

@@ -77,6 +77,16 @@ public record Lineage(List<Position> branches, Timeline current) {
         .toList();
   }
 
+  /** Returns the timeline with which a site last took the writes; the first one if none did. */
+  public Timeline findLastSitePromotion() {
+    for (int depth = branches.size(); depth > 0; depth--) {
+      if (timelineAt(depth).isSitePromotion()) {
+        return timelineAt(depth);
+      }
+    }
+    return Timeline.FIRST;
+  }
+
   private Timeline timelineAt(int depth) {
     return depth < branches.size() ? branches.get(depth).timeline() : current;
   }

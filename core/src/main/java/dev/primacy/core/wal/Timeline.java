@@ -17,12 +17,16 @@ public record Timeline(int number, long id) implements Comparable<Timeline> {
 
   public static final Timeline FIRST = new Timeline(1, 0);
 
-  // RecoveryGeneration.toGlobalIndex stays below this for a thousand recoveries.
+  // RecoveryGeneration.toGlobalIndex stays below this.
   private static final long INDEXES = 1L << 50;
   private static final List<PossibleLoss> LOSSES = List.of(PossibleLoss.values());
 
   private static final Comparator<Timeline> ORDER =
       Comparator.comparingInt(Timeline::number).thenComparingLong(Timeline::id);
+
+  // Two marks in the id, which no log index reaches within 280 recoveries.
+  private static final long SITE_PROMOTION = 1L << 49;
+  private static final long BESIDE_PRIMARY = 1L << 48;
 
   public Timeline {
     if (number < 1) {
@@ -56,6 +60,21 @@ public record Timeline(int number, long id) implements Comparable<Timeline> {
   /** Whether the id names this loss. That has a meaning only for an ordered timeline. */
   public boolean hasPossibleLoss(PossibleLoss loss) {
     return id / INDEXES == LOSSES.indexOf(loss);
+  }
+
+  /** Whether a site began it when it took the writes from the other site. */
+  public boolean isSitePromotion() {
+    return isOrdered() && (id & SITE_PROMOTION) != 0;
+  }
+
+  /** Whether an operator forced that promotion although the other site's primary answered. */
+  public boolean isBesidePrimary() {
+    return isSitePromotion() && (id & BESIDE_PRIMARY) != 0;
+  }
+
+  /** Marks this ordered timeline. The other site reads the mark in the history file. */
+  public Timeline asSitePromotion(boolean besidePrimary) {
+    return new Timeline(number, id | SITE_PROMOTION | (besidePrimary ? BESIDE_PRIMARY : 0));
   }
 
   /** Whether its number is lower. */

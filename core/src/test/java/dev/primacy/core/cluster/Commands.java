@@ -209,6 +209,11 @@ final class Commands {
         new ReplicatedCommand.PrepareSwitchover(
             new Switchover(A, A, "an operator", OptionalLong.of(7))));
     commands.add(new ReplicatedCommand.HandOver(Texts.lsn(100)));
+    for (Epoch epoch : List.of(state.epoch(), state.epoch().next())) {
+      commands.add(
+          new ReplicatedCommand.StepDown(epoch, Texts.timeline(12).asSitePromotion(false), true));
+      commands.add(new ReplicatedCommand.TakeWritesBack(epoch, 22));
+    }
     commands.add(new ReplicatedCommand.FollowSource(List.of(Texts.lsn(90))));
     for (NodeId node : List.of(A, UNKNOWN_NODE)) {
       commands.add(new ReplicatedCommand.ChooseStandbyLeader(node, 42));
@@ -217,7 +222,8 @@ final class Commands {
       commands.add(new ReplicatedCommand.EndDrill());
       for (Epoch epoch : List.of(state.epoch(), state.epoch().next())) {
         commands.add(
-            new ReplicatedCommand.PromoteSite(epoch, node, Lineage.FIRST, Texts.lsn(100), 3, true));
+            new ReplicatedCommand.PromoteSite(
+                epoch, node, Lineage.FIRST, Texts.lsn(100), 3, true, false));
       }
     }
   }

@@ -54,6 +54,8 @@ enum RecordPromise {
               && (step.command() instanceof ReplicatedCommand.BeginEpoch
                   || step.command() instanceof ReplicatedCommand.BeginForcedFailover
                   || step.command() instanceof ReplicatedCommand.PromoteSite
+                  || step.command() instanceof ReplicatedCommand.StepDown
+                  || step.command() instanceof ReplicatedCommand.TakeWritesBack
                   || step.command() instanceof ReplicatedCommand.StopPrimary));
     }
   },

@@ -175,7 +175,8 @@ final class StandbyClusterTest {
         beginPromotion().candidate("b", "1:90").candidate("c", "1:90").silent("a", 60_000);
     assertThat(decide(site)).isEqualTo(new Decision.Hold(NoActionReason.CANDIDATES_INCOMPLETE));
     assertThat(ForcedFailoverPreflight.of(site.view(), node("b")).lacks()).contains(10L);
-    assertThat(decide(site.candidate("a", "1:100"))).isInstanceOf(Decision.Commit.class);
+    assertThat(decide(withSource(site.candidate("a", "1:100"), "nobody")))
+        .isInstanceOf(Decision.Commit.class);
   }
 
   @Test
@@ -229,7 +230,7 @@ final class StandbyClusterTest {
     return aStandbyCluster()
         .apply(
             new ReplicatedCommand.PromoteSite(
-                new Epoch(9), node("a"), Lineage.FIRST, lsn(100), 1, true));
+                new Epoch(9), node("a"), Lineage.FIRST, lsn(100), 1, true, false));
   }
 
   private static ReplicatedCommand buildRewind(RebuildGround ground) {

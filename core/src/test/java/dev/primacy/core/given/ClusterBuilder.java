@@ -216,6 +216,7 @@ public final class ClusterBuilder {
                         ? new OrderedTimeline(timeline, t.fork())
                         : t)
                 .toList(),
+            state.sitePromotions(),
             state.failovers(),
             state.crashes(),
             state.configuration(),

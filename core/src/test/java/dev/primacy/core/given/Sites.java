@@ -65,7 +65,7 @@ public final class Sites {
   public static ObservedSource parseSource(String servers) {
     return new ObservedSource(
         Stream.of(servers.split("; ", -1))
-            .filter(text -> !text.equals("nobody"))
+            .filter(text -> !text.equals("nobody") && !text.endsWith(" starting"))
             .map(text -> text.split(" ", 3))
             .map(words ->
                 new ObservedSource.Server(
@@ -76,6 +76,7 @@ public final class Sites {
                     Texts.lsn(200),
                     words[1].equals("wildcard")))
             .toList(),
-        List.of());
+        List.of(),
+        HOSTS.stream().filter(host -> servers.contains(host + " starting")).toList());
   }
 }

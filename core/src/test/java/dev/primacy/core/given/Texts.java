@@ -38,10 +38,13 @@ public final class Texts {
   /**
    * Parses {@code 2}, or {@code 2*} for a timeline of that number that was begun by hand. Another
    * site's failover began {@code 2=} without loss, {@code 2~} within a limit, and {@code 2!} by
-   * force.
+   * force. The promotion of a site began {@code 2^}, and {@code 2?} beside a primary.
    */
   private static Timeline timeline(String text) {
     int number = Integer.parseInt(text.replaceAll("\\D", ""));
+    if (text.endsWith("^") || text.endsWith("?")) {
+      return timeline(number + "!").asSitePromotion(text.endsWith("?"));
+    }
     int loss = "=~!".indexOf(text.charAt(text.length() - 1));
     if (loss >= 0) {
       return Timeline.ofPromotion(number, 17, List.of(Timeline.PossibleLoss.values()).get(loss));

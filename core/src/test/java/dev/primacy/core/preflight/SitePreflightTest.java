@@ -93,6 +93,9 @@ final class SitePreflightTest {
     assertRefused(
         check(withSource(aStandbyCluster(), "x standby 1")).checkPromotion(false),
         Obstacle.SOURCE_HAS_STANDBYS);
+    assertRefused(
+        check(withSource(aStandbyCluster(), "x starting")).checkPromotion(false),
+        Obstacle.SOURCE_STARTING);
     site.facts(
         "b",
         facts ->
@@ -150,7 +153,13 @@ final class SitePreflightTest {
       long epoch, long end, int takenTimeline, boolean handedOver) {
     return new Result.Passed(
         new ReplicatedCommand.PromoteSite(
-            new Epoch(epoch), node("a"), Lineage.FIRST, lsn(end), takenTimeline, handedOver));
+            new Epoch(epoch),
+            node("a"),
+            Lineage.FIRST,
+            lsn(end),
+            takenTimeline,
+            handedOver,
+            false));
   }
 
   private static SitePreflight check(ClusterBuilder cluster) {

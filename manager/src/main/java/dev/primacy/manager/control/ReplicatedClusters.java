@@ -19,6 +19,7 @@ import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.Names;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.view.OtherSite;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.FailureText;
@@ -105,7 +106,15 @@ public final class ReplicatedClusters {
   }
 
   /** Returns the confirmed primary. */
-  public static NodeId requirePrimary(ClusterState state) {
+  public static NodeId requirePrimary(ClusterView view) {
+    ClusterState state = view.state();
+    if (new OtherSite(view).hasTakenOver()) {
+      throw Refusal.of(
+              Reason.NOT_READY,
+              "the other site was promoted to replace this one, so no node may become primary here, and nothing was done. For the ways out, see: primacy check %s"
+                  .formatted(state.id()))
+          .toException();
+    }
     if (state.isStandbyCluster()) {
       throw Refusal.of(
               Reason.NOT_READY,

@@ -139,6 +139,8 @@ public enum DiagnosticCode {
   SOURCE_DIVERGED(SEVERITY_PROBLEM),
   /** This site is no standby cluster, and the other site takes writes too. */
   BOTH_SITES_WRITABLE(SEVERITY_PROBLEM),
+  /** The other site was promoted, so this one takes no writes. It does not follow yet. */
+  SITE_REPLACED(SEVERITY_PROBLEM),
   /** A standby cluster could not be promoted, or could not commit afterwards. */
   SITE_NOT_READY(SEVERITY_PROBLEM),
   /** A node of a standby cluster serves a drill. */

@@ -66,6 +66,10 @@ public final class NoActionText {
       case NO_ACTION_REASON_OBSERVING ->
           "the cluster is only observed, so Primacy does not fail over";
       case NO_ACTION_REASON_FOLLOWING -> "a standby cluster gets a primary only from an operator";
+      case NO_ACTION_REASON_SITE_REPLACED ->
+          "the other site was promoted to replace this one, so this site takes no writes; it keeps its data";
+      case NO_ACTION_REASON_WAITING_FOR_OTHER_SITE ->
+          "waiting until an agent has asked whether the other site was promoted";
       case NO_ACTION_REASON_ADOPTING -> "the adoption waits until every node is ready";
       case NO_ACTION_REASON_NO_NODE_TO_BOOTSTRAP -> "no agent has joined yet";
       case NO_ACTION_REASON_BOOTSTRAPPING -> "the first primary is being created";
@@ -111,6 +115,9 @@ public final class NoActionText {
       case NO_ACTION_REASON_AGENT_SILENT_DATABASE_ANSWERS -> "restart that agent";
       case NO_ACTION_REASON_STANDBY_HEARS_PRIMARY -> "check the managers' network";
       case NO_ACTION_REASON_PRIMARY_OVERLOADED -> "check its load";
+      case NO_ACTION_REASON_SITE_REPLACED ->
+          "to follow the other site, see: primacy site follow %1$s --source THE_OTHER_FILE --dry-run; to take the writes back instead: primacy site promote %1$s --force --dry-run"
+              .formatted(cluster);
       case NO_ACTION_REASON_NODE_CLAIMED_TWICE -> "stop the wrong one";
       case NO_ACTION_REASON_NO_NODE_TO_BOOTSTRAP ->
           "start the agents: systemctl start primacy-agent";

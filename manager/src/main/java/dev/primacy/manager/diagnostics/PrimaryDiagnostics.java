@@ -6,6 +6,7 @@ import static dev.primacy.manager.diagnostics.DiagnosticCode.NO_PRIMARY;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.POLICY_PENDING;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.PRIMARY_IN_DOUBT;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.PRIMARY_SERVES;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.SITE_REPLACED;
 
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Diagnostic;
@@ -29,6 +30,10 @@ final class PrimaryDiagnostics {
     String remedy =
         NoActionText.findRemedy(reason, cluster.getName())
             .orElse("if this lasts, see: primacy explain " + cluster.getName());
+    if (reason == NoActionReason.NO_ACTION_REASON_SITE_REPLACED) {
+      found.add(SITE_REPLACED.create(waiting, remedy));
+      return;
+    }
     if (!cluster.getFailoverBudget().getPrimaryUp()) {
       boolean isInDoubt = isInDoubt(cluster, hasLeader);
       if (PauseDiagnostics.isPaused(cluster) && !isInDoubt) {

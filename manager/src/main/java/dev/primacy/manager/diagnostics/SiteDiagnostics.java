@@ -52,7 +52,9 @@ public final class SiteDiagnostics {
     if (!view.state().isStandbyCluster()) {
       found.replaceAll(SiteDiagnostics::toWarningOfWritableSite);
     }
-    findSecondWriter().ifPresent(found::addFirst);
+    findSecondWriter()
+        .filter(_ -> !view.state().isReplaced() || !view.listNodesRunningAsPrimary().isEmpty())
+        .ifPresent(found::addFirst);
     StandbyCluster.of(view)
         .ifPresent(site -> {
           if (found.isEmpty()) {
@@ -149,6 +151,13 @@ public final class SiteDiagnostics {
               "if the move was interrupted, complete it: primacy site switchover %s --from THIS_SITES_FILE --to THE_OTHER_FILE"
                       .formatted(cluster)
                   + promote));
+    }
+    if (!preflight.listStartingHosts().isEmpty()) {
+      return Optional.of(
+          SOURCE_WITHOUT_PRIMARY.create(
+              "the source has no primary, but PostgreSQL is starting or stopping on "
+                  + LogLine.joinWithAnd(preflight.listStartingHosts()),
+              "wait for it; its log shows how far the recovery has come"));
     }
     return Optional.of(
         preflight.listSourceServers().findAny().isEmpty()

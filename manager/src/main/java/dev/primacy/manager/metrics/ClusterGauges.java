@@ -217,7 +217,8 @@ final class ClusterGauges {
         || record.hasProblem(OperationProblem.Kind.SITE_SWITCHOVER)) {
       return "site_switchover";
     }
-    if (record.hasProblem(OperationProblem.Kind.SITE_PROMOTED)) {
+    if (record.hasProblem(OperationProblem.Kind.SITE_PROMOTED)
+        || record.hasProblem(OperationProblem.Kind.SITE_REPLACED)) {
       return "site_promotion";
     }
     if (record.planned().isPresent()) {

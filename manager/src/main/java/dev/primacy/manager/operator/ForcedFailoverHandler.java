@@ -33,7 +33,7 @@ record ForcedFailoverHandler(ReplicatedClusters clusters) {
 
     ClusterView view = clusters.requireManagedView(request.getCluster());
     ClusterState state = view.state();
-    NodeId confirmed = ReplicatedClusters.requirePrimary(state);
+    NodeId confirmed = ReplicatedClusters.requirePrimary(view);
     NodeId to = ReplicatedClusters.requireNode(state, request.getTo());
     ReplicatedClusters.requireNoPause(state, to);
     if (to.equals(confirmed) && state.operation() instanceof Operation.Steady) {

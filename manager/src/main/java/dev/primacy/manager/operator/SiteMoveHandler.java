@@ -174,7 +174,7 @@ record SiteMoveHandler(
           Reason.TOO_EARLY,
           "the site to move from has no steady primary; to see why: primacy status");
     }
-    NodeId primary = ReplicatedClusters.requirePrimary(state);
+    NodeId primary = ReplicatedClusters.requirePrimary(view);
     for (SwitchoverPreflight.Finding finding : SwitchoverPreflight.check(view, primary)) {
       if (!finding.passed()) {
         throw refuse(

@@ -14,6 +14,7 @@ import dev.primacy.core.preflight.SitePreflight.Obstacle;
 import dev.primacy.core.preflight.SitePreflight.Result;
 import dev.primacy.core.units.Amounts;
 import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.view.OtherSite;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
@@ -37,6 +38,8 @@ record SiteRoleHandler(
   // Writes have stopped, and a command repeats an early request only after a second.
   private static final Duration WAIT_FOR_WAL = Duration.ofSeconds(3);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
+  private static final String OTHER_SITE_STEPS_DOWN =
+      "Primacy cannot fence the other site. It stops its primary, and keeps its data, once its agents reach this site through their source.hosts. Until then both sites may take writes: keep applications away from it";
 
   SiteChangeResponse promote(PromoteSiteRequest request) {
     if (request.getDrillPort() != 0) {
@@ -46,6 +49,9 @@ record SiteRoleHandler(
         request.hasHandover()
             ? awaitLastWal(request)
             : clusters.requireManagedView(request.getCluster());
+    if (!request.hasHandover() && new OtherSite(view).preventsWrites()) {
+      return takeWritesBack(view, request);
+    }
     if (view.state().hasHadPrimary()) {
       if (new SitePreflight(view).findSuccessor().isPresent()) {
         throw refuse(
@@ -60,6 +66,16 @@ record SiteRoleHandler(
     }
     ReplicatedCommand command = requirePassed(view, result);
     return request.getDryRun() ? toDryRun(describePromotion(view)) : apply(view.state(), command);
+  }
+
+  private SiteChangeResponse takeWritesBack(ClusterView view, PromoteSiteRequest request) {
+    ReplicatedCommand command = requirePassed(view, check(view, request));
+    return request.getDryRun()
+        ? toDryRun(
+            List.of(
+                "this site would take the writes back, with its own commits, but without any that the other site has made since its promotion",
+                OTHER_SITE_STEPS_DOWN))
+        : apply(view.state(), command);
   }
 
   private static Result check(ClusterView view, PromoteSiteRequest request) {
@@ -87,15 +103,20 @@ record SiteRoleHandler(
     lines.add(
         SiteDiagnostics.describeLoss(
             new SiteStatusMapper(view, agents.details(view.state().id())).computePromotionLoss()));
-    lines.add(
-        "Primacy cannot fence the other site. If it still runs, or comes back, both sites take writes: keep applications away from it");
+    if (preflight.listSourcePrimaries().isEmpty()) {
+      lines.add(OTHER_SITE_STEPS_DOWN);
+    }
     if (!preflight.listSourcePrimaries().isEmpty()) {
       lines.add(
           preflight.listSourcePrimaries().getFirst().address()
-              + " takes writes now, and goes on doing so");
+              + " takes writes now, and goes on doing so, but its site makes no failover any more; for a test, use --drill instead");
     } else if (preflight.listSourceServers().findAny().isPresent()) {
       lines.add(
           "standbys of the other site still answer, so it may get a new primary at any moment");
+    }
+    if (!preflight.listStartingHosts().isEmpty()) {
+      lines.add(
+          "servers of the other site are starting or stopping, and may hold commits that this site lacks");
     }
     if (preflight.hasOpenHandover()) {
       lines.add(
@@ -269,6 +290,16 @@ record SiteRoleHandler(
           refuse(
               Reason.TOO_EARLY,
               "standbys of the source still answer, so it may take writes again at any moment; stop its servers, or add --force");
+      case SOURCE_STARTING ->
+          refuse(
+              Reason.NOT_READY,
+              "the source is not lost: PostgreSQL is starting or stopping on %s, and may hold commits that this site lacks; wait for it, or add --force"
+                  .formatted(String.join(", ", new SitePreflight(view).listStartingHosts())));
+      case REPLACED ->
+          refuse(
+              Reason.NOT_READY,
+              "the other site was promoted to replace this one, which lacks its commits. To follow it: primacy site follow %s. To take the writes back, add --force"
+                  .formatted(cluster));
       case HANDOVER_NOT_VALID ->
           refuse(
               Reason.NOT_READY,

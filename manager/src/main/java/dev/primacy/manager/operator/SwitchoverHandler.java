@@ -82,7 +82,7 @@ final class SwitchoverHandler {
     ClusterState state = view.state();
     ClusterId cluster = state.id();
     ReplicatedClusters.requireNoPause(state);
-    NodeId from = ReplicatedClusters.requirePrimary(state);
+    NodeId from = ReplicatedClusters.requirePrimary(view);
     if (!request.getFrom().isEmpty() && !request.getFrom().equals(from.name())) {
       return buildResponse(from, from, List.of(), 0).build();
     }

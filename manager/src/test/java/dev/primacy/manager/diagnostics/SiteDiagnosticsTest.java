@@ -25,6 +25,7 @@ final class SiteDiagnosticsTest {
           x primary 1:90 2           | source_diverged source_diverged source_diverged
           nobody                     | source_unreachable site_ready
           x standby 1                | source_without_primary site_ready
+          x starting                 | source_without_primary site_ready
           x foreign 1                | source_foreign site_ready
           x primary 1; y primary 1   | source_several_primaries site_ready
           x wildcard 1               | source_counts_any_standby site_ready

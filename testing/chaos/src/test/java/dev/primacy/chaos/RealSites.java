@@ -1,6 +1,7 @@
 package dev.primacy.chaos;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.certificates.PrivateCa;
@@ -14,6 +15,7 @@ import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.localcluster.NodePostgres;
 import dev.primacy.localcluster.OsUser;
 import dev.primacy.localcluster.StartupCacheTraining;
+import dev.primacy.manager.diagnostics.DiagnosticCode;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.ConnectionString;
 import dev.primacy.os.ProgramRunner;
@@ -248,6 +250,26 @@ final class RealSites implements AfterEachCallback {
     Run run = run(site, line);
     assertThat(run.exit()).as("%s: %s", line, run).isEqualTo(1);
     return String.join("\n", run.err());
+  }
+
+  /**
+   * Waits until the site has stepped down, and all its servers are standbys that have this table.
+   */
+  static void awaitReplaced(ChaosCluster site, String table) {
+    var _ =
+        site.await(
+            "the site to step down",
+            RealCluster.SOON,
+            status ->
+                DiagnosticCode.SITE_REPLACED.isIn(status.getClusters(0).getDiagnosticsList()));
+    String query = "select pg_is_in_recovery(), to_regclass('%s')".formatted(table);
+    await()
+        .atMost(RealCluster.SOON)
+        .ignoreExceptions()
+        .untilAsserted(() ->
+            assertThat(site.plan().nodes())
+                .extracting(node -> site.server(node.id()).executeSql(query))
+                .containsOnly("t|" + table));
   }
 
   static String formatMove(ChaosCluster from, ChaosCluster to) {

@@ -15,6 +15,7 @@ import static org.awaitility.Awaitility.await;
 import dev.primacy.core.TestPorts;
 import dev.primacy.core.TestPostgres;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.ObservedServer;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.localcluster.NodePostgres;
 import dev.primacy.manager.diagnostics.DiagnosticCode;
@@ -216,8 +217,21 @@ class SecondSiteGuideIT {
 
   private void loseBerlin() throws IOException {
     sites.awaitWritable(berlin);
+    NodeId primary = berlin.findPrimary();
+    // The last commit never reaches Paris.
+    runOnPrimary(
+        berlin,
+        """
+        kill -STOP $(psql -Atc "select pid from pg_stat_replication where application_name = '%s'")
+        psql -c 'create table given_up ()'
+        """
+            .formatted(ObservedServer.Upstream.STANDBY_LEADER));
     berlin.killManager(manager(berlin));
-    berlin.plan().nodes().forEach(node -> berlin.killHost(node.id()));
+    berlin.plan().nodes().stream()
+        .map(PlannedNode::id)
+        .filter(id -> !id.equals(primary))
+        .forEach(berlin::killHost);
+    berlin.killHost(primary);
     var _ =
         paris.await(
             "a silent source",
@@ -236,19 +250,12 @@ class SecondSiteGuideIT {
   private void followParis() throws IOException {
     berlin.startManager(manager(berlin));
     startAgents(berlin);
-    sites.awaitWritable(berlin);
-    runOnPrimary(berlin, "psql -c 'create table given_up ()' -c 'select pg_switch_wal()'");
-    var _ =
-        paris.await(
-            "the alarm",
-            RealCluster.SOON,
-            status ->
-                DiagnosticCode.BOTH_SITES_WRITABLE.isIn(
-                    status.getClusters(0).getDiagnosticsList()));
-    assertThat(requireRefusal(paris, formatMove(berlin, paris))).contains("both may take writes");
-    assertThat(requireRefusal(paris, "site follow --yes"))
-        .contains("run the command for the other site");
-
+    RealSites.awaitReplaced(berlin, "given_up");
+    assertThat(
+            requireRefusal(berlin, "failover demo --to " + berlin.plan().nodes().getFirst().id()))
+        .contains("promoted to replace this one");
+    assertThat(requireRefusal(berlin, "site promote --yes")).contains("add --force");
+    assertThat(requireSuccess(berlin, "history")).contains("promotion of the other site");
     assertThat(runNextBlock()).contains("would give up", "this site follows");
     var _ = sites.awaitFollowing(berlin);
     for (PlannedNode node : berlin.plan().nodes()) {

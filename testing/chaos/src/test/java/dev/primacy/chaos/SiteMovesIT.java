@@ -18,6 +18,7 @@ import dev.primacy.api.v1.Phase;
 import dev.primacy.core.TestPostgres;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.PostgresPrograms;
+import dev.primacy.manager.diagnostics.DiagnosticCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -176,6 +177,38 @@ class SiteMovesIT {
   private static void restartManager(ChaosCluster site) {
     site.killManager(manager(site));
     site.startManager(manager(site));
+  }
+
+  @Test
+  void aStalledSiteStepsDownWithoutItsManagerAndTakesTheWritesBack() throws IOException {
+    List<Object> data = sites.identifyData();
+    runOnPrimary(from, "psql -c 'create unlogged table kept as select 1'");
+    var _ = sites.awaitFollowing(to);
+    NodeId primary = from.findPrimary();
+    from.killManager(manager(from));
+    try (var _ = from.freezeHost(from.plan().nodes().getFirst().id());
+        var _ = from.freezeHost(from.plan().nodes().getLast().id())) {
+      var _ =
+          to.await(
+              "a silent source",
+              RealCluster.SOON,
+              status ->
+                  DiagnosticCode.SOURCE_UNREACHABLE.isIn(
+                      status.getClusters(0).getDiagnosticsList()));
+      requireSuccess(to, "site promote --yes");
+      runOnPrimary(to, "psql -c 'create table given_up ()'");
+    }
+    await().atMost(RealCluster.SOON).until(() -> from.server(primary).listProcesses().isEmpty());
+    from.startManager(manager(from));
+    RealSites.awaitReplaced(from, "kept");
+
+    assertThat(requireSuccess(from, "site promote --force --yes")).contains("take the writes back");
+    RealSites.awaitReplaced(to, "given_up");
+    requireSuccess(to, "site follow --force --yes --source " + clientFile(from));
+    var _ = sites.awaitFollowing(to);
+    assertThat(from.server(primary).executeSql("table kept")).isEqualTo("1");
+    requireSuccess(from, "backup verify");
+    assertThat(sites.identifyData()).as("nothing is cloned").isEqualTo(data);
   }
 
   private static void restartAgent(ChaosCluster site, NodeId node) {

@@ -101,7 +101,10 @@ final class SimulatedAgentProcess {
             .toList();
     long usual = world.scenario().heartbeat();
     later(
-        world.random().mostly(usual, usual * 5),
+        // A new process may be slow, or wait for a host that is down.
+        source.isEmpty()
+            ? world.random().between(1, usual * 10)
+            : world.random().mostly(usual, usual * 5),
         () -> {
           source = Optional.of(new ObservedSource(servers, List.of()));
           askSource(site);

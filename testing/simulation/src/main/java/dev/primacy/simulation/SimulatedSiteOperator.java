@@ -6,6 +6,7 @@ import dev.primacy.core.operation.Handover;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.preflight.SitePreflight;
+import dev.primacy.core.view.OtherSite;
 import dev.primacy.core.wal.Position;
 import dev.primacy.simulation.engine.SeededRandom;
 import java.util.ArrayList;
@@ -44,6 +45,8 @@ final class SimulatedSiteOperator {
       follow(site);
     } else if (declaresDisasters && !invariants.isSplit() && random.chance(0.15)) {
       promote(site, random.chance(0.5));
+    } else if (isHeld(site) && random.chance(0.3)) {
+      promote(site, true);
     }
   }
 
@@ -54,6 +57,8 @@ final class SimulatedSiteOperator {
     carryHandover(site);
     if (sites.stream()
         .allMatch(each -> each.raft().state().isStandbyCluster() && !canMoveEnd(each))) {
+      promote(site, true);
+    } else if (isHeld(site) && otherOf(site).raft().state().isStandbyCluster()) {
       promote(site, true);
     } else if (site.raft().state().isStandbyCluster() ? needsConsent(site) : invariants.isSplit()) {
       follow(site);
@@ -126,6 +131,10 @@ final class SimulatedSiteOperator {
         .anyMatch(wal -> wal.timeline().compareTo(handover.lineage().current()) > 0);
   }
 
+  private static boolean isHeld(World site) {
+    return site.leaderView().map(OtherSite::new).filter(OtherSite::preventsWrites).isPresent();
+  }
+
   private static boolean needsConsent(World site) {
     return site.leaderView()
         .flatMap(StandbyCluster::of)
@@ -136,7 +145,7 @@ final class SimulatedSiteOperator {
   }
 
   /** The operator is the fence, and so ends every command that still carries a handover. */
-  private void promote(World site, boolean force) {
+  void promote(World site, boolean force) {
     handovers.clear();
     request(site, check -> check.checkPromotion(force));
   }

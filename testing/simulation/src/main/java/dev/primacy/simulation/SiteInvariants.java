@@ -18,7 +18,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** The invariants that concern two sites together: I21 and I22, and I4, I10 and I15 across them. */
+/** The invariants that concern two sites together: I21 to I23, and I4, I10 and I15 across them. */
 final class SiteInvariants {
   private static final int NUMBERS_LEFT_FREE = 10;
 
@@ -72,7 +72,16 @@ final class SiteInvariants {
             site.history().listCommitsToHandOver(before.primaryEpochs().getLast().timeline());
       } else if (command instanceof ReplicatedCommand.PromoteSite promotion) {
         onPromotion(promotion);
+      } else if (command instanceof ReplicatedCommand.TakeWritesBack back) {
+        isSplit = true;
+        lastFreeTimeline.remove(site);
+        lastFreeTimeline.put(site.otherSite().orElseThrow(), back.takenTimeline());
       }
+      require(
+          !after.isReplaced() || !site.otherSite().orElseThrow().raft().state().isReplaced(),
+          "SitesNeverStopEachOther",
+          command);
+      require(isSplit || !after.isReplaced(), "OnlyPromotionsStopASite", command);
       requireOneWritableSite();
       checkTopology(after);
     }

@@ -13,11 +13,14 @@ import dev.primacy.simulation.scenario.Scenario;
 import dev.primacy.simulation.search.RunStatistics;
 import dev.primacy.simulation.search.SimulationResult;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 
 /**
  * One run with two sites. An operator moves the writes while faults occur at both. After the
- * faults, both must become whole. A last move must then succeed without a rewind or a clone.
+ * faults, both must become whole. A last move must then succeed without a rewind or a clone. At the
+ * end, the writable site is lost, is replaced, and returns.
  */
 final class TwoSiteSimulation implements Invariant {
   // In microseconds.
@@ -30,6 +33,8 @@ final class TwoSiteSimulation implements Invariant {
   private final SiteInvariants invariants;
   private final SimulatedSiteOperator operator;
   private boolean isLastMove;
+  private Optional<World> returned = Optional.empty();
+  private int returns;
   private int moves;
   private int promotions;
 
@@ -44,6 +49,10 @@ final class TwoSiteSimulation implements Invariant {
 
   int moves() {
     return moves;
+  }
+
+  int returns() {
+    return returns;
   }
 
   int promotions() {
@@ -61,6 +70,7 @@ final class TwoSiteSimulation implements Invariant {
               && !isOutageUnavoidable()
               && sites.stream().allMatch(site -> site.present().size() == scenario.nodes())) {
             moveOnceMore();
+            replaceWritableSite();
           }
           RunStatistics.Numbers numbers =
               first.tally().numbers(first.clock().events(), first.clients().acknowledged());
@@ -156,6 +166,60 @@ final class TwoSiteSimulation implements Invariant {
     repeatUntil("MovesEnd", () -> {}, to.clients().nextCommit());
   }
 
+  /** Checks I23 by the servers' real roles, after a power cut or a cut of the network. */
+  private void replaceWritableSite() {
+    World old = first.raft().state().hasHadPrimary() ? first : second;
+    World successor = old.otherSite().orElseThrow();
+    boolean losesPower = first.random().chance(0.5);
+    boolean losesManagers = first.random().chance(0.5);
+    isLastMove = false;
+    first.trace().say(() -> losesPower ? "!! a site loses power" : "!! a site is cut off");
+    setLost(old, losesPower, true);
+    repeatUntil(
+        "LostSitesAreReplaced",
+        () -> operator.promote(successor, false),
+        () -> isSteady(successor));
+    if (losesManagers) {
+      old.managers().forEach(SimulatedManager::crash);
+    }
+    returned = Optional.of(old).filter(_ -> losesPower);
+    setLost(old, losesPower, false);
+    repeatUntil("ReplacedSitesStop", () -> {}, () -> !hasPrimary(old));
+    if (losesManagers) {
+      old.managers().forEach(SimulatedManager::restart);
+    }
+    repeatUntil("ReplacedSitesStop", () -> {}, () -> old.raft().state().isReplaced());
+    repeatUntil("SuccessorsGoOn", () -> {}, successor.clients().nextCommit());
+    returned = Optional.empty();
+    repeatUntil(
+        "WritesAreTakenBack",
+        () -> operator.promote(old, true),
+        () -> isSteady(old) && !hasPrimary(successor));
+    returns++;
+  }
+
+  private void setLost(World site, boolean losesPower, boolean isLost) {
+    for (NodeId node : site.agents().keySet()) {
+      if (losesPower) {
+        site.agent(node).power(!isLost);
+        continue;
+      }
+      BiConsumer<String, String> change = isLost ? first.network()::cut : first.network()::heal;
+      for (NodeId other : site.otherSite().orElseThrow().agents().keySet()) {
+        change.accept(node.name(), other.name());
+        change.accept(other.name(), node.name());
+      }
+    }
+  }
+
+  private static boolean isSteady(World site) {
+    return site.raft().state().operation() instanceof Operation.Steady && hasPrimary(site);
+  }
+
+  private static boolean hasPrimary(World site) {
+    return site.present().stream().map(site::host).anyMatch(SimulatedHost::isPrimary);
+  }
+
   /** Whether this site has the only primary, and all other nodes of both sites keep up with it. */
   private boolean isWholeWith(World writable) {
     ClusterState state = writable.raft().state();
@@ -233,6 +297,8 @@ final class TwoSiteSimulation implements Invariant {
     if (command instanceof ReplicatedCommand.PromoteSite promotion) {
       moves += promotion.handedOver() ? 1 : 0;
       promotions += promotion.handedOver() ? 0 : 1;
+    } else if (command instanceof ReplicatedCommand.Choose && returned.equals(Optional.of(world))) {
+      throw new InvariantViolation("ReplacedSitesPromoteNobody", command.toString());
     } else if (isLastMove && command instanceof ReplicatedCommand.OrderRebuild) {
       throw new InvariantViolation("MovesRebuildNothing", command.toString());
     }

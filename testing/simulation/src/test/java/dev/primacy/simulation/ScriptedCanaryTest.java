@@ -32,6 +32,8 @@ public final class ScriptedCanaryTest {
           Safeguard.COMMAND_BOUND_TO_TERM,
           Safeguard.DETACHED_NODE_KNOWN_TO_PRIMARY,
           Safeguard.REBUILD_NEEDS_GROUND, // in SecondSiteAheadTest
+          Safeguard.REPLACED_SITE_STEPS_DOWN, // these two are in TwoSitesTest
+          Safeguard.ASK_OTHER_SITE_FIRST,
           Safeguard.RULE_NAMES_OTHER_ZONES,
           Safeguard.ADOPTION_BEGINS_IN_DOUBT,
           Safeguard.DISCARD_VOIDS_DATA);

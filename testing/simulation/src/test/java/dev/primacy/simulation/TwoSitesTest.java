@@ -2,12 +2,17 @@ package dev.primacy.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.safeguard.Safeguard;
+import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.simulation.scenario.ScenarioDraft;
 import dev.primacy.simulation.search.Search;
 import dev.primacy.simulation.search.SimulationResult;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Searches with two sites. It takes the options of {@link SimulationTest}, and a tenth of its
@@ -16,6 +21,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(LowestPriority.class)
 final class TwoSitesTest {
   private final LongAdder moves = new LongAdder();
+  private final LongAdder returns = new LongAdder();
   private final LongAdder promotions = new LongAdder();
 
   @Test
@@ -34,9 +40,28 @@ final class TwoSitesTest {
         .isEmpty();
     if (count >= 50) {
       assertThat(moves.sum()).isGreaterThan(count * 2);
-      assertThat(promotions.sum()).isGreaterThan(count / 5);
+      assertThat(promotions.sum() - returns.sum()).isGreaterThan(count / 5);
+      assertThat(returns.sum()).isGreaterThan(count / 3);
       assertThat(found.sum().excused()).isLessThan(count / 3);
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "REPLACED_SITE_STEPS_DOWN, ReplacedSitesPromoteNobody",
+    "REPLACED_SITE_STEPS_DOWN, ReplacedSitesStop",
+    "ASK_OTHER_SITE_FIRST, ReplacedSitesPromoteNobody"
+  })
+  void aSafeguardIsMissedWhenItIsTakenOut(Safeguard safeguard, String invariant) {
+    boolean breaks =
+        LongStream.rangeClosed(1, 200)
+            .mapToObj(seed ->
+                ScenarioDraft.forTwoSites(seed).safeguards(Safeguards.allBut(safeguard)).build())
+            .map(scenario -> new TwoSiteSimulation(scenario, 0).run())
+            .anyMatch(result ->
+                result instanceof SimulationResult.Failed failed
+                    && failed.invariant().equals(invariant));
+    assertThat(breaks).isTrue();
   }
 
   private SimulationResult run(long seed, int traced) {
@@ -44,6 +69,7 @@ final class TwoSitesTest {
         new TwoSiteSimulation(ScenarioDraft.forTwoSites(seed).build(), traced);
     SimulationResult result = simulation.run();
     moves.add(simulation.moves());
+    returns.add(simulation.returns());
     promotions.add(simulation.promotions());
     return result;
   }

@@ -30,7 +30,10 @@ final class SourceHost implements AutoCloseable {
 
   record Refused(String reason, boolean hasOtherVersion) implements Answer {}
 
-  /** The server is down, out of reach, starting or stopping. */
+  /** The server runs, but admits nobody: it starts, recovers or stops. */
+  record Starting() implements Answer {}
+
+  /** The server is down, or out of reach. */
   record Silent() implements Answer {}
 
   private final String address;
@@ -98,8 +101,10 @@ final class SourceHost implements AutoCloseable {
   private static Answer classify(SQLException failure, LocalServerSettings config) {
     String state = String.valueOf(failure.getSQLState());
     Throwable cause = FailureText.findRootCause(failure);
-    if (state.startsWith("57")
-        || (cause instanceof IOException && !(cause instanceof FileNotFoundException))) {
+    if (state.startsWith("57")) {
+      return new Starting();
+    }
+    if (cause instanceof IOException && !(cause instanceof FileNotFoundException)) {
       return new Silent();
     }
     String role = config.replication().user();

@@ -35,11 +35,14 @@ public final class SourceWatch implements AutoCloseable {
   // A new agent is slow, and a silent source would let a promotion pass.
   private static final Duration FOR_FIRST_ANSWER = Duration.ofSeconds(10);
 
+  // After a longer stall of this host, the other site may have been promoted.
+  static final Duration LONGEST_STALL = Duration.ofSeconds(5);
   private static final Duration FOR_CHECK = Duration.ofSeconds(4);
 
   private final LocalInstance instance;
   private final Map<String, Poller> pollers = new TreeMap<>();
   private SourceLagMeter meter;
+  private Deadline answersExpire = Deadline.after(LONGEST_STALL);
   private boolean follows;
   private volatile boolean leads;
   private volatile OptionalLong systemId = OptionalLong.empty();
@@ -55,14 +58,17 @@ public final class SourceWatch implements AutoCloseable {
   public synchronized LocalFacts addTo(LocalFacts facts, Goal goal) {
     recordRole(facts, goal);
     SourceSettings settings = instance.config().source();
-    retainPollers(settings.hosts());
+    retainPollers(answersExpire.hasPassed() ? List.of() : settings.hosts());
+    answersExpire = Deadline.after(LONGEST_STALL);
     List<SourceHost.Found> found = new ArrayList<>();
     List<ObservedSource.Refusal> refusals = new ArrayList<>();
+    List<String> starting = new ArrayList<>();
     boolean isComplete = !settings.hosts().isEmpty();
     for (String host : settings.hosts()) {
       switch (pollers.computeIfAbsent(host, Poller::new).poll()) {
         case SourceHost.Found one -> found.add(one);
         case SourceHost.Refused one -> refusals.add(new ObservedSource.Refusal(host, one.reason()));
+        case SourceHost.Starting _ -> starting.add(host);
         case SourceHost.Silent _ -> {}
         case null -> isComplete = false;
       }
@@ -76,7 +82,7 @@ public final class SourceWatch implements AutoCloseable {
         ? facts.withSource(
             Optional.of(
                 new ObservedSource(
-                    found.stream().map(SourceHost.Found::server).toList(), refusals)))
+                    found.stream().map(SourceHost.Found::server).toList(), refusals, starting)))
         : facts;
   }
 
@@ -130,6 +136,8 @@ public final class SourceWatch implements AutoCloseable {
             checked.addUnreachedSources(
                 "%s cannot be followed now, because %s".formatted(host, refused.reason()));
         case SourceHost.Silent _ -> checked.addUnreachedSources(host + " does not answer");
+        case SourceHost.Starting _ ->
+            checked.addUnreachedSources(host + " is starting or stopping");
         case SourceHost.Found _ -> {}
       }
     });

@@ -6,6 +6,7 @@ import dev.primacy.api.v1.KeptConfiguration;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.core.cluster.ClusterConfiguration;
 import dev.primacy.core.cluster.PostgresConfiguration;
+import dev.primacy.core.cluster.SourceSettings;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.order.OrderStamp;
 import dev.primacy.os.BackgroundTask;
@@ -169,10 +170,16 @@ public final class ReceivedConfiguration implements AutoCloseable {
     }
   }
 
-  /** The policy needs no check, so the newest one counts at once. */
+  /**
+   * The policy needs no check, so the newest one counts at once. So do the other site's hosts: a
+   * failover waits until an agent has asked them.
+   */
   private synchronized void publish() {
+    SourceSettings source =
+        usable.postgres().source().withHosts(newest.postgres().source().hosts());
     instance.reconfigure(
-        new ClusterConfiguration(usable.version(), newest.policy(), usable.postgres()));
+        new ClusterConfiguration(
+            usable.version(), newest.policy(), usable.postgres().withSource(source)));
   }
 
   /** Waits until the newest configuration is checked, and returns why it cannot be used. */

@@ -18,6 +18,7 @@ import dev.primacy.core.node.ObservedServer.Upstream;
 import dev.primacy.core.node.ObservedSource;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.wal.Lineage;
+import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.datadir.PostgresTls;
 import dev.primacy.postgres.datadir.ReplacementPaths;
@@ -75,6 +76,23 @@ class PlainSourceIT extends TwoSites {
             "host=%s port=%d".formatted(p.config.admin().socketDir(), p.config.listen().port()));
     start(q);
     return q;
+  }
+
+  @Test
+  void reportsAStartingServerAndAsksAgainAfterAStall() throws Exception {
+    p.stopCleanly();
+    p.parameter("hot_standby", "off");
+    Files.createFile(p.config.dataDir().resolve("standby.signal"));
+    start(p);
+    formSite(List.of(x), p);
+    var starting = new ObservedSource(List.of(), List.of(), List.of(p.address()));
+    eventually(() -> assertThat(x.facts().source()).hasValue(starting));
+
+    p.byHand().pgCtl("promote");
+    Deadline stall = Deadline.after(SourceWatch.LONGEST_STALL);
+    TestCluster.await().until(stall::hasPassed);
+    assertThat(x.facts().source()).isNotEqualTo(Optional.of(starting));
+    eventually(() -> assertThat(findSourcePrimary(x)).isPresent());
   }
 
   @Test
