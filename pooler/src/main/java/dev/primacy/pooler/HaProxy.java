@@ -2,6 +2,7 @@ package dev.primacy.pooler;
 
 import dev.primacy.api.v1.PoolerInstruction;
 import dev.primacy.api.v1.PoolerReport;
+import dev.primacy.api.v1.Topology;
 import dev.primacy.api.v1.TopologyPrimary;
 import dev.primacy.core.id.Address;
 import java.io.IOException;
@@ -15,7 +16,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Switches one backend of HAProxy to a new primary at once, and keeps it there while the primary's
  * agent is away. It only sets the result of the health checks, through HAProxy's runtime API. So
- * the checks correct it if the adapter has ended, or reaches no manager.
+ * the checks correct it if the adapter has ended, or reaches no manager. Servers that are no nodes
+ * of the cluster, such as those of another site, are left to their checks.
  */
 public final class HaProxy implements Pooler {
 
@@ -36,6 +38,8 @@ public final class HaProxy implements Pooler {
 
   // The port is closed, TLS fails, or the answer is late or wrong. A star marks a running check.
   private static final String FAILURE_OF_AGENT = "(\\* )?(L4CON|L[67](TOUT|RSP|STS))";
+
+  private static final String PASSED = "(\\* )?L7OKC?";
 
   private final Path socket;
   private final String backend;
@@ -59,9 +63,11 @@ public final class HaProxy implements Pooler {
     List<String[]> servers = listServers();
     TopologyPrimary primary = newest.getTopology().getPrimary();
     if (primary.getCertain() && newest.getTopology().getEpoch() > epoch) {
-      switchTo(primary, servers);
+      switchTo(newest.getTopology(), servers);
       epoch = newest.getTopology().getEpoch();
-    } else if (primary.getCertain() && newest.getMayKeepPrimary()) {
+    } else if (primary.getCertain()
+        && newest.getMayKeepPrimary()
+        && !hasOtherWriter(newest.getTopology(), servers)) {
       keepUp(findServer(primary, servers));
     }
     return PoolerAdapter.buildReportWithoutHold(
@@ -83,16 +89,51 @@ public final class HaProxy implements Pooler {
     return servers;
   }
 
-  private void switchTo(TopologyPrimary primary, List<String[]> servers) throws IOException {
+  private void switchTo(Topology topology, List<String[]> servers) throws IOException {
+    TopologyPrimary primary = topology.getPrimary();
     String next = findServer(primary, servers);
     for (String[] server : servers) {
-      if (!server[NAME].equals(next)) {
+      if (!server[NAME].equals(next) && isNodeOf(topology, server)) {
         execute("set server %s/%s health down".formatted(backend, server[NAME]));
         execute("shutdown sessions server %s/%s".formatted(backend, server[NAME]));
       }
     }
+    if (hasOtherWriter(topology, servers)) {
+      LOGGER.warn(
+          "a server of another site passes HAProxy's health check, so only the checks decide whether {} gets clients; see: primacy check",
+          next);
+      return;
+    }
     execute("set server %s/%s health up".formatted(backend, next));
     LOGGER.info("HAProxy leads to {}", primary.getAddress());
+  }
+
+  /** The managers may not know that another site has replaced theirs, but HAProxy sees both. */
+  private boolean hasOtherWriter(Topology topology, List<String[]> servers) throws IOException {
+    String primary = findServer(topology.getPrimary(), servers);
+    List<String> others =
+        servers.stream()
+            .filter(server -> !server[NAME].equals(primary) && !isNodeOf(topology, server))
+            .map(server -> server[NAME])
+            .toList();
+    return !others.isEmpty() && listServersWithCheck(PASSED).stream().anyMatch(others::contains);
+  }
+
+  private static boolean isNodeOf(Topology topology, String[] server) {
+    return topology.getNodesList().stream()
+        .anyMatch(node ->
+            server[NAME].equals(node.getName())
+                || Address.parse(node.getAddress()).filter(at -> isAt(server, at)).isPresent());
+  }
+
+  private List<String> listServersWithCheck(String result) throws IOException {
+    return query("show stat %s %d -1".formatted(backend, ONLY_SERVERS))
+        .lines()
+        .map(line -> line.split(",", -1))
+        .filter(
+            columns -> columns.length > STAT_LAST_CHECK && columns[STAT_LAST_CHECK].matches(result))
+        .map(columns -> columns[STAT_NAME])
+        .toList();
   }
 
   /**
@@ -101,13 +142,7 @@ public final class HaProxy implements Pooler {
    * checks, because its clients would hang.
    */
   private void keepUp(String server) throws IOException {
-    boolean fails =
-        query("show stat %s %d -1".formatted(backend, ONLY_SERVERS))
-            .lines()
-            .map(line -> line.split(",", -1))
-            .filter(columns -> columns.length > STAT_LAST_CHECK)
-            .filter(columns -> columns[STAT_NAME].equals(server))
-            .anyMatch(columns -> columns[STAT_LAST_CHECK].matches(FAILURE_OF_AGENT));
+    boolean fails = listServersWithCheck(FAILURE_OF_AGENT).contains(server);
     if (fails) {
       execute("set server %s/%s health up".formatted(backend, server));
     }

@@ -16,6 +16,7 @@ import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.Names;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.view.NoActionReason;
+import dev.primacy.core.view.OtherSite;
 import dev.primacy.core.view.PoolerHold;
 import dev.primacy.manager.config.OtherManagers;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
@@ -143,13 +144,16 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
   /**
    * In a pause or after a release, the primary may change without the managers. An asynchronous
    * primary without its agent has nothing that enforces its lease. Only the health checks keep
-   * clients away from such a server.
+   * clients away from such a server, from a failed one that no standby can replace, and from a
+   * replaced site.
    */
   static boolean mayKeepPrimary(Snapshot snapshot) {
     ClusterState state = snapshot.view().state();
     return !snapshot.isOutdated()
         && !state.isObserved()
         && !state.isPaused()
+        && NoActionReason.forVerdict(snapshot.view().judgement().verdict()).isPresent()
+        && !new OtherSite(snapshot.view()).hasTakenOver()
         && state
             .primaryEpoch()
             .filter(last -> last.rules().stream().noneMatch(each -> each.rule().isAsync()))
@@ -218,9 +222,7 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
       if (status.leader().isPresent() && !snapshot.view().isSuperseded()) {
         sent =
             PoolerInstruction.newBuilder()
-                .setTopology(
-                    TopologyMapper.write(TopologyBuilder.build(snapshot.view())).toBuilder()
-                        .clearNodes())
+                .setTopology(TopologyMapper.write(TopologyBuilder.build(snapshot.view())))
                 .setPauseFor(findOperationToHoldFor(snapshot))
                 .setMayKeepPrimary(mayKeepPrimary(snapshot))
                 .addAllManagers(

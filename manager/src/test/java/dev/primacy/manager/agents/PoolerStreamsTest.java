@@ -8,7 +8,9 @@ import dev.primacy.api.v1.PoolerServiceGrpc;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.control.ControllerInput;
+import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.given.Sites;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.view.PoolerHold;
 import dev.primacy.manager.control.ControlLoop;
@@ -39,6 +41,15 @@ final class PoolerStreamsTest {
             PoolerStreams.mayKeepPrimary(
                 new ControlLoop.Snapshot(
                     buildSynchronous().view(), Optional.empty(), Optional.empty(), true)))
+        .isFalse();
+  }
+
+  @Test
+  void aDeadOrReplacedPrimaryIsNotKept() {
+    assertThat(mayKeepPrimary(buildSynchronous().given(v -> v.judged(Verdict.AGENT_SILENT))))
+        .isTrue();
+    assertThat(mayKeepPrimary(buildSynchronous().given(v -> v.judged(Verdict.CRASHED)))).isFalse();
+    assertThat(mayKeepPrimary(Sites.withSource(Sites.aWritableSite(), "x standby 1:90 12^")))
         .isFalse();
   }
 

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.v1.PoolerInstruction;
 import dev.primacy.api.v1.Topology;
+import dev.primacy.api.v1.TopologyNode;
 import dev.primacy.api.v1.TopologyPrimary;
 import dev.primacy.core.TestPorts;
 import dev.primacy.localcluster.OsUser;
@@ -20,7 +21,9 @@ import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -45,20 +48,50 @@ final class HaProxyIT {
     try (ServerSocket lost = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         Socket _ = new Socket(lost.getInetAddress(), lost.getLocalPort());
         Socket _ = new Socket(lost.getInetAddress(), lost.getLocalPort());
-        OtherProgram _ = startHaProxy(check, lost.getLocalPort())) {
-      await().atMost(RealCluster.SOON).ignoreExceptions().until(() -> readStat().contains(check));
+        OtherProgram _ = startHaProxy(check, lost.getLocalPort(), List.of())) {
+      await()
+          .atMost(RealCluster.SOON)
+          .ignoreExceptions()
+          .until(() -> readStat("n1").contains(check));
       HaProxy adapter = new HaProxy(directory.resolve("socket"), "primary");
       var _ = adapter.applyInstruction(buildInstruction(false, true));
       var _ = ask("set server primary/n1 health down");
 
       var _ = adapter.applyInstruction(buildInstruction(mayKeep, isCertain));
 
-      assertThat(readStat()).contains("," + result);
+      assertThat(readStat("n1")).contains("," + result);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    // the server that passes its check, its state afterwards, that of this site's primary
+    "n2, DOWN, UP",
+    "other-site, UP, DOWN"
+  })
+  void leavesThePrimaryOfAnotherSiteAlone(String passing, String itsState, String ownState)
+      throws IOException {
+    try (OtherProgram _ = startHaProxy("L7STS", 0, List.of(passing))) {
+      await()
+          .atMost(RealCluster.SOON)
+          .ignoreExceptions()
+          .until(() -> readStat("n1").contains("L7STS") && readStat(passing).contains("L7OK"));
+      HaProxy adapter = new HaProxy(directory.resolve("socket"), "primary");
+
+      var _ = adapter.applyInstruction(buildInstruction(false, true));
+      assertThat(readStat(passing)).contains("," + itsState);
+      assertThat(readStat("n1")).contains("," + ownState);
+
+      var _ = ask("set server primary/n1 health down");
+      var _ = adapter.applyInstruction(buildInstruction(true, true));
+      assertThat(readStat("n1")).contains("," + ownState);
     }
   }
 
   /** HAProxy also plays the agent. It checks once, at its start. */
-  private OtherProgram startHaProxy(String check, int lost) throws IOException {
+  private OtherProgram startHaProxy(String check, int lost, List<String> passing)
+      throws IOException {
+    int healthy = TestPorts.reserve();
     int starting = TestPorts.reserve();
     int checked =
         Map.of("L7STS", starting, "L4TOUT", lost).getOrDefault(check, TestPorts.reserve());
@@ -79,11 +112,17 @@ final class HaProxyIT {
         frontend starting-agent
           bind 127.0.0.1:%d
           http-request return status 503
+        frontend healthy-agent
+          bind 127.0.0.1:%d
+          http-request return status 200
         backend primary
           option httpchk
           server n1 127.0.0.1:%d check inter 1h
         """
-            .formatted(directory.resolve("socket"), forConnect, starting, checked));
+                .formatted(directory.resolve("socket"), forConnect, starting, healthy, checked)
+            + passing.stream()
+                .map(name -> "  server %s 127.0.0.1:%d check inter 1h\n".formatted(name, healthy))
+                .collect(Collectors.joining()));
     return OtherProgram.start(
         OsUser.forCaller(), directory, Map.of(), "haproxy", "-n", "100", "-f", "haproxy.cfg");
   }
@@ -92,15 +131,19 @@ final class HaProxyIT {
     TopologyPrimary.Builder primary =
         TopologyPrimary.newBuilder().setNode("n1").setAddress("n1:5432").setCertain(isCertain);
     return PoolerInstruction.newBuilder()
-        .setTopology(Topology.newBuilder().setEpoch(1).setPrimary(primary))
+        .setTopology(
+            Topology.newBuilder()
+                .setEpoch(1)
+                .setPrimary(primary)
+                .addNodes(TopologyNode.newBuilder().setName("n2").setAddress("n2:5432")))
         .setMayKeepPrimary(mayKeep)
         .build();
   }
 
-  private String readStat() throws IOException {
+  private String readStat(String server) throws IOException {
     return ask("show stat")
         .lines()
-        .filter(line -> line.startsWith("primary,n1,"))
+        .filter(line -> line.startsWith("primary," + server + ","))
         .findFirst()
         .orElse("");
   }
