@@ -11,7 +11,7 @@ const FENCES = {
   'quorum detached': 'its synchronous standbys had left it',
   'agent confirmed': 'its agent saw that PostgreSQL had exited',
   'operator override': 'an operator confirmed that it was down',
-  'lease expired': 'its lease had expired',
+  'lease expired': 'its lease had expired, so it was assumed to have stopped',
 };
 const SITE_CHANGES = {
   OPERATION_PROBLEM_KIND_SITE_SWITCHOVER: 'move from the other site',

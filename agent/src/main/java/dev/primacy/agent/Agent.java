@@ -102,6 +102,7 @@ public final class Agent implements AutoCloseable {
   private final AgentStateFile stateFile;
   private final LocalPostgres server;
   private final LeaseTimer leases;
+  private final PromiseResponder promiseResponder;
   private final Optional<HostWatchdog> watchdog;
   private final AgentLoopThread loop;
   private final Thread control;
@@ -178,6 +179,7 @@ public final class Agent implements AutoCloseable {
                     settings.node()),
                 () -> primary,
                 path -> path.toFile().getUsableSpace()));
+    promiseResponder = new PromiseResponder(server::settings);
     leases = new LeaseTimer(file, server::requestImmediateShutdown);
 
     watchdog = settings.watchdog().map(given -> new HostWatchdog(given, controller.lease()));
@@ -380,6 +382,7 @@ public final class Agent implements AutoCloseable {
     otherTools.close();
     role.close();
     verifier.close();
+    promiseResponder.close();
     leases.close();
     watchdog.ifPresent(HostWatchdog::close);
     server.close();
@@ -603,6 +606,7 @@ public final class Agent implements AutoCloseable {
                 new VirtualIpNotes(settings.postgres().stateDir()).listHeldAddresses())
             .build();
     checks.onReport(report);
+    promiseResponder.onReport(report, primary);
     lastReport = Optional.of(new AgentGauges.TimedReport(report, details, System.nanoTime()));
     var message = ReportMapper.write(report, details);
     sendToAll(link -> link.sendReport(message));

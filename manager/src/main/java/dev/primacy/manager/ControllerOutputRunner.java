@@ -46,12 +46,14 @@ final class ControllerOutputRunner implements ControlLoop.Effects {
   private final PeerManagers peers;
   private final AgentStreams.Inbox inbox;
   private final Metrics metrics;
+  private final Duration electionTimeout;
   // The time of day for the audit record. No decision depends on it.
   private final Clock audit;
   private final RecordCopies copies = new RecordCopies();
 
   ControllerOutputRunner(
       ManagerId self,
+      Duration electionTimeout,
       ReplicatedLog<Entry, AllClusters, AllClusters.Outcome> log,
       AgentStreams agents,
       Prober prober,
@@ -61,6 +63,7 @@ final class ControllerOutputRunner implements ControlLoop.Effects {
       Metrics metrics,
       Clock audit) {
     this.self = self;
+    this.electionTimeout = electionTimeout;
     this.log = log;
     this.agents = agents;
     this.prober = prober;
@@ -92,6 +95,11 @@ final class ControllerOutputRunner implements ControlLoop.Effects {
           LOGGER.debug("cluster={} waiting={}", cluster, reason);
       case ControllerOutput.Judged(var node, var judgement) -> onVerdict(cluster, node, judgement);
     }
+  }
+
+  @Override
+  public Duration electionTimeout() {
+    return electionTimeout;
   }
 
   @Override

@@ -121,7 +121,16 @@ public final class Manager implements AutoCloseable {
             peers::countManagers,
             marks.load(),
             new ControllerOutputRunner(
-                settings.id(), log, agents, prober, fences, peers, this::post, metrics, audit),
+                settings.id(),
+                settings.electionTimeout(),
+                log,
+                agents,
+                prober,
+                fences,
+                peers,
+                this::post,
+                metrics,
+                audit),
             snapshot -> {
               onSnapshot(snapshot, operations);
               events.onSnapshot(snapshot);

@@ -50,7 +50,7 @@ public final class ClusterStatusMapper {
             builder
                 .setEpoch(primaryEpoch.epoch().number())
                 .setPrimary(primaryEpoch.primary().name())
-                .setDurability(writeDurability(state)));
+                .setDurability(writeDurability(view)));
     if (state.source().isConfigured()) {
       builder.setSite(new SiteStatusMapper(view, details).write());
     }
@@ -110,7 +110,8 @@ public final class ClusterStatusMapper {
         .build();
   }
 
-  private static Durability writeDurability(ClusterState state) {
+  private static Durability writeDurability(ClusterView view) {
+    ClusterState state = view.state();
     PrimaryEpoch primaryEpoch = state.primaryEpochs().getLast();
     Policy policy = state.policy();
     Durability.Builder builder =
@@ -121,7 +122,7 @@ public final class ClusterStatusMapper {
                     .anyMatch(r ->
                         !r.lease()
                             .map(l -> l.withWatchdog(Optional.empty()))
-                            .equals(policy.leaseFor(r.rule()))));
+                            .equals(policy.leaseFor(r.rule(), view.shortestLease()))));
     for (LoggedDurabilityRule rule : primaryEpoch.rules()) {
       switch (rule.stage()) {
         case ACTIVE -> {

@@ -236,7 +236,8 @@ public final class OrderMapper {
     return new NodeToAsk(
         new NodeId(node.getNode()),
         node.getAddress(),
-        node.hasGrant() ? Optional.of(ValueMapper.read(node.getGrant())) : Optional.empty());
+        node.hasGrant() ? Optional.of(ValueMapper.read(node.getGrant())) : Optional.empty(),
+        node.getEnrolmentIndex());
   }
 
   private static Goal read(BeStandby standby) {
@@ -255,7 +256,12 @@ public final class OrderMapper {
   private static BePrimary write(Goal.BePrimary primary) {
     var builder = BePrimary.newBuilder();
     for (NodeToAsk node : primary.nodes()) {
-      var added = builder.addNodesBuilder().setNode(node.node().name()).setAddress(node.address());
+      var added =
+          builder
+              .addNodesBuilder()
+              .setNode(node.node().name())
+              .setAddress(node.address())
+              .setEnrolmentIndex(node.enrolmentIndex());
       node.grant().map(ValueMapper::write).ifPresent(added::setGrant);
     }
     primary.skipped().forEach(skipped -> builder.addSkipped(ValueMapper.write(skipped)));

@@ -135,6 +135,7 @@ public final class ReportMapper {
                 .setUnderWay(s.underWay())
                 .setSeconds(s.seconds())
                 .setPlanned(s.planned())
+                .setByLease(s.byLease())
                 .setHeldUpBy(s.heldUpBy())
                 .setCrashCause(s.crashCause()));
     return builder
@@ -182,7 +183,8 @@ public final class ReportMapper {
         shutdown.getSeconds(),
         shutdown.getHeldUpBy(),
         shutdown.getPlanned(),
-        shutdown.getCrashCause());
+        shutdown.getCrashCause(),
+        shutdown.getByLease());
   }
 
   private static Server writeServer(ObservedServer server) {

@@ -71,8 +71,8 @@ class RoundTripTest {
             List.of(
                 new OrderedTimeline(new Timeline(2, 9), new Position(Timeline.FIRST, new Lsn(96)))),
             List.of(
-                new NodeToAsk(N1, "a:5432", Optional.empty()),
-                new NodeToAsk(grant.node(), "b:5432", Optional.of(grant)))),
+                new NodeToAsk(N1, "a:5432", Optional.empty(), 3),
+                new NodeToAsk(grant.node(), "b:5432", Optional.of(grant), 4))),
         new Goal.BePrimary(
             new Epoch(6),
             PrimaryEpoch.Origin.REINSTATED,
@@ -123,8 +123,8 @@ class RoundTripTest {
                     new OrderedTimeline(
                         new Timeline(2, 9), new Position(Timeline.FIRST, new Lsn(96)))),
                 List.of(
-                    new NodeToAsk(N1, "a:5432", Optional.empty()),
-                    new NodeToAsk(grant.node(), "b:5432", Optional.of(grant)))),
+                    new NodeToAsk(N1, "a:5432", Optional.empty(), 3),
+                    new NodeToAsk(grant.node(), "b:5432", Optional.of(grant), 4))),
             77),
         new Goal.StopPrimary(),
         new Goal.Rebuild(
@@ -250,7 +250,8 @@ class RoundTripTest {
             Optional.of("disk full"),
             new TreeMap<>(Map.of("max_connections", 100L)),
             false,
-            Optional.of(new LocalFacts.Shutdown(true, 4, "archiver", true, "PANIC: no space")),
+            Optional.of(
+                new LocalFacts.Shutdown(true, 4, "archiver", true, "PANIC: no space", true)),
             Optional.of(new Timeline(3, 77)),
             5,
             Optional.of(new Lsn(88)),

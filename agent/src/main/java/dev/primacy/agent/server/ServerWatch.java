@@ -79,7 +79,10 @@ public final class ServerWatch {
    */
   public LocalFacts addCrashCause(LocalFacts facts, Duration limit) {
     boolean isNew = facts.incarnation() != incarnation;
-    boolean hasCrashed = facts.server() instanceof ObservedServer.Down down && down.end().isEmpty();
+    boolean hasCrashed =
+        facts.server() instanceof ObservedServer.Down down
+            && down.end().isEmpty()
+            && !facts.isStoppedByLease();
     incarnation = facts.incarnation();
     if (hasCrashed) {
       logReader.request(this::readCrashCause);

@@ -159,7 +159,7 @@ public final class ClusterCommand implements Runnable {
       var length = policy.getLease().getLength();
       return !policy.hasLease()
           ? "; while the primary's agent is silent, an automatic failover needs a fence command"
-          : "; without an answer from any manager, the primary stops after %s"
+          : "; if neither the managers nor all other nodes confirm it, the primary stops after %s"
               .formatted(
                   Amounts.formatMillis(
                       Duration.ofSeconds(length.getSeconds(), length.getNanos()).toMillis()));

@@ -10,6 +10,7 @@ import dev.primacy.api.v1.Count;
 import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.ExplainResponse;
 import dev.primacy.api.v1.FencingEvidence;
+import dev.primacy.api.v1.FencingEvidenceKind;
 import dev.primacy.api.v1.Observation;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.Outcome;
@@ -221,8 +222,16 @@ public final class ExplainText {
               .formatted(choice.getTimeline(), first == last ? first : first + " to " + last));
     }
     if (choice.getFencesCount() > 0) {
+      boolean isAssumed =
+          choice.getFencesList().stream()
+              .anyMatch(fence ->
+                  fence.getKind() == FencingEvidenceKind.FENCING_EVIDENCE_KIND_LEASE_EXPIRED
+                      && !fence.getWatchdog());
       addTitledLine(
-          "fenced", "no earlier primary can acknowledge a commit that the chosen node lacks");
+          "fenced",
+          isAssumed
+              ? "only by assumption: if its agent hangs, the old primary still acknowledges commits, and they will be lost"
+              : "no earlier primary can acknowledge a commit that the chosen node lacks");
       choice.getFencesList().forEach(fence -> lines.add("    " + describeFence(fence)));
     }
     if (choice.getCompletenessCount() > 0) {
@@ -289,7 +298,7 @@ public final class ExplainText {
           case FENCING_EVIDENCE_KIND_LEASE_EXPIRED ->
               (fence.getWatchdog()
                       ? "its lease has expired, which makes its agent stop it or the watchdog has reset its host"
-                      : "its lease has expired, which makes its agent stop it; no watchdog enforced this")
+                      : "its lease has expired, so its agent should have stopped it; nothing has confirmed that")
                   + fence.getCountsList().stream()
                       .map(c -> "; " + describeQuorumCount(c))
                       .collect(joining());

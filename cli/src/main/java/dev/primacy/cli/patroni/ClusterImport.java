@@ -98,7 +98,7 @@ final class ClusterImport {
           shared.consume("maximum_lag_on_failover").orElse("1MB"));
       remarks.addDifference(
           "synchronous_mode",
-          "is off, so an automatic failover can lose the last commits, as before. It waits for the old primary's lease, which is about half as long again as failover.delay. To lose nothing, write synchronous.standbys: 1 and remove failover.max_lag_last_seen");
+          "is off, so an automatic failover can lose the last commits, as before. It waits for the old primary's lease, which takes about 20 s longer than failover.delay. To lose nothing, write synchronous.standbys: 1 and remove failover.max_lag_last_seen");
     }
     importSynchronousCommit();
   }
@@ -133,7 +133,7 @@ final class ClusterImport {
       set("ttl", ConfigurationKeys.DELAY, Math.max(1, ttl / 4) + "s");
       remarks.addDifference(
           "ttl",
-          "a quarter of it became failover.delay, because a failover also waits for the watchdog: about 10 s longer than ttl in all. A shorter stall than before can stop the primary or reset its host; if your hosts stall, raise failover.delay");
+          "a quarter of it became failover.delay, because a failover also waits for the watchdog: a minute or more in all. A shorter stall than before can stop the primary or reset its host; if your hosts stall, raise failover.delay");
     } else {
       remarks.addDifference(
           "ttl",

@@ -27,6 +27,7 @@ public final class EnumText {
     return switch (verdict) {
       case VERDICT_HEALTHY -> Tone.GOOD;
       case VERDICT_CRASHED,
+          VERDICT_LEASE_EXPIRED,
           VERDICT_UNREACHABLE,
           VERDICT_FROZEN,
           VERDICT_STORAGE_HUNG,
@@ -85,6 +86,7 @@ public final class EnumText {
   public static String describe(Seen seen) {
     return switch (seen) {
       case SEEN_EXIT_REPORTED -> "the server has exited";
+      case SEEN_LEASE_STOP_REPORTED -> "the server was stopped because its lease had expired";
       case SEEN_CLEAN_STOP_REPORTED -> "the server was shut down cleanly";
       case SEEN_RUNNING_REPORTED -> "the server runs";
       case SEEN_UNRESPONSIVE_REPORTED -> "the server does not answer its agent";

@@ -172,9 +172,10 @@ final class EntryCodec {
                   .setEpoch(epoch.number())
                   .setChoice(OperationMapper.write(choice)));
       case ReplicatedCommand.Confirm confirm -> builder.setConfirm(write(confirm));
-      case ReplicatedCommand.ChangeRule(var rule, var watchdog) -> {
+      case ReplicatedCommand.ChangeRule(var rule, var watchdog, var shortestLease) -> {
         var change = builder.getChangeRuleBuilder().setRule(ValueMapper.write(rule));
         watchdog.map(Duration::toMillis).ifPresent(change::setWatchdogMillis);
+        change.setShortestLeaseMillis(shortestLease.toMillis());
       }
       case ReplicatedCommand.ActivateRule activate -> builder.setActivateRule(write(activate));
       case ReplicatedCommand.GrantSyncStandby(var node) ->
@@ -305,7 +306,8 @@ final class EntryCodec {
               ValueMapper.read(command.getChangeRule().getRule()),
               Optional.of(command.getChangeRule())
                   .filter(CommandProto.ChangeRule::hasWatchdogMillis)
-                  .map(change -> Duration.ofMillis(change.getWatchdogMillis())));
+                  .map(change -> Duration.ofMillis(change.getWatchdogMillis())),
+              Duration.ofMillis(command.getChangeRule().getShortestLeaseMillis()));
       case ACTIVATE_RULE -> read(command.getActivateRule());
       case GRANT_SYNC_STANDBY ->
           new ReplicatedCommand.GrantSyncStandby(

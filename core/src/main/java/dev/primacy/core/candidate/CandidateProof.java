@@ -230,8 +230,19 @@ public final class CandidateProof {
         && (assumed == Assumed.LEASES_OVER_AND_HOSTS_OFF || !isBegun());
   }
 
-  /** The most bytes of WAL that the last primary may write between its sample and its fence. */
+  /**
+   * The most bytes of WAL that the last primary may write between its sample and its fence. A
+   * command that only confirms an expired lease adds nothing: the limit on the loss could otherwise
+   * forbid the failover once the host is off.
+   */
   private OptionalLong estimateUnseenBytes() {
+    PrimaryEpoch last = primaryEpochs.getLast();
+    if (last.isBoundByLease()
+        && isBegun()
+        && view.isLeaseOver(last.primary())
+        && isHostOff(last.primary())) {
+      return view.unseenBytes();
+    }
     return findFence(primaryEpochs.getLast(), Optional.empty())
             .filter(FencingEvidence.HostOff.class::isInstance)
             .isPresent()

@@ -362,7 +362,7 @@ public record ClusterState(
       case Confirm c when operation instanceof Promoting && c.epoch().equals(epoch) ->
           draft.confirmPrimary(c, atMillis);
       case ChangeRule c when hasLivePrimary() && mayAcknowledge(c.rule()) ->
-          draft.changeRule(c.rule(), c.watchdog());
+          draft.changeRule(c.rule(), c.watchdog(), c.shortestLease());
       case ActivateRule c when hasLivePrimary() && isPending(c.number()) -> draft.activateRule(c);
       case GrantSyncStandby(NodeId node)
           when hasLivePrimary() && isStandby(node) && !isObserved(node) ->
@@ -1019,7 +1019,11 @@ public record ClusterState(
               choice.lineage(),
               List.of(
                   new LoggedDurabilityRule(
-                      index, rule, ACTIVE, floor, before.policy().leaseFor(rule))),
+                      index,
+                      rule,
+                      ACTIVE,
+                      floor,
+                      before.policy().leaseFor(rule, findLastLeaseLength()))),
               false));
       operation = new Promoting(choice, index);
       nodes = nodes.update(choice.candidate(), Node::asJoined);
@@ -1079,10 +1083,19 @@ public record ClusterState(
     }
 
     void changeRule(DurabilityRule rule) {
-      changeRule(rule, Optional.empty());
+      changeRule(rule, Optional.empty(), findLastLeaseLength());
     }
 
-    void changeRule(DurabilityRule rule, Optional<Duration> watchdog) {
+    /** Only the leader knows the election timeout, so only {@link ChangeRule} shortens a lease. */
+    private Duration findLastLeaseLength() {
+      return before.primaryEpochs().reversed().stream()
+          .flatMap(last -> last.newestRule().lease().stream())
+          .findFirst()
+          .map(LeaseTerms::length)
+          .orElse(Duration.ZERO);
+    }
+
+    void changeRule(DurabilityRule rule, Optional<Duration> watchdog, Duration shortestLease) {
       PrimaryEpoch primaryEpoch = primaryEpochs.getLast();
       for (SyncStandbyGrant a : primaryEpoch.newestRule().rule().syncStandbys()) {
         // A paused node keeps its grant, so that it still streams when its agent lets go of it.
@@ -1094,7 +1107,7 @@ public record ClusterState(
       }
       List<LoggedDurabilityRule> rules = new ArrayList<>(primaryEpoch.rules());
       Optional<LeaseTerms> lease =
-          before.policy().leaseFor(rule).map(l -> l.withWatchdog(watchdog));
+          before.policy().leaseFor(rule, shortestLease).map(l -> l.withWatchdog(watchdog));
       rules.add(new LoggedDurabilityRule(index, rule, PENDING, Optional.empty(), lease));
       replaceLastPrimaryEpoch(primaryEpoch.withRules(rules));
     }

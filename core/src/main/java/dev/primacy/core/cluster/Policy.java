@@ -214,9 +214,9 @@ public record Policy(
             asyncFallback instanceof AsyncFallbackPolicy.BySize ? max(wait, times.silent()) : wait);
   }
 
-  /** The lease that a primary needs for this rule. */
-  public Optional<LeaseTerms> leaseFor(DurabilityRule rule) {
-    return lease.filter(_ -> rule.isAsync());
+  /** The lease that a primary needs for this rule. It is at least as long as {@code shortest}. */
+  public Optional<LeaseTerms> leaseFor(DurabilityRule rule, Duration shortest) {
+    return lease.filter(_ -> rule.isAsync()).map(terms -> terms.withLengthAtLeast(shortest));
   }
 
   private static Duration max(Duration one, Duration other) {

@@ -113,10 +113,12 @@ public sealed interface ReplicatedCommand {
    * Adds a new durability rule as pending. A node that it no longer names loses its grant.
    *
    * @param watchdog the timeout of the watchdog that backs the rule's lease
+   * @param shortestLease the lease is at least this long, whatever the policy says
    */
-  record ChangeRule(DurabilityRule rule, Optional<Duration> watchdog) implements ReplicatedCommand {
+  record ChangeRule(DurabilityRule rule, Optional<Duration> watchdog, Duration shortestLease)
+      implements ReplicatedCommand {
     public ChangeRule(DurabilityRule rule) {
-      this(rule, Optional.empty());
+      this(rule, Optional.empty(), Duration.ZERO);
     }
   }
 

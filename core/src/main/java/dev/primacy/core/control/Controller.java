@@ -26,6 +26,7 @@ import dev.primacy.core.control.ControllerOutput.Waiting;
 import dev.primacy.core.decision.Decision;
 import dev.primacy.core.decision.DecisionMaker;
 import dev.primacy.core.decision.NodeGoals;
+import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.observation.NodeHighWaterMark;
@@ -133,6 +134,8 @@ public final class Controller {
       case ControllerInput.FenceCommandsKnown(var timeouts) -> fences.configure(timeouts);
       case ControllerInput.SwitchOffEnded(var request, var failure) ->
           fences.recordResult(request, failure, now);
+      case ControllerInput.ElectionTimeoutKnown(var timeout) ->
+          leases.setShortest(LeaseTerms.computeLengthForElection(timeout));
       case Tick _ -> {}
     }
   }
@@ -145,6 +148,7 @@ public final class Controller {
       ClusterState committed, SortedMap<NodeId, NodeHighWaterMark> remembered, MonoTime now) {
     Controller next = new Controller(committed, observations.managers(), remembered, safeguards);
     next.fences = fences; // so that it knows the commands, and cancels those that run
+    next.leases.setShortest(leases.shortest());
     next.onLeadershipChanged(term, now);
     next.proof.continueAfter(proof);
     next.observations.keepSampleOf(observations);

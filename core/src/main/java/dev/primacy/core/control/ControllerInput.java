@@ -54,6 +54,9 @@ public sealed interface ControllerInput {
   /** The group of managers has grown or shrunk to this number. */
   record ManagersCounted(int managers) implements ControllerInput {}
 
+  /** This manager waits so long for a silent leader before it begins an election. */
+  record ElectionTimeoutKnown(Duration timeout) implements ControllerInput {}
+
   record Tick() implements ControllerInput {}
 
   /** The poolers of the cluster have come, gone, paused or resumed. */

@@ -3,6 +3,7 @@ package dev.primacy.core.control;
 import static dev.primacy.core.safeguard.Safeguard.DETACHED_NODE_KNOWN_TO_PRIMARY;
 import static dev.primacy.core.safeguard.Safeguard.LEASE_COUNTS_FROM_DETACH;
 import static dev.primacy.core.safeguard.Safeguard.LEASE_KNOWN_TO_PRIMARY;
+import static dev.primacy.core.safeguard.Safeguard.LEASE_OUTLASTS_ELECTION;
 import static dev.primacy.core.safeguard.Safeguard.NEW_LEADER_ASSUMES_LEASE;
 import static dev.primacy.core.safeguard.Safeguard.WAIT_FOR_LONGEST_LEASE;
 
@@ -47,10 +48,21 @@ final class Leases {
   private final SortedMap<NodeId, MonoTime> answered = new TreeMap<>();
   // When each node was first seen detached while the next primary is being chosen.
   private final SortedMap<NodeId, MonoTime> detached = new TreeMap<>();
+  private final SortedMap<NodeId, MonoTime> lastHeard = new TreeMap<>();
+  private Duration shortest = Duration.ZERO;
   private Optional<MonoTime> leadsSince = Optional.empty();
 
   Leases(Safeguards safeguards) {
     this.safeguards = safeguards;
+  }
+
+  void setShortest(Duration length) {
+    shortest = length;
+  }
+
+  /** How long a lease must be to outlast an election. */
+  Duration shortest() {
+    return safeguards.isOn(LEASE_OUTLASTS_ELECTION) ? shortest : Duration.ZERO;
   }
 
   /** Records when this manager became the leader; empty if it no longer is. */
@@ -62,6 +74,7 @@ final class Leases {
 
   /** Notes when a node has stopped confirming to the old primary that it follows. */
   void recordReport(AgentReport report, ClusterState state, MonoTime now) {
+    lastHeard.put(report.node(), now);
     if (!report.hasPromised(state)) {
       detached.remove(report.node());
     } else if (state.operation() instanceof ChoosingPrimary
@@ -164,8 +177,14 @@ final class Leases {
     return ends;
   }
 
+  /** A node counts only while it is heard: restored from an image, it would confirm again. */
   private MonoTime computeLastFollowedTime(ClusterState state, NodeId primary, MonoTime now) {
     return detached.entrySet().stream()
+        .filter(e ->
+            !lastHeard
+                .getOrDefault(e.getKey(), now)
+                .plus(state.policy().times().grace())
+                .isBefore(now))
         .filter(e ->
             state.isInFollowerCheckOf(primary, e.getKey())
                 || safeguards.isOff(DETACHED_NODE_KNOWN_TO_PRIMARY))

@@ -277,6 +277,7 @@ final class ManagerObservations {
                     leases.computeExpiryTimes(state, noticed), state.policy().times(), now))
             .orElseGet(OptionalLong::empty),
         leases.computeExpiryTimes(state, now),
+        leases.shortest(),
         fences.buildView(last, noticed),
         acknowledged.furthest(),
         progress,

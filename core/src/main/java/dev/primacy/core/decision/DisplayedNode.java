@@ -279,6 +279,11 @@ public record DisplayedNode(
               case ObservedServer.Down down
                   when down.end().isPresent() || view.state().isObserved(id) ->
                   Verdict.UNKNOWN; // a clean stop, or one that nobody has examined
+              case ObservedServer.Down _
+                  when view.findFreshReport(id)
+                      .filter(r -> r.facts().isStoppedByLease())
+                      .isPresent() ->
+                  Verdict.LEASE_EXPIRED;
               case ObservedServer.Down _, ObservedServer.Unusable _ -> Verdict.CRASHED;
             })
         .orElse(Verdict.SUSPECTED);

@@ -77,7 +77,7 @@ final class DurabilityRuleUpdater {
   private Decision decideNextStep() {
     LoggedDurabilityRule newest = primaryEpoch.newestRule();
     DurabilityRule wanted = computeWantedRule(newest.rule());
-    Optional<LeaseTerms> lease = view.state().policy().leaseFor(wanted);
+    Optional<LeaseTerms> lease = view.state().policy().leaseFor(wanted, view.shortestLease());
     // To rely on a watchdog triples the wait, so the policy must ask for that.
     Optional<Duration> armed =
         view.findFreshReport(primaryEpoch.primary())
@@ -88,7 +88,7 @@ final class DurabilityRuleUpdater {
     boolean needsNewRule = !wanted.equals(newest.rule()) || !(hasWantedLease || lacksOnlyWatchdog);
     // A silent primary may be dead, and a rule that it never loads could prevent its failover.
     if (needsNewRule && view.isPrimaryReportCurrent() && mayAddRule(newest)) {
-      return new Commit(new ChangeRule(wanted));
+      return new Commit(new ChangeRule(wanted, Optional.empty(), view.shortestLease()));
     }
     if (newest.stage() == Stage.PENDING) {
       return activate(newest);
@@ -98,7 +98,7 @@ final class DurabilityRuleUpdater {
     if ((lacksOnlyWatchdog || (lease.isPresent() && hasNewNode()))
         && !needsNewRule
         && view.isPrimaryReportCurrent()) {
-      return new Commit(new ChangeRule(wanted, armed));
+      return new Commit(new ChangeRule(wanted, armed, view.shortestLease()));
     }
     return new Hold(
         newest.rule().syncStandbys().size() < view.state().policy().required()

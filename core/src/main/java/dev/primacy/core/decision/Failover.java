@@ -140,7 +140,8 @@ public final class Failover {
               : result.reason());
     }
     PrimaryChoice choice = result.choice().get();
-    if (view.hostFences().isGoingOff(choice.candidate(), view.now(), view.times().silent())) {
+    if (view.hostFences().isGoingOff(choice.candidate(), view.now(), view.times().silent())
+        || !HostFencing.listUnconfirmedStops(view, choice).isEmpty()) {
       return new Hold(NoActionReason.WAITING_FOR_FENCE_COMMAND);
     }
     // If the crashed primary is a candidate and still not the choice, waiting would change nothing.
@@ -430,6 +431,11 @@ public final class Failover {
   private static List<Observation> collectFailureEvidence(
       ClusterView view, PrimaryEpoch primaryEpoch) {
     String agent = "agent " + primaryEpoch.primary();
+    if (view.findFreshReport(primaryEpoch.primary())
+        .filter(r -> r.facts().isStoppedByLease())
+        .isPresent()) {
+      return List.of(new Observation(agent, Observation.Seen.LEASE_STOP_REPORTED, 0));
+    }
     // An agent that lost its memory no longer knows whether it promoted in this epoch.
     if (view.hasVerdict(Verdict.STATE_LOST)
         || view.findFreshReport(primaryEpoch.primary())

@@ -1,9 +1,13 @@
 package dev.primacy.core.decision;
 
+import static dev.primacy.core.safeguard.Safeguard.FENCE_COMMAND_BEFORE_LEASE;
+
 import dev.primacy.core.candidate.FailoverCandidate;
 import dev.primacy.core.candidate.PrimaryChoiceResult;
 import dev.primacy.core.evidence.FencingEvidence;
+import dev.primacy.core.evidence.PrimaryChoice;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Operation.ChoosingPrimary;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.time.MonoTime;
@@ -20,19 +24,24 @@ public final class HostFencing {
 
   /**
    * Returns the old primaries whose fence command must start now. That is the last resort: the
-   * epoch has begun, no other fence is to be expected, and the failover lacks nothing else.
+   * epoch has begun, the failover lacks nothing else, and it has no other fence or only an expired
+   * lease.
    */
   public static List<NodeId> listNodesToFence(ClusterView view) {
     if (view.hostFences().timeouts().isEmpty()
         || !(view.state().operation() instanceof ChoosingPrimary begun)
-        || begun.isPlanned()
         || view.state().isPaused()
         || view.isSuperseded()) {
       return List.of();
     }
     List<FailoverCandidate> candidates = FailoverCandidate.of(view, begun);
-    if (PrimaryChoiceResult.of(view, begun, candidates).reason()
-        != NoActionReason.OLD_PRIMARY_NOT_FENCED) {
+    PrimaryChoiceResult result = PrimaryChoiceResult.of(view, begun, candidates);
+    if (result.choice().isPresent()) {
+      return listUnconfirmedStops(view, result.choice().get()).stream()
+          .filter(node -> mayStart(view, node))
+          .toList();
+    }
+    if (begun.isPlanned() || result.reason() != NoActionReason.OLD_PRIMARY_NOT_FENCED) {
       return List.of();
     }
     return PrimaryChoiceResult.findFencesWithHostsOff(view, begun, candidates).stream()
@@ -41,6 +50,35 @@ public final class HostFencing {
         .distinct()
         .filter(node -> mayStart(view, node) && !mayStopByItself(view, begun, node))
         .toList();
+  }
+
+  /**
+   * Returns the old primaries whose fence command the choice waits for. Their lease has expired,
+   * but an agent that hangs has stopped nothing.
+   *
+   * <p>The command does not run earlier, because a primary that wakes up within its lease keeps its
+   * role. If the command fails, the lease counts, as the policy says.
+   */
+  static List<NodeId> listUnconfirmedStops(ClusterView view, PrimaryChoice choice) {
+    if (view.safeguards().isOff(FENCE_COMMAND_BEFORE_LEASE)) {
+      return List.of();
+    }
+    HostFences fences = view.hostFences();
+    return choice.fences().stream()
+        .filter(fence -> fence instanceof FencingEvidence.LeaseExpired lease && !lease.watchdog())
+        .map(FencingEvidence::primary)
+        .distinct()
+        .filter(node ->
+            fences.hasCommand(node) && !fences.hasFailed(node) && !isReportedDown(view, node))
+        .toList();
+  }
+
+  /** An agent that has just returned says so before it has promised the new epoch. */
+  private static boolean isReportedDown(ClusterView view, NodeId node) {
+    return view.findFreshReport(node)
+        .filter(report ->
+            report.server() instanceof ObservedServer.Down(boolean attached, _) && !attached)
+        .isPresent();
   }
 
   private static boolean mayStart(ClusterView view, NodeId node) {

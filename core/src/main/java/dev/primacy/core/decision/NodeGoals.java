@@ -544,7 +544,10 @@ public final class NodeGoals {
     return state.nodes().byId().entrySet().stream()
         .map(e ->
             new NodeToAsk(
-                e.getKey(), e.getValue().settings().replicationAddress(), e.getValue().grant()))
+                e.getKey(),
+                e.getValue().settings().replicationAddress(),
+                e.getValue().grant(),
+                e.getValue().enrolmentIndex()))
         .toList();
   }
 

@@ -22,13 +22,18 @@ public record LeaseTerms(
   /** How often a lease is renewed while it lasts: four renewals in a row may fail. */
   private static final int RENEWALS = 5;
 
-  /** The time for an election of the managers and for one renewal. */
+  /** The time that a primary gets after a stall to have its lease renewed. */
   private static final Duration TO_RENEW = Duration.ofMillis(2800);
 
-  private static final Duration SHORTEST_EXTENSION = Duration.ofSeconds(5);
+  /** On an overloaded machine, leases of 5 s ran out without any fault, also during promotions. */
+  private static final Duration SHORTEST = Duration.ofSeconds(20);
 
-  public static final LeaseTerms DEFAULT =
-      new LeaseTerms(Duration.ofSeconds(5), Duration.ofMillis(500));
+  private static final Duration SHORTEST_EXTENSION = Duration.ofSeconds(15);
+
+  /** Two may have passed since the last renewal, and two elections in a row take up to seven. */
+  private static final int ELECTION_TIMEOUTS = 10;
+
+  public static final LeaseTerms DEFAULT = ofLength(SHORTEST);
 
   public LeaseTerms {
     if (!length.isPositive() || !margin.isPositive()) {
@@ -44,7 +49,24 @@ public record LeaseTerms(
   /** A lease that outlasts a stall of {@code delay}, even one that begins just before a renewal. */
   public static LeaseTerms forDelay(Duration delay) {
     long millis = delay.plus(TO_RENEW).toMillis() * RENEWALS / (RENEWALS - 1);
-    return new LeaseTerms(Duration.ofMillis(millis), Duration.ofMillis(millis / 10));
+    return DEFAULT.withLengthAtLeast(Duration.ofMillis(millis));
+  }
+
+  /** A lease with the usual margin, a tenth of its length. */
+  public static LeaseTerms ofLength(Duration length) {
+    return new LeaseTerms(length, Duration.ofMillis(length.toMillis() / 10));
+  }
+
+  /** How long a lease must be to outlast the loss of the managers' leader. */
+  public static Duration computeLengthForElection(Duration electionTimeout) {
+    return electionTimeout.multipliedBy(ELECTION_TIMEOUTS);
+  }
+
+  /** Returns these terms, with a longer lease and margin if the lease is shorter than this. */
+  public LeaseTerms withLengthAtLeast(Duration least) {
+    return length.compareTo(least) >= 0
+        ? this
+        : new LeaseTerms(least, ofLength(least).margin, needsWatchdog, watchdog);
   }
 
   public Duration renewalInterval() {

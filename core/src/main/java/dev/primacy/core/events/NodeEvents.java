@@ -107,6 +107,11 @@ public final class NodeEvents {
   }
 
   private void logChanges(AgentReport before, AgentReport now) {
+    if (now.facts().isStoppedByLease() && !before.facts().isStoppedByLease()) {
+      isExpectedToRun = false;
+      log.accept(
+          warning("PostgreSQL on " + now.node() + " was stopped because its lease had expired"));
+    }
     if (isExpectedToRun && now.server() instanceof ObservedServer.Down down) {
       isExpectedToRun = false;
       log.accept(

@@ -16,6 +16,7 @@ public final class VerdictText {
     return switch (cause.verdict()) {
       case HEALTHY -> node + " is healthy";
       case CRASHED -> "PostgreSQL on " + node + describeExit(cause);
+      case LEASE_EXPIRED -> "PostgreSQL on " + node + " was stopped because its lease had expired";
       case AGENT_SILENT ->
           "the agent of " + describeSilence(cause) + ", but its PostgreSQL answers";
       case CUT_OFF -> "no manager reaches " + node + ", but a standby does";
@@ -28,7 +29,13 @@ public final class VerdictText {
       case BECOMING_PRIMARY -> node + " is becoming primary";
       case STATE_LOST -> node + " has lost its state, or was restored from an older copy";
       case DUPLICATE -> "two agents claim to be " + node;
-      case PROMOTION_FAILED -> "the promotion of " + node + " has failed";
+      case PROMOTION_FAILED ->
+          "the promotion of "
+              + node
+              + " has failed"
+              + findObservation(cause, Observation.Seen.LEASE_STOP_REPORTED)
+                  .map(_ -> ", because its lease had expired")
+                  .orElse("");
       case NOT_FOLLOWED -> "no standby can connect to " + node;
       case UNKNOWN -> "nothing is known of " + node;
     };

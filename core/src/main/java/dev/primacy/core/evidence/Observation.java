@@ -20,6 +20,8 @@ public record Observation(
     EXIT_REPORTED,
     /** The exit was no crash: somebody shut the server down. */
     CLEAN_STOP_REPORTED,
+    /** The agent has stopped the server, because its lease had expired. */
+    LEASE_STOP_REPORTED,
     RUNNING_REPORTED,
     AGENT_SILENT,
     MEMORY_LOST,

@@ -9,6 +9,8 @@ public enum Verdict {
    * managers.
    */
   CRASHED,
+  /** Its agent has stopped its server, because nobody renewed the lease. */
+  LEASE_EXPIRED,
   /** Its agent is silent, yet its database answers. This is never a reason for a failover. */
   AGENT_SILENT,
   /**

@@ -2,6 +2,7 @@ package dev.primacy.core.node;
 
 import dev.primacy.core.order.Lease;
 import dev.primacy.core.order.NodeToAsk;
+import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.time.MonoTime;
 import java.util.List;
 import java.util.Optional;
@@ -43,8 +44,12 @@ public sealed interface AgentAction {
   /**
    * Ask these nodes, beside the loop, whether they still follow this primary. Send {@link
    * AgentEvent.AllNodesFollow} if all do.
+   *
+   * @param primary {@code host:port} of this node's server, where the other agents answer
+   * @param accepted the stamp of this node's order
    */
-  record AskNodes(List<NodeToAsk> nodes, MonoTime asked) implements AgentAction {}
+  record AskNodes(String primary, List<NodeToAsk> nodes, OrderStamp accepted, MonoTime asked)
+      implements AgentAction {}
 
   /** Send {@link AgentEvent.TimePassed} at this time. Each request replaces the one before. */
   record WakeAt(MonoTime time) implements AgentAction {}

@@ -175,6 +175,7 @@ public final class AgentLoop {
    */
   private void actOn(LocalFacts facts, MonoTime now, List<AgentAction> actions) {
     if (acting.isPresent()) {
+      controller.noteLeaseExpiry(now);
       // An effect that takes minutes must not make the node look dead, so the agent keeps
       // reporting.
       publish(controller.buildReport(facts, observationBegan), actions);

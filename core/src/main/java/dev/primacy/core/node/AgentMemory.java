@@ -1,7 +1,9 @@
 package dev.primacy.core.node;
 
 import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.id.RecoveryGeneration;
+import dev.primacy.core.order.EpochPromise;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.order.OrderStamp;
@@ -77,6 +79,11 @@ public record AgentMemory(
   /** See {@link Goal#managesServer}. */
   public boolean managesServer() {
     return enrolled && goal.managesServer();
+  }
+
+  /** Returns the promise of the agent of this node. */
+  public EpochPromise toPromise(NodeId node) {
+    return new EpochPromise(node, enrolmentIndex, accepted.generation(), accepted.epoch());
   }
 
   public boolean isPaused() {

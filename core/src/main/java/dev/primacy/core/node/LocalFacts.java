@@ -69,11 +69,17 @@ public record LocalFacts(
    *     down
    * @param crashCause why the server has crashed, in words; empty if that is unknown. It is only
    *     recorded with a failover
+   * @param byLease whether the agent has stopped the server because its lease had expired
    */
   public record Shutdown(
-      boolean underWay, int seconds, String heldUpBy, boolean planned, String crashCause) {
+      boolean underWay,
+      int seconds,
+      String heldUpBy,
+      boolean planned,
+      String crashCause,
+      boolean byLease) {
     public Shutdown(boolean underWay, int seconds, String heldUpBy, boolean planned) {
-      this(underWay, seconds, heldUpBy, planned, "");
+      this(underWay, seconds, heldUpBy, planned, "", false);
     }
   }
 
@@ -214,7 +220,25 @@ public record LocalFacts(
             shutdown.map(Shutdown::seconds).orElse(0),
             stopHeldUpBy(),
             isStopPlanned(),
-            cause));
+            cause,
+            isStoppedByLease()));
+  }
+
+  /** These facts, of a server that its agent has stopped because the lease had expired. */
+  public LocalFacts withStopByLease() {
+    return withShutdown(
+        new Shutdown(
+            isStopping(),
+            shutdown.map(Shutdown::seconds).orElse(0),
+            stopHeldUpBy(),
+            isStopPlanned(),
+            "",
+            true));
+  }
+
+  /** See {@link Shutdown#byLease}. */
+  public boolean isStoppedByLease() {
+    return shutdown.filter(Shutdown::byLease).isPresent();
   }
 
   /**

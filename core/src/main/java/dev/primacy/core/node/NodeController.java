@@ -1,5 +1,6 @@
 package dev.primacy.core.node;
 
+import static dev.primacy.core.safeguard.Safeguard.FIRST_LEASE_IS_FRESH;
 import static dev.primacy.core.safeguard.Safeguard.LEASE_BEFORE_ITS_ORDER;
 import static dev.primacy.core.safeguard.Safeguard.ORDER_NEEDS_PROVEN_LEADER;
 import static dev.primacy.core.safeguard.Safeguard.REFUSE_OLDER_ORDERS;
@@ -75,6 +76,7 @@ public final class NodeController {
   private Optional<Order> offered = Optional.empty();
   private Optional<Lease> lease;
   private boolean hasTimeToStart;
+  private final LeaseStop leaseStop = new LeaseStop();
   private Optional<MonoTime> askNodesAt = Optional.empty();
   private final LeadershipProofs proofs;
 
@@ -173,8 +175,11 @@ public final class NodeController {
   /** Returns the question to the other nodes, if no manager has renewed the lease in time. */
   Optional<AgentAction.AskNodes> askNodesIfDue(ObservedServer server, MonoTime now) {
     List<NodeToAsk> all = primaryGoal().map(Goal.BePrimary::nodes).orElse(List.of());
-    if (all.isEmpty()
-        || !(server instanceof Primary || server instanceof Unresponsive)
+    Optional<NodeToAsk> own = all.stream().filter(n -> n.node().equals(node)).findFirst();
+    if (own.isEmpty()
+        || !(server instanceof Primary
+            || server instanceof Unresponsive
+            || server instanceof Standby)
         || lease.filter(held -> held.isOverdue(now) && !held.isExpired(now)).isEmpty()
         || askNodesAt.filter(now::isBefore).isPresent()) {
       return Optional.empty();
@@ -184,7 +189,11 @@ public final class NodeController {
             now.plus(
                 LeaseTerms.computeRenewalInterval(LeaseTerms.computeExtension(held.length()))));
     return Optional.of(
-        new AgentAction.AskNodes(all.stream().filter(n -> !n.node().equals(node)).toList(), now));
+        new AgentAction.AskNodes(
+            own.get().address(),
+            all.stream().filter(n -> !n.node().equals(node)).toList(),
+            memory.accepted(),
+            now));
   }
 
   /**
@@ -195,8 +204,16 @@ public final class NodeController {
     lease = lease.map(held -> held.isExpired(now) ? held : held.extend(agentIncarnation, asked));
   }
 
+  /** Notes that the lease's timer stops the server, before a new lease hides that. */
+  void noteLeaseExpiry(MonoTime now) {
+    if (lease().filter(held -> held.isExpired(now)).isPresent()) {
+      leaseStop.onExpired(now);
+    }
+  }
+
   /** Takes an order. The next observation of the server decides whether the agent obeys it. */
   public void offer(Order order, MonoTime now) {
+    noteLeaseExpiry(now);
     onManagerHeard();
     if (safeguards.isOff(REFUSE_OLDER_ORDERS) || !order.stamp().isBefore(memory.accepted())) {
       order
@@ -213,15 +230,17 @@ public final class NodeController {
   }
 
   /**
-   * A lease that binds a serving primary more tightly than before must leave time for a renewal.
-   * The first one after a change may answer a request from long ago.
+   * A first or shorter lease must leave time for a renewal. It may answer a request from long ago,
+   * for example one that waited for a stalled manager.
    */
   private boolean isUsable(Lease granted, MonoTime now) {
     boolean tighter =
-        lease
-            .map(held -> held.isInherited() || held.isLongerThan(granted.length()))
-            .orElseGet(() -> primaryGoal().filter(goal -> !goal.needsLease()).isPresent());
-    return !granted.isExpired(tighter ? now.plus(granted.length().dividedBy(2)) : now);
+        lease.map(held -> held.isInherited() || held.isLongerThan(granted.length())).orElse(true);
+    return tighter ? isFresh(granted, now) : !granted.isExpired(now);
+  }
+
+  private boolean isFresh(Lease held, MonoTime now) {
+    return safeguards.isOn(FIRST_LEASE_IS_FRESH) ? held.isFresh(now) : !held.isExpired(now);
   }
 
   private boolean isNewer(Lease granted) {
@@ -232,7 +251,8 @@ public final class NodeController {
   /** The report that belongs to the facts that {@link #decideNextStep} was last given. */
   public AgentReport buildReport(LocalFacts facts, MonoTime now) {
     LocalFacts reported = isAwaitingData(now) ? facts.withServer(DATA_MISSED) : facts;
-    return new AgentReport(node, settings, incarnation(facts), memory, reported, now);
+    return new AgentReport(
+        node, settings, incarnation(facts), memory, leaseStop.explain(reported, now), now);
   }
 
   /**
@@ -272,9 +292,11 @@ public final class NodeController {
     if (memory.isPassive()) {
       return decideWhilePassive(facts, now);
     }
+    noteLeaseExpiry(now);
     dropUnneededLease(facts, now);
     limitLeaseToGoal();
     if (hasOutlivedLease(facts, now)) {
+      leaseStop.onStop(facts.server(), now);
       return new Do(new Stop()); // first of all: a failover may rely on the expired lease
     }
     trackMissingData(facts, now);
@@ -315,7 +337,7 @@ public final class NodeController {
    */
   private NodeControllerResult decideWhilePassive(LocalFacts facts, MonoTime now) {
     dataMissingSince = Optional.empty();
-    lease = lease.filter(held -> !held.isExpired(now.plus(held.length().dividedBy(2))));
+    lease = lease.filter(held -> held.isFresh(now));
     if (memory.isObserving() && offered.flatMap(order -> order.goal().asPrimary()).isEmpty()) {
       lease = Optional.empty();
     }
@@ -351,7 +373,7 @@ public final class NodeController {
         memory,
         facts,
         isProven(facts),
-        lease.filter(l -> !l.isExpired(now) && !l.isInherited()).isPresent(),
+        lease.filter(l -> isFresh(l, now) && !l.isInherited()).isPresent(),
         attachedIncarnation,
         aboutToPromote,
         markerBegun,
@@ -380,12 +402,19 @@ public final class NodeController {
         switch (facts.server()) {
           case Primary p -> primaryGoal().filter(g -> hasLoadedSyncRule(g, p)).isPresent();
           case Down(boolean attached, _) -> (over || replaced) && !attached;
-          case Standby _, Absent _, Unusable _ -> over;
+          case Standby _ -> over || isTooOldToPromote(now);
+          case Absent _, Unusable _ -> over;
           case Unresponsive _ -> false;
         };
     if (idle) {
       lease = Optional.empty();
     }
+  }
+
+  /** No promotion would begin under such a lease, and its end would stop the standby. */
+  private boolean isTooOldToPromote(MonoTime now) {
+    return lease.filter(held -> !isFresh(held, now)).isPresent()
+        && primaryGoal().filter(goal -> memory.attempted().isBefore(goal.epoch())).isPresent();
   }
 
   /**

@@ -14,7 +14,7 @@ import dev.primacy.core.safeguard.Safeguards;
  * Everything, besides its goal, on which the next step of a node depends.
  *
  * @param proven whether the leader has confirmed its leadership during this incarnation
- * @param leased whether a lease is valid now
+ * @param leased whether enough of a lease is left to begin to acknowledge commits alone
  * @param attachedIncarnation the start of the server in which this agent attached the standby
  *     itself, or found it attached when the agent began
  * @param aboutToPromote the epoch whose promotion this process has saved but not yet begun; a new

@@ -135,6 +135,10 @@ public final class FailureDetector {
             .map(since -> judgeUnresponsive(since, own, collectOthersObservations(node, since)))
             .orElse(new VerdictWithEvidence(Verdict.SUSPECTED, own));
       }
+      case ObservedServer.Down _ when report.facts().isStoppedByLease() ->
+          VerdictWithEvidence.of(
+              Verdict.LEASE_EXPIRED,
+              buildAgentObservation(node, observations, Seen.LEASE_STOP_REPORTED));
       case ObservedServer.Down down when down.end().isPresent() ->
           VerdictWithEvidence.of(
               Verdict.CRASHED,

@@ -35,7 +35,8 @@ public record VerdictWithEvidence(
 
   /** Whether its own agent reports that the server no longer runs as primary. */
   public boolean isExitReported() {
-    return evidence.stream().anyMatch(s -> s.seen() == Seen.EXIT_REPORTED);
+    return evidence.stream()
+        .anyMatch(s -> s.seen() == Seen.EXIT_REPORTED || s.seen() == Seen.LEASE_STOP_REPORTED);
   }
 
   static VerdictWithEvidence of(Verdict verdict, Observation... evidence) {

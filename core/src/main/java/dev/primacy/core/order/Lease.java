@@ -49,6 +49,11 @@ public record Lease(long agent, MonoTime asked, Duration length) {
     return !now.isBefore(expiry());
   }
 
+  /** Whether more than half of it is left, which leaves time for several renewals to fail. */
+  public boolean isFresh(MonoTime now) {
+    return !isExpired(now.plus(length.dividedBy(2)));
+  }
+
   public boolean isLongerThan(Duration other) {
     return length.compareTo(other) > 0;
   }

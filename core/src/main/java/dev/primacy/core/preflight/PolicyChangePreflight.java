@@ -123,7 +123,8 @@ public final class PolicyChangePreflight {
         .ifPresent(lease ->
             notes.add(
                 "a primary whose commits wait for no standby stops if for %s neither the managers nor all other nodes confirm it"
-                    .formatted(Units.formatTime(lease.length()))));
+                    .formatted(
+                        Units.formatTime(lease.withLengthAtLeast(view.shortestLease()).length()))));
     if (next.lease().filter(LeaseTerms::needsWatchdog).isPresent()
         && !next.lease().equals(now.lease())) {
       notes.add(

@@ -134,6 +134,10 @@ public enum Safeguard {
   REPLACED_SITE_STEPS_DOWN,
   /** After a start, no primary is chosen until an agent has asked the other site. */
   ASK_OTHER_SITE_FIRST,
+  /** A fence command is tried before a failover relies on a lease that no watchdog backs. */
+  FENCE_COMMAND_BEFORE_LEASE,
+  /** A lease grows with the managers' election timeout. */
+  LEASE_OUTLASTS_ELECTION,
 
   // The agent's decisions.
 
@@ -172,6 +176,10 @@ public enum Safeguard {
 
   /** A durability rule with W = 0 is loaded only under a lease, if the goal requires one. */
   ASYNC_RULE_NEEDS_LEASE,
+  /** A server begins to acknowledge commits alone only with half of its lease left. */
+  FIRST_LEASE_IS_FRESH,
+  /** An agent confirms the primary in place of its server, if that does not follow right now. */
+  AGENT_CONFIRMS_PRIMARY,
 
   /** A running primary accepts the need for a new or shorter lease only when it holds one. */
   LEASE_BEFORE_ITS_ORDER,

@@ -48,6 +48,7 @@ import java.util.stream.Stream;
  * @param unseenBytes the most bytes of WAL that it may have written since; empty if unknown
  * @param leaseEnds when the lease of each earlier primary has certainly expired, by this manager's
  *     clock; empty if this manager is not the leader
+ * @param shortestLease how long a lease must be to outlast an election of the managers
  * @param acknowledged the furthest WAL position that was acknowledged under each grant in a
  *     durability rule
  * @param progressByNode how WAL has reached each standby lately
@@ -68,6 +69,7 @@ public record ClusterView(
     long inFlightBytes,
     OptionalLong unseenBytes,
     SortedMap<NodeId, MonoTime> leaseEnds,
+    Duration shortestLease,
     HostFences hostFences,
     SortedMap<SyncStandbyGrant, Position> acknowledged,
     SortedMap<NodeId, StreamProgress> progressByNode,
@@ -362,6 +364,7 @@ public record ClusterView(
     return switch (verdict) {
       case HEALTHY, AGENT_SILENT, CUT_OFF, OVERLOADED -> true;
       case CRASHED,
+          LEASE_EXPIRED,
           UNREACHABLE,
           FROZEN,
           STORAGE_HUNG,

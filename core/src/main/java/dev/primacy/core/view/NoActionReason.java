@@ -70,7 +70,14 @@ public enum NoActionReason {
       case DUPLICATE -> Optional.of(NODE_CLAIMED_TWICE);
       case SUSPECTED, UNKNOWN, REPLACED_ON_REQUEST, BECOMING_PRIMARY ->
           Optional.of(PRIMARY_SUSPECTED);
-      case CRASHED, UNREACHABLE, FROZEN, STORAGE_HUNG, STATE_LOST, PROMOTION_FAILED, NOT_FOLLOWED ->
+      case CRASHED,
+          LEASE_EXPIRED,
+          UNREACHABLE,
+          FROZEN,
+          STORAGE_HUNG,
+          STATE_LOST,
+          PROMOTION_FAILED,
+          NOT_FOLLOWED ->
           Optional.empty();
     };
   }

@@ -166,7 +166,9 @@ final class Commands {
     commands.add(new ReplicatedCommand.ChangeRule(DurabilityRule.NONE_REQUIRED));
     commands.add(
         new ReplicatedCommand.ChangeRule(
-            DurabilityRule.NONE_REQUIRED, Optional.of(Duration.ofSeconds(5))));
+            DurabilityRule.NONE_REQUIRED,
+            Optional.of(Duration.ofSeconds(5)),
+            Duration.ofSeconds(40)));
     commands.add(new ReplicatedCommand.ChangeRule(DurabilityRule.anyOf(1, List.of())));
     List<SyncStandbyGrant> current =
         state.nodes().byId().values().stream().flatMap(n -> n.grant().stream()).toList();

@@ -30,6 +30,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests when the leader switches off the host of a, which acknowledges commits alone and writes
@@ -98,12 +100,24 @@ final class FenceAttemptsTest {
         .isEqualTo(ForcedFailoverPreflight.Fencing.NEEDS_STATEMENT);
   }
 
-  @Test
-  void waitsForALeaseInstead() {
-    silentPrimary(POLICY.withLease(LeaseTerms.DEFAULT));
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void isTriedOnceWhenALeaseHasExpired(boolean works) {
+    silentPrimary(Policy.ASYNC.withLossBound(25_000).withLease(LeaseTerms.DEFAULT));
     begin();
+    pass(21);
     assertThat(controller.waiting()).contains(NoActionReason.WAITING_FOR_LEASE);
     assertThat(requests()).isEmpty();
+
+    pass(1);
+    pass(9);
+    assertThat(controller.waiting()).contains(NoActionReason.WAITING_FOR_FENCE_COMMAND);
+    assertThat(requests()).hasSize(1);
+
+    end(works ? CONFIRMED : Optional.of("no answer"));
+    assertThat(choice().orElseThrow().fences())
+        .singleElement()
+        .isInstanceOf(works ? FencingEvidence.HostOff.class : FencingEvidence.LeaseExpired.class);
   }
 
   @Test
@@ -144,7 +158,7 @@ final class FenceAttemptsTest {
   }
 
   @Test
-  void neverRunsInASwitchover() {
+  void withoutALeaseItNeverRunsInASwitchover() {
     silentPrimary(POLICY);
     NodeId b = new NodeId("b");
     cluster.apply(new ReplicatedCommand.PrepareSwitchover(new Switchover(A, b, "an operator")));

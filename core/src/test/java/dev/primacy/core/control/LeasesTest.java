@@ -31,7 +31,8 @@ import org.junit.jupiter.api.Test;
 final class LeasesTest {
 
   private static final NodeId A = new NodeId("a");
-  private static final Policy LEASED = Policy.ASYNC.withLease(LeaseTerms.DEFAULT);
+  private static final Policy LEASED =
+      Policy.ASYNC.withLease(LeaseTerms.ofLength(Duration.ofSeconds(5)));
 
   private final ClusterBuilder cluster = asynchronous(LEASED);
   private Controller controller = new Controller(cluster.state(), 3, new TreeMap<>());
@@ -266,6 +267,7 @@ final class LeasesTest {
     cluster.candidate("b", "1:100");
     reportOf("b");
     now = now.plus(Duration.ofMinutes(1));
+    assertThat(ends()).as("b may have been restored").hasValue(now.plus(Duration.ofMillis(5500)));
     reportOf("b");
     assertThat(ends()).hasValue(end);
   }

@@ -382,7 +382,7 @@ final class DurabilityRuleUpdaterTest {
 
   private static DurabilityRule rule(ClusterBuilder cluster) {
     return DurabilityRuleUpdater.decide(cluster.view())
-            instanceof Decision.Commit(ChangeRule(DurabilityRule changed, _))
+            instanceof Decision.Commit(ChangeRule(DurabilityRule changed, _, _))
         ? changed
         : cluster.state().primaryEpoch().orElseThrow().newestRule().rule();
   }
@@ -438,7 +438,7 @@ final class DurabilityRuleUpdaterTest {
   private static String said(ClusterBuilder cluster) {
     return switch (DurabilityRuleUpdater.decide(cluster.view())) {
       case Hold(NoActionReason reason) -> reason.name();
-      case Commit(ChangeRule(var rule, _)) -> "rule " + rule;
+      case Commit(ChangeRule(var rule, _, _)) -> "rule " + rule;
       case Commit(ActivateRule(long number, var floor)) -> {
         LoggedDurabilityRule newest = cluster.state().primaryEpochs().getLast().newestRule();
         assertThat(number).isEqualTo(newest.number());

@@ -36,7 +36,9 @@ final class WatchdogRuleTest {
   private static final Optional<Duration> ARMED = Optional.of(Duration.ofSeconds(7));
 
   private final ClusterBuilder cluster =
-      aCluster(Policy.ASYNC.withLease(LeaseTerms.DEFAULT.withWatchdogRequired(true)))
+      aCluster(
+              Policy.ASYNC.withLease(
+                  LeaseTerms.ofLength(Duration.ofSeconds(5)).withWatchdogRequired(true)))
           .withPrimary("a")
           .withStandby("b");
 
@@ -44,7 +46,9 @@ final class WatchdogRuleTest {
     cluster.facts("a", f -> f.watchdog(watchdog));
     Decision decision = DurabilityRuleUpdater.decide(cluster.view());
     assertThat(decision)
-        .isEqualTo(new Decision.Commit(new ChangeRule(DurabilityRule.NONE_REQUIRED, watchdog)));
+        .isEqualTo(
+            new Decision.Commit(
+                new ChangeRule(DurabilityRule.NONE_REQUIRED, watchdog, Duration.ZERO)));
     cluster.apply(((Decision.Commit) decision).command());
   }
 
@@ -81,7 +85,7 @@ final class WatchdogRuleTest {
   @Test
   void aPolicyThatAcceptsTheLeaseAloneDoesNotWaitForAWatchdog() {
     ClusterBuilder plain =
-        aCluster(Policy.ASYNC.withLease(LeaseTerms.DEFAULT))
+        aCluster(Policy.ASYNC.withLease(LeaseTerms.ofLength(Duration.ofSeconds(5))))
             .withPrimary("a")
             .withStandby("b")
             .facts("a", f -> f.watchdog(ARMED));

@@ -99,7 +99,7 @@ public final class FactsBuilder {
   }
 
   public FactsBuilder crashCause(String cause) {
-    shutdown = Optional.of(new LocalFacts.Shutdown(false, 0, "", false, cause));
+    shutdown = Optional.of(new LocalFacts.Shutdown(false, 0, "", false, cause, false));
     return this;
   }
 

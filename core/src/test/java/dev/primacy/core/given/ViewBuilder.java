@@ -18,6 +18,7 @@ import dev.primacy.core.view.PoolerHold;
 import dev.primacy.core.view.UnacknowledgedWal;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -168,6 +169,7 @@ public final class ViewBuilder {
         inFlightBytes,
         unseenBytes,
         leaseEnds,
+        Duration.ZERO,
         HostFences.NONE,
         acknowledged,
         progress,

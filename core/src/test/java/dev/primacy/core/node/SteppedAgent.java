@@ -207,7 +207,7 @@ public final class SteppedAgent {
     return controller.memory();
   }
 
-  AgentReport report(LocalFacts facts) {
+  public AgentReport report(LocalFacts facts) {
     return controller.buildReport(facts, now);
   }
 

@@ -77,13 +77,16 @@ final class LeaseTest {
     LocalFacts standby = facts(aStandby().build()).build();
     SteppedAgent agent = agent(remembering(LEAD)).orderedAgain(standby);
     assertThat(agent.step(standby)).isEqualTo("rests: NO_LEASE");
+    assertThat(agent.leased(4500, 5000).step(standby))
+        .as("almost over")
+        .isEqualTo("rests: NO_LEASE");
     assertThat(agent.leased(0, 5000).step(standby)).contains("attempts 2");
   }
 
   /** The manager counts from after its answer, and the agent from before its request. */
   @Test
   void aLeaseCountsFromTheAsking() {
-    SteppedAgent agent = agent(remembering(LEAD)).leased(4999, 5000);
+    SteppedAgent agent = agent(remembering(LEAD)).leased(2000, 5000).afterMillis(2999);
     assertThat(agent.step(ASYNC_PRIMARY)).isEqualTo("rests: AS_ORDERED");
     assertThat(agent.afterMillis(1).step(ASYNC_PRIMARY)).isEqualTo(STOPS);
   }
@@ -199,8 +202,7 @@ final class LeaseTest {
   @Test
   void aLeaseFromAnOlderFileLastsNoLongerThanTheManagersAssume() {
     SteppedAgent agent = agent(remembering(LEAD)).leased(0, 60_000).restarted();
-
-    assertThat(agent.afterMillis(5000).step(ASYNC_PRIMARY)).isEqualTo(STOPS);
+    assertThat(agent.afterMillis(20_000).step(ASYNC_PRIMARY)).isEqualTo(STOPS);
   }
 
   @Test
@@ -220,7 +222,7 @@ final class LeaseTest {
 
   @Test
   void theOtherNodesExtendItFromTheAsking() {
-    SteppedAgent agent = agent(remembering(LEAD)).leased(4000, 5000).followed(1000);
+    SteppedAgent agent = agent(remembering(LEAD)).leased(0, 5000).afterMillis(4000).followed(1000);
     assertThat(agent.afterMillis(3999).step(ASYNC_PRIMARY)).isEqualTo("rests: AS_ORDERED");
     assertThat(agent.afterMillis(1).followed(0).step(ASYNC_PRIMARY)).isEqualTo(STOPS);
   }
@@ -228,9 +230,9 @@ final class LeaseTest {
   @Test
   void aLongLeaseIsExtendedByWhatExceedsTheDelayAndNeverShortened() {
     Lease lease = new Lease(1, new MonoTime(0), Duration.ofSeconds(41));
-    assertThat(lease.extend(1, lease.expiry().minusMillis(12_000))).isEqualTo(lease);
+    assertThat(lease.extend(1, lease.expiry().minusMillis(16_000))).isEqualTo(lease);
     assertThat(lease.extend(1, lease.expiry().minusMillis(1000)).expiry())
-        .isEqualTo(lease.expiry().plus(Duration.ofSeconds(10)));
+        .isEqualTo(lease.expiry().plus(Duration.ofSeconds(14)));
   }
 
   @Test
@@ -243,7 +245,7 @@ final class LeaseTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"20000, 21000", "40000, 11000", "60000, 11000"})
+  @CsvSource({"20000, 21000", "40000, 15000", "60000, 15000"})
   void aStartingAgentKeepsTheRestOfALongLeaseOrGetsOneExtension(long startsAfter, long left) {
     Goal goal =
         new Goal.BePrimary(
@@ -288,5 +290,14 @@ final class LeaseTest {
     assertThat(agent.holdsLease()).isTrue();
     var _ = agent.step(new ObservedServer.Down(false));
     assertThat(agent.holdsLease()).isFalse();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true", "false"})
+  void aNewAgentBlamesTheLeaseOnlyIfItHasStoppedTheServer(boolean wasRunning) {
+    LocalFacts down = facts(new ObservedServer.Down(false)).build();
+    SteppedAgent agent = agent(remembering(LEAD)).leased(0, 5000).afterMillis(5000).restarted();
+    var _ = agent.step(wasRunning ? ASYNC_PRIMARY : down.server());
+    assertThat(agent.report(down).facts().isStoppedByLease()).isEqualTo(wasRunning);
   }
 }

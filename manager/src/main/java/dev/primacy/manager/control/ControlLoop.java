@@ -86,6 +86,11 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
   public interface Effects {
     void run(ClusterId cluster, ControllerOutput output);
 
+    /** Returns how long this manager waits for a silent leader. */
+    default Duration electionTimeout() {
+      return Duration.ZERO;
+    }
+
     /** Returns the nodes whose hosts can be switched off, with the timeout of each command. */
     default SortedMap<NodeId, Duration> fenceCommandTimeouts(ClusterId cluster) {
       return Collections.emptySortedMap();
@@ -289,6 +294,7 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
         new TreeMap<>(remembered.getOrDefault(cluster, Collections.emptySortedMap()));
     nodes.values().removeIf(mark -> wasDeleted(states, cluster, mark.accepted()));
     controllers.put(cluster, new SupervisedController(state, counted, nodes));
+    passToController(cluster, new ControllerInput.ElectionTimeoutKnown(effects.electionTimeout()));
     SortedMap<NodeId, Duration> fences = effects.fenceCommandTimeouts(cluster);
     if (!fences.isEmpty()) {
       passToController(cluster, new ControllerInput.FenceCommandsKnown(fences));

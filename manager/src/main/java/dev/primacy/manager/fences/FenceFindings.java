@@ -128,7 +128,7 @@ public final class FenceFindings {
           add(
               FENCE_READY,
               node,
-              command + " runs if no other fence stops that node as primary",
+              command + " runs if nothing else confirms that the node has stopped as primary",
               "");
       case Attempt.Running(MonoTime since) ->
           add(

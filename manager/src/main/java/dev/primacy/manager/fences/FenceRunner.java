@@ -94,7 +94,7 @@ public final class FenceRunner implements AutoCloseable {
     log(
         run,
         Level.WARN,
-        "switching off the host of %s, because no other fence stops its PostgreSQL"
+        "switching off the host of %s, because nothing else confirms that its PostgreSQL has stopped"
             .formatted(run.request().node()));
     return command.switchOff(deadline);
   }

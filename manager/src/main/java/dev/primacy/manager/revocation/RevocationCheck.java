@@ -18,7 +18,8 @@ import java.util.Set;
  */
 final class RevocationCheck {
 
-  private static final Set<Verdict> FAILED = Set.of(Verdict.CRASHED, Verdict.UNREACHABLE);
+  private static final Set<Verdict> FAILED =
+      Set.of(Verdict.CRASHED, Verdict.LEASE_EXPIRED, Verdict.UNREACHABLE);
 
   private RevocationCheck() {}
 

@@ -20,6 +20,7 @@ import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.HostFences;
 import dev.primacy.core.view.PoolerHold;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -155,6 +156,7 @@ final class LeadershipMoverTest {
             0,
             OptionalLong.empty(),
             new TreeMap<>(),
+            Duration.ZERO,
             HostFences.NONE,
             new TreeMap<>(),
             new TreeMap<>(),

@@ -93,6 +93,11 @@ final class ContainerHost implements AutoCloseable {
     SetupCommand.require(command, "", RealCluster.SOON);
   }
 
+  /** Freezes the agent, which is the container's first process, but not PostgreSQL. */
+  void freezeAgent() {
+    SetupCommand.require(List.of("docker", "kill", "--signal=STOP", name), "", RealCluster.SOON);
+  }
+
   boolean isRunning() {
     return ProgramRunner.run(
             List.of("docker", "inspect", "-f", "{{.State.Running}}", name), "", RealCluster.SOON)

@@ -5,9 +5,11 @@ import static org.awaitility.Awaitility.await;
 
 import dev.primacy.chaos.ClusterUnderTest.Repair;
 import dev.primacy.chaos.HostNetworkNamespaces.Direction;
+import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.given.StandInWatchdog;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.LocalClusterLayout;
+import dev.primacy.operatorclient.CommandFailure;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -15,17 +17,24 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Optional;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Tests both fences on real processes. Commits wait for no standby. Node n1 has a stand-in for a
  * watchdog, and the managers can kill the container of n3.
  */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class FencesIT {
 
   private static final NodeId GUARDED = new NodeId("n1");
   private static final NodeId CONTAINED = new NodeId("n3");
+  // Also the watchdog's timeout.
+  private static final Duration LEASE = LeaseTerms.DEFAULT.length();
   private static final Hardware HARDWARE = new Hardware();
 
   @RegisterExtension static final RealCluster CLUSTER = RealCluster.leasedOnHosts(3, HARDWARE);
@@ -33,6 +42,7 @@ class FencesIT {
   private static final class Hardware implements RealCluster.StorageSetup {
     private Optional<StandInWatchdog> watchdog = Optional.empty();
     private Optional<ContainerHost> container = Optional.empty();
+    private boolean isContainerInUse;
 
     @Override
     public void build(ChaosCluster cluster) throws IOException {
@@ -94,31 +104,37 @@ class FencesIT {
     awaitOutput("explain", "of n1 backs its lease");
     assertThat(CLUSTER.epoch()).isEqualTo(epoch);
 
-    succeed("config", "unset", name(), "failover.delay", "--yes");
-    awaitOutput("explain", "it counts as fenced within 17 s");
+    // Restarted managers know the lag, but not how fast the primary wrote.
+    succeed("config", "set", name(), "failover.max_lag_last_seen=1GB", "--yes");
+    succeed("config", "unset", name(), "failover.delay", "failover.max_data_loss", "--yes");
+    awaitOutput("explain", "it counts as fenced within 62 s");
+    long frozen;
     Repair managers =
         CLUSTER
             .testbed()
             .killManagers(cluster.plan().managers().stream().map(m -> m.id()).toList());
     try {
-      LeaseIT.assertThatItRunsFor(
-          Duration.ofSeconds(11), cluster.server(GUARDED)); // lease and timeout
+      LeaseIT.assertThatItRunsFor(LEASE.plusSeconds(5), cluster.server(GUARDED));
+      var _ = cluster.freezeAgent(GUARDED);
+      frozen = System.nanoTime();
     } finally {
       managers.apply();
     }
-    var _ = CLUSTER.awaitSteady();
-    awaitOutput("explain", "of n1 backs its lease");
-    assertThat(watchdog.events()).doesNotContain("fired");
 
-    var _ = cluster.freezeAgent(GUARDED);
     Repair network = CLUSTER.testbed().partition(GUARDED, Direction.BOTH);
     try {
       await().atMost(RealCluster.SOON).until(() -> watchdog.events().contains("fired"));
+      assertThat(Duration.ofNanos(watchdog.lastEventNanos() - frozen))
+          .as("it was also fed while the other nodes extended the lease")
+          .isGreaterThan(LEASE.minusSeconds(4));
       assertThat(cluster.server(GUARDED).findPostmaster())
           .as("nothing else has stopped it")
           .isPresent();
       cluster.killHost(GUARDED); // the stand-in resets nothing
-      await().atMost(RealCluster.SOON).until(() -> !cluster.findPrimary().equals(GUARDED));
+      await()
+          .ignoreException(CommandFailure.class) // restarted managers name no primary until then
+          .atMost(RealCluster.RECOVERY_TIMEOUT)
+          .until(() -> !cluster.findPrimary().equals(GUARDED));
       assertThat(output("explain")).contains("the watchdog has reset its host");
     } finally {
       cluster.killHost(GUARDED);
@@ -135,12 +151,8 @@ class FencesIT {
     assertThat(String.join("\n", Run.of(cluster, "status", "--output", "json").out()))
         .as("without an inspection of its own")
         .contains("fails its test");
-    makePrimary(GUARDED);
-    container.take(cluster, CONTAINED);
-    await()
-        .atMost(RealCluster.SOON)
-        .until(() -> cluster.server(CONTAINED).findPostmaster().isPresent());
-    makePrimary(CONTAINED);
+
+    makePrimaryIn(container);
     awaitOutput("check", "the fence command of n3 works on m1, m2 and m3");
     Files.createFile(container.broken());
 
@@ -162,6 +174,43 @@ class FencesIT {
     }
     container.switchOn();
     assertThat(CLUSTER.awaitSteady().getPrimary()).isNotEqualTo(CONTAINED.name());
+  }
+
+  @Test
+  @Tag("nightly")
+  @Order(Integer.MAX_VALUE) // another test begins without the container
+  void theFenceCommandStopsAPrimaryThatOutlivesItsLease() throws IOException {
+    ContainerHost container = HARDWARE.container.orElseThrow();
+    succeed("config", "set", name(), "failover.fence=lease", "--yes");
+    makePrimaryIn(container);
+    try (PinnedWriters pinned = PinnedWriters.at(cluster.server(CONTAINED))) {
+      await().atMost(RealCluster.SOON).until(() -> !pinned.acknowledged().isEmpty());
+      container.freezeAgent();
+      Repair network = CLUSTER.testbed().partition(CONTAINED, Direction.BOTH);
+      try {
+        await().atMost(RealCluster.SOON).until(() -> !cluster.findPrimary().equals(CONTAINED));
+        long chosen = System.nanoTime();
+        await().atMost(RealCluster.SOON).until(() -> pinned.sentAfter(chosen).size() > 4);
+        assertThat(pinned.acknowledged()).doesNotContainAnyElementsOf(pinned.sentAfter(chosen));
+        assertThat(container.isRunning()).isFalse();
+      } finally {
+        network.apply();
+      }
+    }
+    container.switchOn();
+    assertThat(CLUSTER.awaitSteady().getPrimary()).isNotEqualTo(CONTAINED.name());
+  }
+
+  private void makePrimaryIn(ContainerHost container) throws IOException {
+    if (!HARDWARE.isContainerInUse) {
+      makePrimary(GUARDED);
+      container.take(cluster, CONTAINED);
+      HARDWARE.isContainerInUse = true;
+      await()
+          .atMost(RealCluster.SOON)
+          .until(() -> cluster.server(CONTAINED).findPostmaster().isPresent());
+    }
+    makePrimary(CONTAINED);
   }
 
   private void makePrimary(NodeId node) {

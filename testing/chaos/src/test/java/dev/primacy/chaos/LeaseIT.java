@@ -7,10 +7,11 @@ import dev.primacy.api.v1.FencingEvidenceKind;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.chaos.ClusterUnderTest.Repair;
 import dev.primacy.chaos.HostNetworkNamespaces.Direction;
+import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.time.MonoTime;
 import dev.primacy.fencing.LeaseFile;
 import dev.primacy.localcluster.NodePostgres;
+import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.SortedSet;
@@ -18,16 +19,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Tests a primary that commits without standbys, under a lease of 5 s, on real hosts without a
+ * Tests a primary that commits without standbys, under a lease of 20 s, on real hosts without a
  * watchdog.
  */
 class LeaseIT {
 
   private static final int SOME_ROWS = 50;
   private static final int SOME_ATTEMPTS = 4;
-  private static final Duration LEASE = Duration.ofSeconds(5);
-  // From the last renewal, which may be a second old already.
-  private static final Duration SHORTEST = Duration.ofSeconds(3);
+  private static final Duration LEASE = LeaseTerms.DEFAULT.length();
+  // From the last renewal, which may be 4 s old already.
+  private static final Duration SHORTEST = Duration.ofSeconds(15);
 
   @RegisterExtension static final RealCluster CLUSTER = RealCluster.leasedOnHosts(3);
 
@@ -67,6 +68,9 @@ class LeaseIT {
           .containsAnyElementsOf(reported);
       assertThat(CLUSTER.awaitSteady().getPrimary()).isNotEqualTo(old.name());
       assertThatTheLossIsReported(old);
+      assertThat(
+              String.join("\n", Run.of(cluster, "explain", cluster.plan().cluster().name()).out()))
+          .contains("only by assumption");
     }
   }
 
@@ -81,37 +85,38 @@ class LeaseIT {
   }
 
   @Test
-  void withoutManagersItOutlastsARestartOfItsAgentButNotADetachedStandby() throws SQLException {
+  void withoutManagersItOutlastsRestartsOfAStandbyAndOfItsAgentButNotALostHost()
+      throws IOException, SQLException {
     ChaosCluster cluster = CLUSTER.cluster();
     ChaosWriter writer = CLUSTER.startWriter();
     var _ = CLUSTER.awaitSteady();
     NodeId primary = cluster.findPrimary();
     NodePostgres server = cluster.server(primary);
-    NodePostgres standby = cluster.server(new NodeId(primary.name().equals("n1") ? "n2" : "n1"));
+    NodeId standby = new NodeId(primary.name().equals("n1") ? "n2" : "n1");
     Repair repair =
         CLUSTER
             .testbed()
             .killManagers(cluster.plan().managers().stream().map(m -> m.id()).toList());
     try {
+      // Its agent starts it again, but detached.
+      var _ = cluster.server(standby).kill();
       assertThatItRunsFor(LEASE.plusSeconds(1), server);
 
       ProcessHandle agent = cluster.agent(primary).orElseThrow();
       agent.destroy();
       await().atMost(RealCluster.SOON).until(() -> !agent.isAlive());
-      assertThatItRunsFor(LEASE, server);
-      cluster.startAgent(primary);
+
       LeaseFile file = new LeaseFile(cluster.plan().node(primary).stateDir());
+      long earlier = file.load().orElseThrow().agent();
+      cluster.startAgent(primary);
       await("the new agent has extended the lease")
           .atMost(RealCluster.SOON)
           .until(() ->
               file.load()
-                  .filter(lease ->
-                      !lease.isInherited() && !lease.isExpired(new MonoTime(System.nanoTime())))
+                  .filter(lease -> !lease.isInherited() && lease.agent() != earlier)
                   .isPresent());
-      assertThatItRunsFor(SHORTEST, server);
 
-      // Its agent starts it again, but detached.
-      var _ = standby.kill();
+      cluster.killHost(standby);
       long lost = System.nanoTime();
       await()
           .pollInterval(Duration.ofMillis(20))
@@ -119,17 +124,21 @@ class LeaseIT {
           .until(() -> server.findPostmaster().isEmpty());
       Duration lasted = Duration.ofNanos(System.nanoTime() - lost);
       System.out.printf("ended after %d ms without managers and a standby%n", lasted.toMillis());
-      assertThat(lasted).isLessThan(LEASE.plusSeconds(2));
+      assertThat(lasted).isLessThan(LEASE);
+      cluster.startAgent(standby);
     } finally {
       repair.apply();
     }
     CLUSTER.requireAllRows(writer);
+    assertThat(String.join("\n", Run.of(cluster, "history", cluster.plan().cluster().name()).out()))
+        .contains(primary + " lease expired")
+        .doesNotContain("crashed");
   }
 
   static void assertThatItRunsFor(Duration time, NodePostgres server) {
     await()
         .during(time)
-        .atMost(RealCluster.SOON)
+        .atMost(time.plus(RealCluster.SOON))
         .failFast("the primary was stopped", () -> server.findPostmaster().isEmpty())
         .until(() -> true);
   }

@@ -758,7 +758,7 @@ public final class Invariants {
    * primary acknowledges no more commits.
    *
    * <p>Agents that were dead or frozen meanwhile are exempt, since they cannot stop their server in
-   * time. A policy without a watchdog accepts that.
+   * time. A policy without a watchdog accepts that, unless the node has a fence command that works.
    */
   static final class LeasesEndInTime implements Invariant {
 
@@ -798,7 +798,8 @@ public final class Invariants {
       for (Over lease : over) {
         if (lease.primary.equals(host.id())
             && lease.timeline.equals(record.timeline())
-            && world.agent(host.id()).isWellSince(lease.begun)) {
+            && (world.agent(host.id()).isWellSince(lease.begun)
+                || world.fenceCommands().worksFor(host.id()))) {
           throw new InvariantViolation(
               getClass(),
               "%s acknowledges commit %d on timeline %s, though its lease was over at %d"

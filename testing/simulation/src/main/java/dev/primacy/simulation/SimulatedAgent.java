@@ -9,6 +9,8 @@ import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.core.order.Lease;
 import dev.primacy.core.order.NodeToAsk;
 import dev.primacy.core.order.Order;
+import dev.primacy.core.order.OrderStamp;
+import dev.primacy.core.safeguard.Safeguard;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import java.util.ArrayList;
 import java.util.List;
@@ -126,6 +128,15 @@ final class SimulatedAgent {
             .upstreamOfStandby()
             .filter(u -> other.followsAs(u.applicationName()))
             .isPresent();
+  }
+
+  /** Whether the node's agent would now confirm this primary, in a session on this server. */
+  boolean isConfirmedByAgentOf(NodeToAsk other, OrderStamp accepted) {
+    SimulatedAgent asked = world.agent(other.node());
+    return world.scenario().safeguards().isOn(Safeguard.AGENT_CONFIRMS_PRIMARY)
+        && asked.process.filter(p -> !p.isFrozen()).isPresent()
+        && SimulatedConnectionResults.of(world, this, other.node().name()).isFromServer()
+        && asked.memory().toPromise(other.node()).equals(other.toExpectedPromise(accepted));
   }
 
   boolean lacksLease() {

@@ -208,7 +208,7 @@ final class SimulatedAgentProcess {
       later(
           world.network().latency(),
           () -> {
-            if (agent.isFollowedBy(node)) {
+            if (agent.isFollowedBy(node) || agent.isConfirmedByAgentOf(node, round.accepted())) {
               missing.remove(node);
               endIfComplete.run();
             }

@@ -7,8 +7,10 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
@@ -22,6 +24,7 @@ final class SimulatedFenceCommands {
   private final World world;
   private double successChance = 0.6;
   private boolean leavesHostsOff;
+  private final Set<NodeId> failed = new TreeSet<>();
 
   SimulatedFenceCommands(World world) {
     this.world = world;
@@ -35,6 +38,11 @@ final class SimulatedFenceCommands {
   void switchOffForGood() {
     successChance = 1;
     leavesHostsOff = true;
+  }
+
+  /** Whether the node has a command that has never failed. */
+  boolean worksFor(NodeId node) {
+    return world.scenario().fenceCommands() && !failed.contains(node);
   }
 
   void tell(Consumer<ControllerInput> manager) {
@@ -52,6 +60,9 @@ final class SimulatedFenceCommands {
             && state.operation() instanceof Operation.ChoosingPrimary
             && !state.isPaused();
     boolean confirms = mayRun && world.random().chance(successChance);
+    if (!confirms) {
+      failed.add(request.node());
+    }
     boolean acts = confirms || (mayRun && world.random().chance(successChance / 2));
     world
         .clock()

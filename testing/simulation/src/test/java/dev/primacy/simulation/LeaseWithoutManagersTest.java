@@ -160,7 +160,7 @@ final class LeaseWithoutManagersTest {
   }
 
   private static void changeLeaderAndCutOff(Safeguard tested, long seed, Safeguards safeguards) {
-    long lease = 10_000;
+    long lease = 30_000;
     Stage stage =
         new Stage(
             ScenarioDraft.tight(seed)
@@ -169,7 +169,8 @@ final class LeaseWithoutManagersTest {
                 .required(0)
                 .lossBound(1 << 30)
                 .leaseMillis(lease)
-                .commitsEveryMillis(100)
+                .commitsEveryMillis(300)
+                .reportsEveryMillis(100)
                 .lateProposals(1)
                 .unawareForMillis(100 * lease)
                 .safeguards(safeguards)

@@ -34,6 +34,10 @@ public final class ScriptedCanaryTest {
           Safeguard.REBUILD_NEEDS_GROUND, // in SecondSiteAheadTest
           Safeguard.REPLACED_SITE_STEPS_DOWN, // these two are in TwoSitesTest
           Safeguard.ASK_OTHER_SITE_FIRST,
+          Safeguard.FIRST_LEASE_IS_FRESH, // these four are in LeaseOutageTest
+          Safeguard.AGENT_CONFIRMS_PRIMARY,
+          Safeguard.LEASE_OUTLASTS_ELECTION,
+          Safeguard.FENCE_COMMAND_BEFORE_LEASE,
           Safeguard.RULE_NAMES_OTHER_ZONES,
           Safeguard.ADOPTION_BEGINS_IN_DOUBT,
           Safeguard.DISCARD_VOIDS_DATA);

@@ -262,7 +262,8 @@ public final class CopySource {
     }
   }
 
-  private Connection connectEvenIfFull() throws SQLException, IOException {
+  /** Like {@link #connect()}, but also if the clients have used up {@code max_connections}. */
+  public Connection connectEvenIfFull() throws SQLException, IOException {
     try {
       return connect();
     } catch (SQLException e) {

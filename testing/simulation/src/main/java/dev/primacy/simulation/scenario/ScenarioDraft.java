@@ -370,6 +370,13 @@ public final class ScenarioDraft {
     return this;
   }
 
+  /** Rarer reports make a long run cheaper. The time limits grow with them. */
+  public ScenarioDraft reportsEveryMillis(long millis) {
+    heartbeat = millis * MILLI;
+    grace = 5 * millis;
+    return this;
+  }
+
   public ScenarioDraft withFenceCommands() {
     fenceCommands = true;
     lossBound(1 << 30); // all that a primary writes while such a command runs

@@ -11,6 +11,7 @@ import dev.primacy.core.operation.OperationRecord;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -75,7 +76,11 @@ final class ScenarioTest {
         return founded(Policy.QUORUM, words);
       }
       case "leased" -> {
-        return founded(Policy.ASYNC.withLease(LeaseTerms.DEFAULT).withLossBound(1_300_000), words);
+        return founded(
+            Policy.ASYNC
+                .withLease(LeaseTerms.ofLength(Duration.ofSeconds(5)))
+                .withLossBound(1_300_000),
+            words);
       }
       case "until" ->
           must(
