@@ -39,6 +39,16 @@ final class StandbyClusterSteps {
           standby,
           context);
     }
+    // The agent searches diverged WAL for commits only when its end is certain.
+    boolean hasDiverged =
+        source
+            .findOnlyPrimary()
+            .filter(primary -> primary.isUsableFor(context.facts().systemId()))
+            .flatMap(primary -> primary.findFork(standby))
+            .isPresent();
+    if (hasDiverged && (!standby.receiving() || standby.lacksWal())) {
+      return StandbySteps.ensureDetached(context);
+    }
     // A host that has not answered the agent may still send WAL.
     boolean staysAttached =
         standby

@@ -67,6 +67,18 @@ final class StandbyClusterStepsTest {
   }
 
   @Test
+  void aDivergedLeaderLeavesTheLostPrimary() {
+    var standby = aStandby().streamingFrom(ObservedServer.Upstream.forSource("x")).lacksWal();
+    FactsBuilder facts =
+        FactsBuilder.facts(standby.build()).source(Sites.parseSource("y primary 1:90 2"));
+    assertThat(
+            describe(
+                StandbyClusterSteps.followSource(
+                    new Goal.FollowSource(Sites.HOSTS, false), buildContext(facts, true))))
+        .isEqualTo("Detach");
+  }
+
+  @Test
   void aServerThatWasPromotedByHandIsStopped() {
     StepContext promoted =
         buildContext(FactsBuilder.facts(PrimaryBuilder.aPrimary().build()), true);
