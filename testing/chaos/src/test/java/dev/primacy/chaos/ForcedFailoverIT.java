@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.v1.CompletenessKind;
+import dev.primacy.api.v1.Fencing;
 import dev.primacy.api.v1.FencingEvidenceKind;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.core.id.NodeId;
@@ -41,7 +42,14 @@ class ForcedFailoverIT {
       cluster.killHost(lost);
       cluster.killHost(old);
     }
-    await().atMost(SOON).until(() -> cluster.explain().getBestLeft().getTo().equals(left.name()));
+    // For a moment, the last probe of a standby still shows the old primary alive.
+    await()
+        .atMost(SOON)
+        .until(
+            () -> cluster.explain().getBestLeft(),
+            plan ->
+                plan.getTo().equals(left.name())
+                    && plan.getFencing() == Fencing.FENCING_NEEDS_STATEMENT);
 
     Run refused = Run.of(cluster, "failover", "--to", left.name(), "--yes");
     System.out.println(String.join("\n", refused.out()) + "\n" + refused.sentence());
