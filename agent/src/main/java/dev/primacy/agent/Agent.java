@@ -17,6 +17,7 @@ import dev.primacy.agent.managers.ManagerLink;
 import dev.primacy.agent.managers.ManagerLinks;
 import dev.primacy.agent.managers.PeerProber;
 import dev.primacy.agent.managers.RefusalsByManagers;
+import dev.primacy.agent.server.ConditionWatch;
 import dev.primacy.agent.server.LocalPostgres;
 import dev.primacy.agent.server.ServerWatch;
 import dev.primacy.api.ConnectionSecurity;
@@ -48,6 +49,8 @@ import dev.primacy.metrics.GaugeReadings;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.monitor.AcknowledgedCommitProbe;
 import dev.primacy.monitor.ActivityInspector;
+import dev.primacy.monitor.InventoryScan;
+import dev.primacy.monitor.RecentInventory;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.NewerStateException;
@@ -118,6 +121,7 @@ public final class Agent implements AutoCloseable {
   private final RefusalsByManagers refusals;
   private final RoleWatch role;
   private final ServerWatch serverWatch;
+  private final ConditionWatch condition;
   private final BackupVerifier verifier;
   private volatile Optional<Address> primary = Optional.empty();
   private final CompletableFuture<End> ended = new CompletableFuture<>();
@@ -140,9 +144,12 @@ public final class Agent implements AutoCloseable {
     LocalServerSettings postgres = settings.postgres();
     commits = new AcknowledgedCommitProbe(postgres, checks::onCommit);
     otherTools = new OtherToolsWatch(postgres.dataDir(), checks::isManaged);
+    RecentInventory inventory =
+        new RecentInventory(InventoryScan.createScanner(postgres), this::wakeLoop);
+    condition = new ConditionWatch(settings.node(), inventory);
     activityResponder =
         new ActivityResponder(
-            new ActivityInspector(postgres)::inspect,
+            new ActivityInspector(postgres, inventory)::inspect,
             inspected -> sendToAll(link -> link.sendActivity(inspected)));
     stateFile = AgentStateFile.open(postgres.stateDir(), settings.cluster(), settings.node());
     server =
@@ -605,6 +612,9 @@ public final class Agent implements AutoCloseable {
             .addAllVirtualIps(
                 new VirtualIpNotes(settings.postgres().stateDir()).listHeldAddresses())
             .build();
+    if (made.memory().goal().managesServer()) {
+      report = report.with(condition.addCondition(report.facts(), details));
+    }
     checks.onReport(report);
     promiseResponder.onReport(report, primary);
     lastReport = Optional.of(new AgentGauges.TimedReport(report, details, System.nanoTime()));

@@ -7,7 +7,6 @@ import dev.primacy.postgres.session.SuperuserSession;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.Map;
 import java.util.TreeSet;
 
 /**
@@ -23,7 +22,6 @@ public final class ActivityInspector {
   private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(1);
   // Leaves time for the answer to reach the manager that waits for it.
   private static final Duration INVENTORY_WAIT = Duration.ofMillis(800);
-  private static final int FIRST_WITH_DATABASE_COLLATIONS = 150000;
 
   private static final String COUNTS =
       """
@@ -31,8 +29,7 @@ public final class ActivityInspector {
         count(*) as transactions,
         coalesce(extract(epoch from max(clock_timestamp() - xact_start)), 0) as oldest,
         (select count(*) from pg_prepared_xacts) as prepared,
-        (select count(*) from pg_stat_progress_basebackup) as backups,
-        current_setting('server_version_num')::int as version
+        (select count(*) from pg_stat_progress_basebackup) as backups
       from pg_stat_activity
       where backend_type = 'client backend' and application_name <> 'primacy'
         and clock_timestamp() - xact_start > interval '1 s' * ${LONG}
@@ -50,29 +47,25 @@ public final class ActivityInspector {
           from pg_ls_waldir() where name ~ '^[0-9A-F]{24}$'))
       """;
 
-  // The catalogue has the same recorded version on every node, but the collation library of each
-  // host may differ.
-  private static final String COLLATIONS =
-      """
-      select datname, pg_database_collation_actual_version(oid) as version
-      from pg_database where pg_database_collation_actual_version(oid) is not null
-      """;
-
   private final LocalServerSettings config;
   private final Duration longThreshold;
   private final RecentInventory inventory;
 
-  public ActivityInspector(LocalServerSettings config) {
-    this(config, LONG_TRANSACTION);
+  /**
+   * @param inventory gets the result of each inspection, for the agent's reports
+   */
+  public ActivityInspector(LocalServerSettings config, RecentInventory inventory) {
+    this(config, inventory, LONG_TRANSACTION);
   }
 
   /**
    * @param longThreshold age from which a transaction counts as long
    */
-  public ActivityInspector(LocalServerSettings config, Duration longThreshold) {
+  public ActivityInspector(
+      LocalServerSettings config, RecentInventory inventory, Duration longThreshold) {
     this.config = config;
     this.longThreshold = longThreshold;
-    this.inventory = new RecentInventory(() -> InventoryScan.scan(config));
+    this.inventory = inventory;
   }
 
   /** The activity that was found within about a second, or the reason why that failed. */
@@ -96,30 +89,19 @@ public final class ActivityInspector {
     }
   }
 
-  private record Counted(ServerActivity.Builder activity, int version) {}
-
   private ServerActivity.Builder inspect(SuperuserSession session) throws SQLException {
-    Counted found =
-        session.queryOne(
+    return session
+        .queryOne(
             COUNTS.replace("${LONG}", String.valueOf(longThreshold.toSeconds())),
-            ActivityInspector::read);
-    if (found.version() >= FIRST_WITH_DATABASE_COLLATIONS) {
-      session
-          .query(COLLATIONS, row -> Map.entry(row.getString("datname"), row.getString("version")))
-          .forEach(each -> found.activity().putCollations(each.getKey(), each.getValue()));
-    }
-    return found
-        .activity()
+            ActivityInspector::read)
         .addAllReplicationSlots(new TreeSet<>(session.query(SLOTS, row -> row.getString(1))));
   }
 
-  private static Counted read(ResultSet row) throws SQLException {
-    return new Counted(
-        ServerActivity.newBuilder()
-            .setLongTransactions(row.getLong("transactions"))
-            .setOldestTransactionMillis((long) (row.getDouble("oldest") * 1000))
-            .setPreparedTransactions(row.getLong("prepared"))
-            .setBackups(row.getLong("backups")),
-        row.getInt("version"));
+  private static ServerActivity.Builder read(ResultSet row) throws SQLException {
+    return ServerActivity.newBuilder()
+        .setLongTransactions(row.getLong("transactions"))
+        .setOldestTransactionMillis((long) (row.getDouble("oldest") * 1000))
+        .setPreparedTransactions(row.getLong("prepared"))
+        .setBackups(row.getLong("backups"));
   }
 }

@@ -1,50 +1,91 @@
 package dev.primacy.monitor;
 
 import dev.primacy.api.v1.ServerInventory;
+import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
-import dev.primacy.os.TaskSupervisor;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Scans the databases when an operator asks, one scan at a time. A scan of many databases takes
- * longer than the managers wait. It then goes on, and its result answers the next question.
+ * Scans the databases after each start of the server, regularly, and when an operator asks, one
+ * scan at a time. A scan of many databases takes longer than the managers wait. It then goes on,
+ * and its result answers the next question.
  */
-final class RecentInventory {
+public final class RecentInventory {
 
   private static final Duration RECENT = Duration.ofMinutes(1);
 
-  private record Scanned(ServerInventory found, Deadline outdated) {}
+  private static final Duration AFTER_FAILURE = Duration.ofSeconds(5);
+  // With very many databases, the regular scans become rarer.
+  private static final int REST_FACTOR = 50;
+  private static final Duration LONGEST_REST = Duration.ofMinutes(10);
 
-  private final Supplier<ServerInventory> scanner;
+  /**
+   * The result of the last scan.
+   *
+   * @param incarnation the start of the server at which the scan began
+   * @param due when the next regular scan begins
+   */
+  public record Scanned(ServerInventory found, long incarnation, Deadline due) {}
+
+  private final Supplier<Optional<ServerInventory>> scanner;
+  private final Runnable onScanned;
   private volatile Scanned last =
-      new Scanned(ServerInventory.getDefaultInstance(), Deadline.after(Duration.ZERO));
-  private @Nullable Thread scan;
+      new Scanned(ServerInventory.getDefaultInstance(), 0, Deadline.after(Duration.ZERO));
+  private volatile long incarnation;
+  private final BackgroundTask scans = BackgroundTask.create("inventory");
 
-  RecentInventory(Supplier<ServerInventory> scanner) {
+  /**
+   * @param onScanned called after each scan, from its thread
+   */
+  public RecentInventory(Supplier<Optional<ServerInventory>> scanner, Runnable onScanned) {
     this.scanner = scanner;
+    this.onScanned = onScanned;
+  }
+
+  public Scanned last() {
+    return last;
+  }
+
+  /** Begins a scan if one is due for this start of the server. Nobody waits for it. */
+  public void scanIfDue(long running) {
+    incarnation = running;
+    if (last.incarnation() != running || last.due().hasPassed()) {
+      scans.start(Duration.ZERO, this::runScan);
+    }
   }
 
   /** Returns a new inventory if it is ready in time, and otherwise the last one. */
   ServerInventory awaitOrGetLast(Deadline deadline) {
-    try {
-      boolean _ = ensureScanRunning().join(deadline.remaining());
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    scans.start(Duration.ZERO, this::runScan);
+    boolean _ = scans.awaitIdle(deadline.remaining());
     Scanned known = last;
-    return known.outdated().hasPassed()
+    return known.due().hasPassed()
         ? known.found().toBuilder().setIncomplete(true).build()
         : known.found();
   }
 
-  private synchronized Thread ensureScanRunning() {
-    if (scan == null || !scan.isAlive()) {
-      scan =
-          TaskSupervisor.spawn(
-              "inventory", () -> last = new Scanned(scanner.get(), Deadline.after(RECENT)));
+  /** A scan that fails leaves the earlier defects, because nothing shows that they have ended. */
+  private void runScan() {
+    long scanned = incarnation;
+    long began = System.nanoTime();
+    Optional<ServerInventory> found = Optional.empty();
+    try {
+      found = scanner.get();
+    } finally {
+      Duration rest =
+          Duration.ofNanos(
+              Math.clamp(
+                  (System.nanoTime() - began) * REST_FACTOR,
+                  RECENT.toNanos(),
+                  LONGEST_REST.toNanos()));
+      last =
+          new Scanned(
+              found.orElse(last.found().toBuilder().setIncomplete(true).build()),
+              scanned,
+              Deadline.after(found.isPresent() ? rest : AFTER_FAILURE));
     }
-    return scan;
+    onScanned.run();
   }
 }

@@ -2,9 +2,12 @@ package dev.primacy.monitor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.api.v1.HostDefect;
 import dev.primacy.api.v1.ServerInventory;
 import dev.primacy.os.Deadline;
 import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -12,10 +15,22 @@ final class RecentInventoryTest {
   @Test
   void aSlowScanIsIncompleteAndAnswersALaterQuestion() {
     CompletableFuture<ServerInventory> scan = new CompletableFuture<>();
-    RecentInventory inventory = new RecentInventory(scan::join);
+    RecentInventory inventory = new RecentInventory(() -> Optional.of(scan.join()), () -> {});
     assertThat(inventory.awaitOrGetLast(Deadline.after(Duration.ZERO)).getIncomplete()).isTrue();
     scan.complete(ServerInventory.getDefaultInstance());
     assertThat(inventory.awaitOrGetLast(Deadline.after(Duration.ofMinutes(1))).getIncomplete())
         .isFalse();
+  }
+
+  @Test
+  void aFailedScanKeepsTheDefects() {
+    var found = ServerInventory.newBuilder().addDefects(HostDefect.getDefaultInstance()).build();
+    var scans = List.of(Optional.of(found), Optional.<ServerInventory>empty()).iterator();
+    RecentInventory inventory = new RecentInventory(scans::next, () -> {});
+    Deadline deadline = Deadline.after(Duration.ofMinutes(1));
+
+    assertThat(inventory.awaitOrGetLast(deadline)).isEqualTo(found);
+    assertThat(inventory.awaitOrGetLast(deadline))
+        .isEqualTo(found.toBuilder().setIncomplete(true).build());
   }
 }

@@ -2,6 +2,7 @@ package dev.primacy.wire;
 
 import dev.primacy.api.v1.Absence;
 import dev.primacy.api.v1.AcceptedFence;
+import dev.primacy.api.v1.DefectKind;
 import dev.primacy.api.v1.FailoverBlocker;
 import dev.primacy.api.v1.FailoverCheck;
 import dev.primacy.api.v1.Fencing;
@@ -26,6 +27,7 @@ import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.evidence.Observation;
 import dev.primacy.core.evidence.RankedCandidate;
 import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.node.Defect;
 import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.operation.OperationRecord;
@@ -59,6 +61,9 @@ public final class ApiEnums {
   public static final EnumMapping<NoActionReason, dev.primacy.api.v1.NoActionReason>
       NO_ACTION_REASON =
           EnumMapping.of(NoActionReason.class, dev.primacy.api.v1.NoActionReason.class);
+
+  public static final EnumMapping<Defect.Kind, DefectKind> DEFECT_KIND =
+      EnumMapping.of(Defect.Kind.class, DefectKind.class);
 
   public static final EnumMapping<PhaseTime.Phase, OperationPhase> OPERATION_PHASE =
       EnumMapping.of(PhaseTime.Phase.class, OperationPhase.class);

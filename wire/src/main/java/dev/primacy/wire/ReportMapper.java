@@ -16,6 +16,7 @@ import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.HostCondition;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.observation.NodeHighWaterMark;
@@ -125,6 +126,9 @@ public final class ReportMapper {
     builder.setArchivedTimeline(facts.archivedTimeline());
     facts.noCommitAfter().map(Lsn::value).ifPresent(builder::setNoCommitAfter);
     facts.trouble().ifPresent(builder::setTrouble);
+    if (!facts.condition().equals(HostCondition.UNKNOWN)) {
+      builder.setCondition(FitnessMapper.write(facts.condition()));
+    }
     facts.source().map(SiteMapper::write).ifPresent(builder::setSource);
     facts.watchdog().map(Duration::toMillis).ifPresent(builder::setWatchdogMillis);
     facts
@@ -174,7 +178,8 @@ public final class ReportMapper {
                     : Optional.empty(),
                 facts.hasSource()
                     ? Optional.of(SiteMapper.read(facts.getSource()))
-                    : Optional.empty()));
+                    : Optional.empty(),
+                FitnessMapper.read(facts.getCondition())));
   }
 
   private static LocalFacts.Shutdown readShutdown(Shutdown shutdown) {

@@ -13,6 +13,8 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.core.id.RecoveryGeneration;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.Defect;
+import dev.primacy.core.node.HostCondition;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.ObservedSource;
@@ -262,7 +264,12 @@ class RoundTripTest {
                 new ObservedSource(
                     List.of(
                         new ObservedSource.Server("a:1", true, 7, Lineage.FIRST, new Lsn(9), true)),
-                    List.of(new ObservedSource.Refusal("b:1", "no login")))));
+                    List.of(new ObservedSource.Refusal("b:1", "no login")))),
+            new HostCondition(
+                List.of(new Defect(Defect.Kind.COLLATION_MISMATCH, "shop", "reindex")),
+                List.of("TLS"),
+                List.of(-3),
+                true));
     return new AgentReport(N1, settings, new Incarnation(1, 8), memory, facts, new MonoTime(-7));
   }
 }

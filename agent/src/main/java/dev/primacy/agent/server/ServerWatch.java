@@ -23,6 +23,8 @@ import dev.primacy.postgres.datadir.InstalledVersion;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.disk.DiskSpace;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -126,6 +128,7 @@ public final class ServerWatch {
     disks = DiskSpace.measure(config);
     findings.publish(
         "its disk space", disks.stream().flatMap(disk -> review(disk).stream()).toList());
+    findings.publish("the permissions of its data", reviewPermissions(facts));
     List<ServerFinding> obstacles = List.of();
     List<ServerFinding> version = List.of();
     try {
@@ -166,6 +169,26 @@ public final class ServerWatch {
         : Optional.of(
                 Findings.warning(SERVER_FINDING_KIND_DISK_LOW, disk.getPath(), sentence, remedy))
             .filter(_ -> DiskSpace.isLow(disk));
+  }
+
+  /**
+   * PostgreSQL looks at them only when it starts. After that has failed, its own message is shown.
+   */
+  private List<ServerFinding> reviewPermissions(LocalFacts facts) {
+    try {
+      String mode = PosixFilePermissions.toString(Files.getPosixFilePermissions(config.dataDir()));
+      return facts.incarnation() == 0 || mode.matches("....-.---")
+          ? List.of()
+          : List.of(
+              Findings.problem(
+                  ServerFindingKind.SERVER_FINDING_KIND_WRONG_PERMISSIONS,
+                  "",
+                  "the data directory has the permissions %s; PostgreSQL runs, but would not start again"
+                      .formatted(mode),
+                  "type on that host: chmod g-w,o= " + config.dataDir()));
+    } catch (IOException e) {
+      return List.of(); // the observation reports a directory that is missing
+    }
   }
 
   private List<ServerFinding> compareVersions(String running) throws IOException {

@@ -4,6 +4,7 @@ import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_PREVENTS_
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_RAISED_TO_START;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_RESTART_PENDING;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNREADABLE_SETTING;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_WRONG_PERMISSIONS;
 
 import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.ClusterStatus;
@@ -202,7 +203,10 @@ public final class RestartCommand extends RemoteCommand {
         formatFindings(
             status,
             node,
-            Set.of(SERVER_FINDING_KIND_PREVENTS_START, SERVER_FINDING_KIND_UNREADABLE_SETTING));
+            Set.of(
+                SERVER_FINDING_KIND_PREVENTS_START,
+                SERVER_FINDING_KIND_WRONG_PERMISSIONS,
+                SERVER_FINDING_KIND_UNREADABLE_SETTING));
     if (!obstacles.isEmpty()) {
       throw new CommandFailure(
           Exit.FAILED,

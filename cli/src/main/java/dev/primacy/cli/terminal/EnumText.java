@@ -115,6 +115,7 @@ public final class EnumText {
       case STANDING_MORE_TO_REPLAY -> "holds as much WAL, but has more of it left to replay";
       case STANDING_CERTIFICATE_REFUSED ->
           "holds as much WAL, but other nodes refuse its certificate";
+      case STANDING_LESS_FIT -> "its host would be a worse primary; to see why: primacy check";
       case STANDING_DELAYED -> "holds as much WAL, but has recovery_min_apply_delay";
       case STANDING_WAL_SOURCE ->
           "is less suitable, and sent the chosen node the WAL that it lacked";

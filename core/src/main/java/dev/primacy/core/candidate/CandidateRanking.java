@@ -6,6 +6,7 @@ import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.evidence.RankedCandidate;
 import dev.primacy.core.evidence.RankedCandidate.Standing;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.Defect.Weight;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.wal.Lsn;
@@ -25,12 +26,15 @@ import java.util.stream.Stream;
  *   <li>is the preferred one, such as the target of a switchover;
  *   <li>holds all WAL, and more from a promotion by hand, which other nodes may have acknowledged;
  *   <li>has a certificate that enough standbys accept;
+ *   <li>has no critical defect, such as another collation version or a full disk;
  *   <li>lacks at most 1 GB of WAL;
  *   <li>has neither an apply delay nor {@code fsync = off};
  *   <li>has enough other candidates to acknowledge its commits;
+ *   <li>has no serious defect, such as a missing library;
  *   <li>has more usable slots, because no later switchover brings a lost one back;
  *   <li>has at most 64 MB more to replay than the quickest;
  *   <li>has the better tag {@code promotion}, and then no tag {@code upstream};
+ *   <li>has no minor defect;
  *   <li>holds more WAL, so that equal nodes need no catch-up;
  *   <li>has less to replay, and last the earlier name, so that every manager agrees (I13).
  * </ol>
@@ -70,13 +74,16 @@ public final class CandidateRanking {
         .thenComparing(
             c -> !highest.end().equals(highest.common()) && !c.end().equals(highest.end()))
         .thenComparing(this::isRefused)
+        .thenComparing(FailoverCandidate::node, view.fitness().compareBy(Weight.CRITICAL))
         .thenComparing(c -> bytesToFetch(c) > LONGEST_FETCH_BYTES)
         .thenComparing(c -> view.isDelayed(c.node()) || view.lacksFsync(c.node()))
         .thenComparing(this::lacksStandbys)
+        .thenComparing(FailoverCandidate::node, view.fitness().compareBy(Weight.SERIOUS))
         .thenComparingInt(c -> -c.failoverSlots())
         .thenComparing(c -> bytesToReplay(c) - quickest > SHORT_REPLAY_BYTES)
         .thenComparing(this::promotionPriorityOf)
         .thenComparing(c -> view.state().hasUpstreamTag(c.node()))
+        .thenComparing(FailoverCandidate::node, view.fitness().compareBy(Weight.MINOR))
         .thenComparing(FailoverCandidate::common, Comparator.reverseOrder())
         .thenComparingLong(FailoverCandidate::unreplayedBytes)
         .thenComparing(FailoverCandidate::node);
@@ -136,6 +143,9 @@ public final class CandidateRanking {
     }
     if (isRefused(other) && !isRefused(chosen)) {
       return Standing.CERTIFICATE_REFUSED;
+    }
+    if (view.fitness().compareBy(Weight.values()).compare(chosen.node(), other.node()) < 0) {
+      return Standing.LESS_FIT;
     }
     if (view.isDelayed(other.node()) && !view.isDelayed(chosen.node())) {
       return Standing.DELAYED;

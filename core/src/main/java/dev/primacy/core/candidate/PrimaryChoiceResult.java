@@ -333,8 +333,14 @@ public record PrimaryChoiceResult(
         candidates,
         begun
             .preferred()
-            .or(() -> FailoverBackoff.findRestartingPrimary(view, begun))
-            .or(() -> findPrimaryStoppedInPause(view)));
+            .or(() ->
+                FailoverBackoff.findRestartingPrimary(view, begun)
+                    .or(() -> findPrimaryStoppedInPause(view))
+                    .filter(old ->
+                        candidates.stream()
+                            .map(FailoverCandidate::node)
+                            .filter(view.state().nodes()::mayBePromoted)
+                            .noneMatch(node -> view.fitness().isFitter(node, old)))));
   }
 
   /**

@@ -161,6 +161,7 @@ public final class Failover {
       return new Hold(NoActionReason.WAITING_FOR_TARGET);
     }
     if (isBetterChoiceExpected(view, begun, candidates, choice)
+        || isFitterChoiceExpected(view, begun, choice)
         || isWritableChoiceReconnecting(view, begun, choice)) {
       return new Hold(NoActionReason.WAITING_FOR_CANDIDATES);
     }
@@ -301,6 +302,35 @@ public final class Failover {
             .filter(best ->
                 !best.node().equals(choice.candidate()) || !best.end().equals(choice.position()))
             .isPresent();
+  }
+
+  /**
+   * Whether a fitter node is about to become a candidate, such as a crashed primary that starts
+   * again. The chosen server may also have just started, with libraries that its agent has yet to
+   * inspect.
+   */
+  private static boolean isFitterChoiceExpected(
+      ClusterView view, ChoosingPrimary begun, PrimaryChoice choice) {
+    NodeId chosen = choice.candidate();
+    if (choice.origin() != PrimaryEpoch.Origin.PROMOTED
+        || begun.preferred().equals(Optional.of(chosen))
+        || view.hasOperationLasted(view.times().stuck())) {
+      return false;
+    }
+    boolean isInDoubt =
+        view.fitness().conditionOf(chosen).outdated()
+            && !view.hasOperationLasted(view.times().grace());
+    return view.state().nodes().ids().stream()
+        .filter(n ->
+            !n.equals(chosen)
+                && view.state().nodes().mayBePromoted(n)
+                && !view.state().isOutOfService(n))
+        .flatMap(n -> view.findFreshReport(n).stream())
+        .filter(r -> r.facts().trouble().isEmpty())
+        .anyMatch(r ->
+            isInDoubt
+                || (view.fitness().isFitter(r.node(), chosen)
+                    && mayBecomeCandidate(view, begun, r)));
   }
 
   /**

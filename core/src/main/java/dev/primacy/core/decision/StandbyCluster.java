@@ -5,6 +5,7 @@ import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.Defect.Weight;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.ObservedServer.Standby;
 import dev.primacy.core.node.ObservedSource;
@@ -160,7 +161,7 @@ public record StandbyCluster(ClusterView view, Following following) {
   private Optional<ReplicatedCommand> chooseLeader() {
     return listStandbys().stream()
         .min(
-            compareFitness()
+            compareLeaders()
                 .thenComparing(
                     id -> findStandby(id).orElseThrow().end(), Comparator.reverseOrder()))
         .filter(best -> following.leader().stream().allMatch(leader -> shouldReplace(leader, best)))
@@ -173,10 +174,12 @@ public record StandbyCluster(ClusterView view, Following following) {
    * Sorts the better leaders first. Only the leader has the logical slots, so it should be the next
    * primary.
    */
-  private Comparator<NodeId> compareFitness() {
+  private Comparator<NodeId> compareLeaders() {
     return Comparator.comparing((NodeId id) -> findSourcePrimary(id).isEmpty())
         .thenComparing(id -> findFork(id).isPresent() || isOffNewestHistory(id))
+        .thenComparing(view.fitness().compareBy(Weight.CRITICAL))
         .thenComparing(view::isDelayed)
+        .thenComparing(view.fitness().compareBy(Weight.SERIOUS))
         .thenComparing(id -> view.state().nodes().find(id).orElseThrow().settings().promotion());
   }
 
@@ -204,7 +207,7 @@ public record StandbyCluster(ClusterView view, Following following) {
               && (hasJustHeardUpstream(leader)
                   || holdsAllSeenBy(leader, best)
                   || reachesPrimarySeenBy(leader, best));
-      return (compareFitness().compare(best, leader) < 0 || isStuckBehind(leader, best))
+      return (compareLeaders().compare(best, leader) < 0 || isStuckBehind(leader, best))
           && !onlyMissedAnAnswer
           && view.hasOperationLasted(view.times().stuck());
     }

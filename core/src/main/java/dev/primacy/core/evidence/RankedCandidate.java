@@ -24,6 +24,8 @@ public record RankedCandidate(NodeId node, Position position, Standing standing)
     FEWER_SLOTS,
     /** Other nodes refuse its certificate. */
     CERTIFICATE_REFUSED,
+    /** Its host has a defect that the chosen node has not. */
+    LESS_FIT,
     /** It has {@code recovery_min_apply_delay}, and the chosen node has not. */
     DELAYED,
     /** It held more WAL, which the chosen node has fetched from it. */

@@ -57,7 +57,8 @@ public record LocalFacts(
     List<String> failoverSlots,
     List<String> refusedServers,
     Optional<Duration> watchdog,
-    Optional<ObservedSource> source) {
+    Optional<ObservedSource> source,
+    HostCondition condition) {
 
   /**
    * A shutdown of the server, also one begun by hand. The agent ends one that makes no progress.
@@ -113,7 +114,8 @@ public record LocalFacts(
         List.of(),
         List.of(),
         Optional.empty(),
-        Optional.empty());
+        Optional.empty(),
+        HostCondition.UNKNOWN);
   }
 
   public LocalFacts withServer(ObservedServer found) {
@@ -157,6 +159,10 @@ public record LocalFacts(
     return copyWith(copy -> copy.source = found);
   }
 
+  public LocalFacts withCondition(HostCondition found) {
+    return copyWith(copy -> copy.condition = found);
+  }
+
   public LocalFacts withTrouble(String words) {
     return copyWith(copy -> copy.trouble = Optional.of(words));
   }
@@ -188,7 +194,8 @@ public record LocalFacts(
         copy.failoverSlots,
         copy.refusedServers,
         copy.watchdog,
-        copy.source);
+        copy.source,
+        copy.condition);
   }
 
   /** The components that a copy may change. */
@@ -205,6 +212,7 @@ public record LocalFacts(
     List<String> refusedServers = refusedServers();
     Optional<Duration> watchdog = watchdog();
     Optional<ObservedSource> source = source();
+    HostCondition condition = condition();
   }
 
   public LocalFacts withPlannedStop() {

@@ -216,7 +216,8 @@ public record ForcedFailoverPreflight(
         new Finding(
             Check.NODE_MAY_BE_PRIMARY,
             promotion != PromotionPriority.MUST_NOT,
-            SwitchoverPreflight.describePromotion(to, promotion)));
+            SwitchoverPreflight.describePromotion(to, promotion)
+                + view.fitness().describeIfUnfit(to).map(words -> "; but " + words).orElse("")));
     node.ifPresent(r -> found.add(checkHoldsMostWal(r, candidates)));
     return found;
   }

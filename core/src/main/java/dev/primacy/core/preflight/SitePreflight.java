@@ -7,6 +7,7 @@ import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.Defect.Weight;
 import dev.primacy.core.node.ObservedServer.Standby;
 import dev.primacy.core.node.ObservedSource;
 import dev.primacy.core.operation.Handover;
@@ -328,10 +329,14 @@ public record SitePreflight(ClusterView view) {
     return listCandidates().stream()
         .filter(view.state().nodes()::mayBePromoted)
         .min(
-            Comparator.comparing(view::isDelayed)
+            view.fitness()
+                .compareBy(Weight.CRITICAL)
+                .thenComparing(view::isDelayed)
+                .thenComparing(view.fitness().compareBy(Weight.SERIOUS))
                 .thenComparing(
                     id -> view.state().nodes().find(id).orElseThrow().settings().promotion())
-                .thenComparing(id -> !view.state().standbyLeader().equals(Optional.of(id))));
+                .thenComparing(id -> !view.state().standbyLeader().equals(Optional.of(id)))
+                .thenComparing(view.fitness().compareBy(Weight.MINOR)));
   }
 
   /** Leaves out nodes that have diverged from the leader, because they still wait for a rewind. */

@@ -14,12 +14,15 @@ import dev.primacy.core.evidence.EpochCause;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.Defect;
+import dev.primacy.core.node.Defect.Weight;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.operation.OperationProblem.Kind;
 import dev.primacy.core.units.Amounts;
 import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.view.Fitness;
 import dev.primacy.core.view.PeerConnections;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -46,7 +49,11 @@ public final class SwitchoverPreflight {
     /** Is made only for a request, from the reports of the adapters. */
     POOLERS_CAN_PAUSE,
     /** Is made only for a request, by {@link SwitchoverPreflight#checkLogicalSlots}. */
-    TARGET_HAS_SLOTS
+    TARGET_HAS_SLOTS,
+    /** Is made only for a request that names no target. */
+    TARGET_FIT,
+    /** Is made only for a request. */
+    OLD_PRIMARY_RESTARTS
   }
 
   /**
@@ -86,6 +93,40 @@ public final class SwitchoverPreflight {
                     .formatted(target, String.join(", ", lost))));
   }
 
+  /** Returns a failed check if the target is unfit in a way in which the primary is not. */
+  public static Optional<Finding> checkFitness(ClusterView view, NodeId target) {
+    if (view.fitness().conditionOf(target).outdated()) {
+      return Optional.of(
+          new Finding(
+              Check.TARGET_FIT, false, target + " has just started, and is still being inspected"));
+    }
+    return Optional.of(view.fitness().listNewMajorDefects(target))
+        .filter(defects -> !defects.isEmpty())
+        .map(defects ->
+            new Finding(
+                Check.TARGET_FIT,
+                false,
+                "%s %s; correct that, or accept it with: primacy switchover %s --to %s"
+                    .formatted(target, Fitness.describe(defects), view.state().id(), target)));
+  }
+
+  /** Returns a failed check if commits would wait for an old primary that cannot start again. */
+  public static Optional<Finding> checkOldPrimary(ClusterView view, NodeId target) {
+    ExpectedTakeover takeover = ExpectedTakeover.ofSwitchover(view, target);
+    return view.state()
+        .primary()
+        .filter(old ->
+            takeover.followers().contains(old)
+                && takeover.followers().size() <= takeover.required())
+        .filter(old -> !view.fitness().listDefects(old, Defect.Kind.CANNOT_RESTART).isEmpty())
+        .map(old ->
+            new Finding(
+                Check.OLD_PRIMARY_RESTARTS,
+                false,
+                "commits would need %s as a standby, but it would not start again; to see why: primacy check"
+                    .formatted(old)));
+  }
+
   /**
    * Whether a failed check goes on failing until an operator changes something. A silent agent or a
    * stopped server may be about to start.
@@ -93,7 +134,8 @@ public final class SwitchoverPreflight {
   public static boolean needsOperator(ClusterView view, NodeId target, Check failed) {
     ClusterState state = view.state();
     return switch (failed) {
-      case TARGET_KNOWN, TARGET_MAY_BE_PRIMARY -> true;
+      case TARGET_KNOWN, TARGET_MAY_BE_PRIMARY, OLD_PRIMARY_RESTARTS -> true;
+      case TARGET_FIT -> !view.fitness().conditionOf(target).outdated();
       case NOTHING_ELSE_UNDER_WAY, PRIMARY_HEALTHY -> view.hasVerdict(Verdict.DUPLICATE);
       case TARGET_STREAMS ->
           view.observations(target).duplicate()
@@ -120,10 +162,14 @@ public final class SwitchoverPreflight {
    * failover.
    */
   public static Comparator<NodeId> buildTargetComparator(ClusterView view) {
-    return Comparator.comparing((NodeId id) -> view.isDelayed(id) || view.lacksFsync(id))
+    return view.fitness()
+        .compareBy(Weight.CRITICAL)
+        .thenComparing(id -> view.isDelayed(id) || view.lacksFsync(id))
+        .thenComparing(view.fitness().compareBy(Weight.SERIOUS))
         .thenComparing(id -> checkLogicalSlots(view, id).isPresent())
         .thenComparing(id -> view.state().nodes().find(id).orElseThrow().settings().promotion())
-        .thenComparing(view.state()::hasUpstreamTag);
+        .thenComparing(view.state()::hasUpstreamTag)
+        .thenComparing(view.fitness().compareBy(Weight.MINOR));
   }
 
   /** Makes all checks, so that the operator sees all obstacles at once. */

@@ -86,6 +86,11 @@ public record ClusterView(
     missingSince = Collections.unmodifiableSortedMap(new TreeMap<>(missingSince));
   }
 
+  /** Returns the judgement of how well each node's host would serve as primary. */
+  public Fitness fitness() {
+    return new Fitness(this);
+  }
+
   public StreamProgress progress(NodeId node) {
     return progressByNode.getOrDefault(node, StreamProgress.unknown(now));
   }

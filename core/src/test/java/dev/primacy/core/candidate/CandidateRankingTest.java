@@ -40,6 +40,13 @@ final class CandidateRankingTest {
           but no WAL can be fetched from that node   | b:91 c:90:refuses_b              | b CHOSEN, c BEHIND
           it is tried if there is no other way       | b:91:must_not c:90:refuses_b     | c CHOSEN, b EXCLUDED
           one standby that accepts it is enough      | b:90 c:90:refuses_b d:90         | b CHOSEN, c EQUAL, d EQUAL
+          a fit node outweighs a tag and a slot      | b:90:prefer:slot:has=disk_full c:90 | c CHOSEN, b LESS_FIT
+          and any amount of WAL                      | b:2000:has=collation_mismatch c:20 | c CHOSEN, b LESS_FIT
+          a missing library outweighs a tag          | b:91:prefer:has=missing_software c:90 | c CHOSEN, b LESS_FIT
+          wrong results are worse than errors        | b:90:has=collation_mismatch c:90:has=missing_software | c CHOSEN, b LESS_FIT
+          a minor defect outweighs WAL               | b:91:has=disk_low c:90 | c CHOSEN, b LESS_FIT
+          but not a tag                              | b:90:prefer:has=disk_low c:90 | b CHOSEN, c EQUAL
+          an unfit node is the last resort           | b:90:has=collation_mismatch | b CHOSEN
           """)
   void ranksByHowWellANodeWouldServe(String why, String candidates, String expected) {
     ClusterBuilder cluster = aCluster().withPrimary("a");
@@ -70,6 +77,7 @@ final class CandidateRankingTest {
       switch (trait.replaceFirst("=.*", "")) {
         case "backlog" ->
             server.replayed(end - (Long.parseLong(trait.replaceFirst(".*=", "")) << 20));
+        case "has" -> cluster.facts(name, f -> f.defects(trait.replace("has=", "")));
         case "delayed" -> server.delayed();
         case "slot" -> cluster.facts(name, f -> f.failoverSlots("changes"));
         case "refuses_b" -> cluster.facts(name, f -> f.refusedServers("b"));

@@ -56,6 +56,34 @@ final class CatchUpTest {
   }
 
   @Test
+  void anUnfitNodeWithMoreWalLetsTheFitOneCatchUp() {
+    cluster
+        .promotion("c", PromotionPriority.PREFER)
+        .facts("c", f -> f.defects("collation_mismatch"));
+    failOver();
+    assertThat(goalOfB()).isEqualTo(FETCH);
+
+    fetchesAt("1:100", 0);
+    cluster.candidate("b", "1:100");
+    assertThat(decision()).isEqualTo("b CHOSEN, c WAL_SOURCE");
+  }
+
+  @Test
+  void anUnfitNodeWaitsAWhileForTheCrashedPrimary() {
+    cluster
+        .begin()
+        .candidate("c", "1:100")
+        .candidate("b", "1:100")
+        .facts("b", f -> f.defects("collation_mismatch"))
+        .sees("a", new ObservedServer.Unresponsive("starting"))
+        .given(v -> v.operationMillis(9_000));
+    assertThat(decision()).isEqualTo("WAITING_FOR_CANDIDATES");
+
+    cluster.given(v -> v.operationMillis(10_000));
+    assertThat(decision()).startsWith("b CHOSEN");
+  }
+
+  @Test
   void levelStandbysPayNothing() {
     failOver().candidate("b", "1:100");
 

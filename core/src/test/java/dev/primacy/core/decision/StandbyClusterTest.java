@@ -25,6 +25,7 @@ import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.preflight.ForcedFailoverPreflight;
+import dev.primacy.core.preflight.SitePreflight;
 import dev.primacy.core.view.NoActionReason;
 import dev.primacy.core.wal.DivergedWal;
 import dev.primacy.core.wal.Lineage;
@@ -192,6 +193,21 @@ final class StandbyClusterTest {
             .promotion("c", PromotionPriority.PREFER)
             .given(v -> v.operationMillis(60_000));
 
+    assertThat(decide(site))
+        .isEqualTo(
+            new Decision.Commit(
+                new ReplicatedCommand.ChooseStandbyLeader(node("c"), FactsBuilder.SYSTEM_ID)));
+  }
+
+  @Test
+  void aFitNodeLeadsAndWouldBePromoted() {
+    ClusterBuilder site =
+        withSource(aStandbyCluster(), "x primary 1")
+            .facts("a", f -> f.defects("collation_mismatch"))
+            .facts("b", f -> f.defects("missing_software"))
+            .given(v -> v.operationMillis(60_000));
+
+    assertThat(new SitePreflight(site.view()).findNextPrimary()).contains(node("c"));
     assertThat(decide(site))
         .isEqualTo(
             new Decision.Commit(

@@ -1,15 +1,19 @@
 package dev.primacy.core.given;
 
+import dev.primacy.core.node.Defect;
+import dev.primacy.core.node.HostCondition;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.ObservedSource;
 import dev.primacy.core.wal.Lsn;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** Builds what an agent finds on its local server; by default, a healthy detached standby. */
 public final class FactsBuilder {
@@ -33,6 +37,7 @@ public final class FactsBuilder {
   private Optional<ObservedSource> source = Optional.empty();
 
   private Optional<Lsn> noCommitAfter = Optional.empty();
+  private HostCondition condition = HostCondition.UNKNOWN;
 
   private FactsBuilder() {}
 
@@ -129,11 +134,34 @@ public final class FactsBuilder {
     return this;
   }
 
+  public FactsBuilder condition(HostCondition found) {
+    condition = found;
+    return this;
+  }
+
+  /** The host was inspected. Each defect is written as {@code kind[=subject]}. */
+  public FactsBuilder defects(String... found) {
+    return condition(
+        new HostCondition(
+            Stream.of(found)
+                .map(text -> (text + "=").split("=", -1))
+                .map(parts ->
+                    new Defect(
+                        Defect.Kind.valueOf(parts[0].toUpperCase(Locale.ROOT)),
+                        parts[1],
+                        "cure " + parts[1]))
+                .toList(),
+            List.of(),
+            List.of(1),
+            false));
+  }
+
   public LocalFacts build() {
     LocalFacts facts =
         new LocalFacts(systemId, token, incarnation, fsync, server, trouble)
             .withWatchdog(watchdog)
             .withSource(source)
+            .withCondition(condition)
             .withLimits(limits)
             .withRefusedServers(refusedServers)
             .withFailoverSlots(failoverSlots);

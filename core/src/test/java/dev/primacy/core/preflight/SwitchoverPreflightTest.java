@@ -36,7 +36,12 @@ final class SwitchoverPreflightTest {
     assertThat(SwitchoverPreflight.check(cluster.view(), Texts.node("b")))
         .extracting(SwitchoverPreflight.Finding::check)
         .containsExactlyElementsOf(
-            EnumSet.complementOf(EnumSet.of(Check.TARGET_HAS_SLOTS, Check.POOLERS_CAN_PAUSE)));
+            EnumSet.complementOf(
+                EnumSet.of(
+                    Check.TARGET_HAS_SLOTS,
+                    Check.POOLERS_CAN_PAUSE,
+                    Check.TARGET_FIT,
+                    Check.OLD_PRIMARY_RESTARTS)));
   }
 
   @Test

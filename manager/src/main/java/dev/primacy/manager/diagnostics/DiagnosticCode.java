@@ -171,8 +171,16 @@ public enum DiagnosticCode {
   MISSING_ON_HOST(SEVERITY_PROBLEM),
   /** All hosts lack a locale or a library that a database names. */
   MISSING_EVERYWHERE(SEVERITY_WARNING),
-  /** A standby's host may sort text differently. */
+  /** A standby has another collation version than a database has recorded. */
   COLLATIONS_DIFFER(SEVERITY_WARNING),
+  /** The primary has another collation version than a database has recorded. */
+  INDEXES_AT_RISK(SEVERITY_PROBLEM),
+  /** A standby is unfit, so a failover prefers another. */
+  STANDBY_UNFIT(SEVERITY_WARNING),
+  /** A failover would promote an unfit standby. */
+  NEXT_PRIMARY_UNFIT(SEVERITY_PROBLEM),
+  /** The target of a switchover has a defect. */
+  TARGET_HAS_DEFECTS(SEVERITY_WARNING),
   /** A standby has other settings or client rules than the primary. */
   SETTINGS_DIFFER(SEVERITY_WARNING),
   /** A standby could not serve the readers of a physical slot. */

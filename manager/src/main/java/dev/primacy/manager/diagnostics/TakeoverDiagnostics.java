@@ -3,7 +3,8 @@ package dev.primacy.manager.diagnostics;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.FAILOVER_IMPOSSIBLE;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.FAILOVER_READY;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.MANAGERS_ON_PRIMARY;
-import static dev.primacy.manager.diagnostics.DiagnosticCode.MISSING_ON_HOST;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.NEXT_PRIMARY_UNFIT;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.STANDBY_UNFIT;
 import static java.util.stream.Collectors.joining;
 
 import dev.primacy.api.v1.ClusterStatus;
@@ -54,7 +55,7 @@ final class TakeoverDiagnostics {
         && cluster.getNodesList().stream()
             .noneMatch(
                 node -> hasFinding(node, ServerFindingKind.SERVER_FINDING_KIND_UNVERIFIED_SERVER))
-        && !MISSING_ON_HOST.isIn(cluster.getDiagnosticsList())
+        && !NEXT_PRIMARY_UNFIT.isIn(cluster.getDiagnosticsList())
         && cluster.getNodesList().stream()
             .filter(node -> node.getName().equals(cluster.getWriteGap().getCandidate()))
             .noneMatch(node ->
@@ -184,6 +185,9 @@ final class TakeoverDiagnostics {
             node -> node.getTakeoverObstacle() == TakeoverObstacle.TAKEOVER_OBSTACLE_UNSPECIFIED)
         .map(NodeStatus::getName)
         .filter(name -> !name.equals(cluster.getWriteGap().getCandidate()))
+        .filter(name ->
+            cluster.getDiagnosticsList().stream()
+                .noneMatch(d -> STANDBY_UNFIT.matches(d) && d.getNodesList().contains(name)))
         .collect(joining(", "));
   }
 }

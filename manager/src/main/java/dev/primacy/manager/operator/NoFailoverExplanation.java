@@ -3,6 +3,7 @@ package dev.primacy.manager.operator;
 import dev.primacy.api.v1.FailoverResponse;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.Defect.Weight;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.preflight.ForcedFailoverPreflight;
@@ -52,7 +53,9 @@ final class NoFailoverExplanation {
 
   private static Optional<NodeId> findBestStandby(ClusterView view) {
     Comparator<NodeId> order =
-        Comparator.comparing((NodeId id) -> findWalEnd(view, id).orElseThrow())
+        Comparator.comparing(view.state().nodes()::mayBePromoted)
+            .thenComparing(view.fitness().compareBy(Weight.CRITICAL, Weight.SERIOUS).reversed())
+            .thenComparing(id -> findWalEnd(view, id).orElseThrow())
             .thenComparing(Comparator.<NodeId>naturalOrder().reversed());
     return view.state().nodes().ids().stream()
         .filter(id -> findWalEnd(view, id).isPresent())

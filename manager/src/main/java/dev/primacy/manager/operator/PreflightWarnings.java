@@ -1,10 +1,7 @@
 package dev.primacy.manager.operator;
 
 import static dev.primacy.manager.diagnostics.DiagnosticCode.BACKUP_RUNNING;
-import static dev.primacy.manager.diagnostics.DiagnosticCode.COLLATIONS_DIFFER;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.LONG_TRANSACTIONS;
-import static dev.primacy.manager.diagnostics.DiagnosticCode.MISSING_EVERYWHERE;
-import static dev.primacy.manager.diagnostics.DiagnosticCode.MISSING_ON_HOST;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.NOT_INSPECTED;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.PREPARED_TRANSACTIONS;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.SETTINGS_DIFFER;
@@ -143,23 +140,6 @@ final class PreflightWarnings {
   }
 
   private void addNotCarriedOver(ServerActivity from, NodeId target, ServerActivity to) {
-    List<String> differ =
-        new TreeMap<>(from.getCollationsMap())
-            .entrySet().stream()
-                .filter(c -> to.getCollationsMap().containsKey(c.getKey()))
-                .filter(c -> !c.getValue().equals(to.getCollationsMap().get(c.getKey())))
-                .map(c ->
-                    "%s (%s instead of %s)"
-                        .formatted(c.getKey(), to.getCollationsMap().get(c.getKey()), c.getValue()))
-                .toList();
-    if (!differ.isEmpty()) {
-      add(
-          COLLATIONS_DIFFER,
-          target,
-          "%s has another collation version in %s, so indexes on text may be wrong there"
-              .formatted(target, String.join(", ", differ)),
-          "give all hosts the same version of the operating system");
-    }
     List<String> lost =
         from.getReplicationSlotsList().stream()
             .filter(s -> !to.getReplicationSlotsList().contains(s))
@@ -187,11 +167,7 @@ final class PreflightWarnings {
         addNotCarriedOver(primary.found().get(), standby.node(), standby.found().get());
       }
     }
-    List<Inspected> nodes =
-        Stream.concat(Stream.of(primary), standbys.stream())
-            .filter(n -> n.found().isPresent())
-            .toList();
-    nodes.forEach(node -> addMissing(node, primary, nodes));
+    Stream.concat(Stream.of(primary), standbys.stream()).forEach(this::addIfIncomplete);
     List<String> unlogged = inventory(primary).getUnloggedList();
     boolean stays = standbys.stream().allMatch(next -> next.node().equals(primary.node()));
     if (!unlogged.isEmpty() && !stays) {
@@ -204,23 +180,7 @@ final class PreflightWarnings {
     standbys.forEach(standby -> addDifferences(primary, standby));
   }
 
-  private void addMissing(Inspected node, Inspected primary, List<Inspected> all) {
-    List<String> missing = inventory(node).getMissingList();
-    if (!missing.isEmpty()) {
-      // What no host has is often a leftover, and a change of primary makes nothing worse.
-      boolean everywhere =
-          inventory(primary).getMissingList().containsAll(missing)
-              && all.stream()
-                  .map(PreflightWarnings::inventory)
-                  .allMatch(other ->
-                      other.getIncomplete() || other.getMissingList().containsAll(missing));
-      add(
-          everywhere ? MISSING_EVERYWHERE : MISSING_ON_HOST,
-          node.node(),
-          "%s lacks %s; applications that need this fail there"
-              .formatted(node.node(), formatFirstFew(missing)),
-          "install it on that host");
-    }
+  private void addIfIncomplete(Inspected node) {
     if (inventory(node).getIncomplete()) {
       add(
           NOT_INSPECTED,

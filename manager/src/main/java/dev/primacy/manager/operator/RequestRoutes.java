@@ -87,7 +87,7 @@ public record RequestRoutes(
     var switchover =
         new SwitchoverHandler(
             clusters,
-            agents.inspections()::queryNodes,
+            new ServerInspections(clusters, agents),
             agents::details,
             agents::requestPeerProbe,
             poolers::listSwitchoverWarnings);

@@ -27,9 +27,11 @@ import dev.primacy.manager.agents.AgentStreams;
 import dev.primacy.manager.agents.PoolerStreams;
 import dev.primacy.manager.control.ReplicatedClusters;
 import dev.primacy.manager.diagnostics.Diagnostics;
+import dev.primacy.manager.diagnostics.FitnessDiagnostics;
 import dev.primacy.manager.diagnostics.SiteDiagnostics;
 import dev.primacy.manager.operator.PreflightWarnings.Inspected;
 import dev.primacy.wire.ClusterStatusMapper;
+import dev.primacy.wire.FitnessMapper;
 import dev.primacy.wire.SiteMapper;
 import dev.primacy.wire.SiteStatusMapper;
 import dev.primacy.wire.ValueMapper;
@@ -96,7 +98,19 @@ record SiteMoveHandler(
   }
 
   private Optional<ServerActivity> inspect(ClusterState state, NodeId node) {
-    return agents.inspections().queryNodes(state.id(), List.of(node)).getFirst();
+    return new ServerInspections(clusters, agents)
+        .queryActivity(state.id(), List.of(node))
+        .getFirst()
+        .map(found -> {
+          // The other site has no reports of this node, so it gets all defects here.
+          var all = found.toBuilder();
+          all.getInventoryBuilder()
+              .clearDefects()
+              .addAllDefects(
+                  FitnessMapper.writeDefects(
+                      clusters.view(state.id().name()).fitness().listDefects(node)));
+          return all.build();
+        });
   }
 
   private Optional<String> findMoveObstacle(ClusterView view, ClusterStatus status) {
@@ -271,6 +285,12 @@ record SiteMoveHandler(
     if (!poolers.listStatuses(state.id()).isEmpty()) {
       lines.add("the adapters of the old site's poolers do not lead to the other site");
     }
+    FitnessDiagnostics.warnOfTarget(
+            NEXT_PRIMARY,
+            FitnessMapper.readDefects(request.getNextPrimary().getInventory().getDefectsList()))
+        .ifPresent(warning ->
+            lines.add(
+                Diagnostics.describe(warning).replace(NEXT_PRIMARY.name(), "the other site")));
     PreflightWarnings.collectForSwitchover(
             new Inspected(primary, inspect(state, primary)),
             new Inspected(

@@ -128,6 +128,10 @@ record SiteRoleHandler(
             lines.add(
                 "the drill ends: %s gives up all that was written in it, and becomes a standby"
                     .formatted(drill.node())));
+    preflight
+        .findNextPrimary()
+        .flatMap(view.fitness()::describeIfUnfit)
+        .ifPresent(words -> lines.add("the next primary " + words));
     if (!preflight.hasStandbysToCommit(_ -> true)) {
       lines.add(
           "too few standbys run here, so commits will wait; start one, or lower synchronous.standbys first");

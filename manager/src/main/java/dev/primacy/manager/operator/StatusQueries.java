@@ -24,6 +24,7 @@ import dev.primacy.manager.config.ManagerSettings;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
 import dev.primacy.manager.control.ReplicatedClusters;
 import dev.primacy.manager.diagnostics.Diagnostics;
+import dev.primacy.manager.diagnostics.FitnessDiagnostics;
 import dev.primacy.manager.diagnostics.InspectedProblems;
 import dev.primacy.manager.diagnostics.SiteDiagnostics;
 import dev.primacy.manager.fences.FenceFindings;
@@ -40,12 +41,14 @@ import dev.primacy.wire.ClusterStatusMapper;
 import dev.primacy.wire.OperationMapper;
 import dev.primacy.wire.RebuildMapper;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -115,6 +118,7 @@ public record StatusQueries(
           ClusterStatusMapper.write(snapshot.view(), snapshot.waiting(), agents.details(id))
               .toBuilder()
               .addAllPoolers(poolers.listStatuses(id))
+              .addAllDiagnostics(new FitnessDiagnostics(snapshot.view()).find())
               .addAllDiagnostics(new SiteDiagnostics(snapshot.view()).find(agents.details(id)))
               .addAllDiagnostics(
                   FenceFindings.deriveFromSettings(snapshot.view(), agents.details(id)))
@@ -153,20 +157,24 @@ public record StatusQueries(
 
   /** Also asks the agents what applications would lack on another primary, all clusters at once. */
   private StatusResponse inspect(String cluster, CertificateLimits limits) {
-    StatusResponse.Builder response = collectFacts(cluster, limits);
+    StatusResponse.Builder response;
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      var found =
-          response.getClustersList().stream()
-              .map(each -> clusters.snapshot(each.getName()).view())
-              .map(view -> CompletableFuture.supplyAsync(() -> collectWarnings(view), threads))
+      Map<String, List<Diagnostic>> found = new ConcurrentHashMap<>();
+      var inspections =
+          listVisibleSnapshots(cluster, limits).stream()
+              .map(Snapshot::view)
+              .map(view ->
+                  CompletableFuture.runAsync(
+                      () -> found.put(view.state().id().name(), collectWarnings(view)), threads))
               .toList();
       var tests = fenceTests.runOnAllManagers(cluster, limits);
-      for (int i = 0; i < found.size(); i++) {
-        ClusterStatus.Builder each = response.getClustersBuilder(i);
+      inspections.forEach(CompletableFuture::join);
+      response = collectFacts(cluster, limits); // now with the defects that were just found
+      for (ClusterStatus.Builder each : response.getClustersBuilderList()) {
         ClusterView view = clusters.snapshot(each.getName()).view();
         List<Diagnostic> all =
             Stream.concat(
-                    found.get(i).join().stream(),
+                    found.getOrDefault(each.getName(), List.of()).stream(),
                     FenceFindings.deriveFromTests(view, tests).stream())
                 .toList();
         inspected.put(view.state().id(), all);
@@ -179,10 +187,19 @@ public record StatusQueries(
 
   private List<Diagnostic> collectWarnings(ClusterView view) {
     List<NodeId> nodes = PreflightWarnings.listNodesToInspect(view);
-    if (nodes.isEmpty() || view.state().isObserved()) {
+    if (view.state().isObserved()) {
       return List.of();
     }
-    var found = agents.inspections().queryNodes(view.state().id(), nodes);
+    // The other standbys get no warnings, but their defects should be current too.
+    Stream<NodeId> standbys =
+        view.state().nodes().ids().stream().filter(id -> view.runningStandby(id).isPresent());
+    var found =
+        new ServerInspections(clusters, agents)
+            .queryActivity(
+                view.state().id(), Stream.concat(nodes.stream(), standbys).distinct().toList());
+    if (nodes.isEmpty()) {
+      return List.of();
+    }
     List<Inspected> all =
         IntStream.range(0, nodes.size())
             .mapToObj(i -> new Inspected(nodes.get(i), found.get(i)))

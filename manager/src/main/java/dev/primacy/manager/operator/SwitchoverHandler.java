@@ -16,6 +16,7 @@ import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.Defect.Weight;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.preflight.ExpectedTakeover;
@@ -23,6 +24,7 @@ import dev.primacy.core.preflight.SwitchoverPreflight;
 import dev.primacy.core.preflight.SwitchoverPreflight.Check;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.manager.control.ReplicatedClusters;
+import dev.primacy.manager.diagnostics.FitnessDiagnostics;
 import dev.primacy.manager.operator.PreflightWarnings.Inspected;
 import dev.primacy.wire.ApiEnums;
 import dev.primacy.wire.WriteGapEstimate;
@@ -101,7 +103,7 @@ final class SwitchoverHandler {
     Switchover wanted = new Switchover(from, to, request.getRequestedBy());
     ReplicatedCommand command = new ReplicatedCommand.PrepareSwitchover(wanted);
     List<SwitchoverFinding> findings =
-        runChecks(clusters.view(request.getCluster()), wanted, request.getLoseSlots());
+        runChecks(clusters.view(request.getCluster()), wanted, request);
     boolean clear = findings.stream().allMatch(SwitchoverFinding::getPassed);
     if (request.getDryRun()) {
       SwitchoverResponse.Builder plan =
@@ -131,7 +133,7 @@ final class SwitchoverHandler {
 
   /** Makes all checks of a request, whether it is a dry run or not. */
   private List<SwitchoverFinding> runChecks(
-      ClusterView view, Switchover wanted, boolean loseSlots) {
+      ClusterView view, Switchover wanted, SwitchoverRequest request) {
     List<SwitchoverPreflight.Finding> findings = new ArrayList<>(runPreflight(view, wanted.to()));
     if (view.state().operation() instanceof Operation.PreparingSwitchover) {
       // The preflight passes then, because that switchover repeats it.
@@ -140,7 +142,13 @@ final class SwitchoverHandler {
           new SwitchoverPreflight.Finding(
               Check.NOTHING_ELSE_UNDER_WAY, false, "another switchover is under way"));
     }
-    if (!loseSlots) {
+    if (!wanted.isForShutdown()) { // the failover that would follow has no better choice
+      SwitchoverPreflight.checkOldPrimary(view, wanted.to()).ifPresent(findings::add);
+      if (request.getTo().isEmpty()) {
+        SwitchoverPreflight.checkFitness(view, wanted.to()).ifPresent(findings::add);
+      }
+    }
+    if (!request.getLoseSlots()) {
       SwitchoverPreflight.checkLogicalSlots(view, wanted.to()).ifPresent(findings::add);
     }
     poolerWarnings.apply(view.state().id()).stream()
@@ -177,7 +185,18 @@ final class SwitchoverHandler {
     return standbys.stream()
         .filter(id -> runPreflight(view, id).stream().allMatch(SwitchoverPreflight.Finding::passed))
         .min(SwitchoverPreflight.buildTargetComparator(view))
-        .or(() -> standbys.stream().min(Comparator.comparing(id -> isExcluded(view, id))))
+        // A fitter standby is worth the wait.
+        .filter(best ->
+            standbys.stream()
+                .noneMatch(id ->
+                    view.fitness().isFitter(id, best)
+                        && view.runningStandby(id).isPresent()
+                        && !isExcluded(view, id)))
+        .or(() ->
+            standbys.stream()
+                .min(
+                    Comparator.comparing((NodeId id) -> isExcluded(view, id))
+                        .thenComparing(view.fitness().compareBy(Weight.CRITICAL, Weight.SERIOUS))))
         .orElseThrow(() ->
             Refusal.of(
                     Refusal.Reason.UNKNOWN_NODE,
@@ -254,6 +273,8 @@ final class SwitchoverHandler {
         new ArrayList<>(
             PreflightWarnings.collectForSwitchover(
                 new Inspected(from, found.getFirst()), new Inspected(to, found.getLast())));
+    FitnessDiagnostics.warnOfTarget(to, clusters.view(cluster.name()).fitness().listDefects(to))
+        .ifPresent(all::add);
     all.addAll(PreflightWarnings.findLosses(cluster, from, to, details.apply(cluster)));
     return all;
   }

@@ -1,10 +1,7 @@
 package dev.primacy.manager.operator;
 
 import static dev.primacy.manager.diagnostics.DiagnosticCode.BACKUP_RUNNING;
-import static dev.primacy.manager.diagnostics.DiagnosticCode.COLLATIONS_DIFFER;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.LONG_TRANSACTIONS;
-import static dev.primacy.manager.diagnostics.DiagnosticCode.MISSING_EVERYWHERE;
-import static dev.primacy.manager.diagnostics.DiagnosticCode.MISSING_ON_HOST;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.NOT_INSPECTED;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.PREPARED_TRANSACTIONS;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.SLOTS_MISSING;
@@ -53,11 +50,8 @@ final class PreflightWarningsTest {
         .build();
   }
 
-  private static ServerActivity with(Map<String, String> collations, List<String> slots) {
-    return ServerActivity.newBuilder()
-        .putAllCollations(collations)
-        .addAllReplicationSlots(slots)
-        .build();
+  private static ServerActivity with(List<String> slots) {
+    return ServerActivity.newBuilder().addAllReplicationSlots(slots).build();
   }
 
   @Test
@@ -68,7 +62,7 @@ final class PreflightWarningsTest {
   @Test
   void whatGoesOnAtTheTargetIsNobodysLoss() {
     assertThat(warnings(QUIET, burdened(1, Duration.ofHours(1), 1, 1))).isEmpty();
-    assertThat(warnings(QUIET, with(Map.of("x", "2.31"), List.of("cdc")))).isEmpty();
+    assertThat(warnings(QUIET, with(List.of("cdc")))).isEmpty();
   }
 
   @Test
@@ -122,20 +116,10 @@ final class PreflightWarningsTest {
   }
 
   @Test
-  void anotherLibraryMaySortTextInAnotherWay() {
-    says(
-        with(Map.of("app", "2.36", "old", "2.36", "gone", "2.36"), List.of()),
-        with(Map.of("app", "2.31", "old", "2.36"), List.of()),
-        COLLATIONS_DIFFER,
-        "b has another collation version in app (2.31 instead of 2.36), so indexes on"
-            + " text may be wrong there; give all hosts the same version of the operating system");
-  }
-
-  @Test
   void replicationSlotsThatTheTargetLacksAreLost() {
     says(
-        with(Map.of(), List.of("cdc", "kept", "search")),
-        with(Map.of(), List.of("kept")),
+        with(List.of("cdc", "kept", "search")),
+        with(List.of("kept")),
         SLOTS_MISSING,
         "b lacks the replication slots cdc, search, or the WAL that they need; as primary, it could not serve their readers; let the readers catch up");
   }
@@ -151,30 +135,11 @@ final class PreflightWarningsTest {
         .containsExactly(NOT_INSPECTED, BACKUP_RUNNING);
   }
 
-  private static Inspected node(String name, String ssl, String rule, String... missing) {
-    var found =
-        ServerInventory.newBuilder()
-            .addAllMissing(List.of(missing))
-            .putSettings("ssl", ssl)
-            .addClientRules(rule);
+  private static Inspected node(String name, String ssl, String rule) {
+    var found = ServerInventory.newBuilder().putSettings("ssl", ssl).addClientRules(rule);
+
     return new Inspected(
         new NodeId(name), Optional.of(ServerActivity.newBuilder().setInventory(found).build()));
-  }
-
-  @Test
-  void aMissingLibraryCountsAgainstAHostOnlyIfAnotherHasIt() {
-    Inspected lacking = node("b", "on", "all", "the library postgis");
-    assertThat(PreflightWarnings.collectForSwitchover(node("a", "on", "all"), lacking))
-        .extracting(each -> DiagnosticCode.valueOf(each.getCode().toUpperCase(Locale.ROOT)))
-        .containsExactly(MISSING_ON_HOST);
-    assertThat(PreflightWarnings.collectForSwitchover(lacking, node("a", "on", "all")))
-        .extracting(each -> DiagnosticCode.valueOf(each.getCode().toUpperCase(Locale.ROOT)))
-        .containsExactly(MISSING_ON_HOST);
-    assertThat(
-            PreflightWarnings.collectForSwitchover(
-                node("a", "on", "all", "the library postgis"), lacking))
-        .extracting(each -> DiagnosticCode.valueOf(each.getCode().toUpperCase(Locale.ROOT)))
-        .containsOnly(MISSING_EVERYWHERE);
   }
 
   @Test
@@ -186,14 +151,5 @@ final class PreflightWarningsTest {
         .satisfiesExactly(
             ssl -> assertThat(ssl).startsWith("b: ssl is 'off', but 'on' on the primary a"),
             rule -> assertThat(rule).startsWith("b lacks client rules").contains("host shop"));
-  }
-
-  @Test
-  void aLatePrimaryDoesNotExcuseAStandby() {
-    Inspected late = new Inspected(new NodeId("a"), Optional.empty());
-
-    assertThat(PreflightWarnings.collectForSwitchover(late, node("b", "on", "all", "a locale")))
-        .extracting(each -> DiagnosticCode.valueOf(each.getCode().toUpperCase(Locale.ROOT)))
-        .containsExactly(NOT_INSPECTED, MISSING_ON_HOST);
   }
 }

@@ -120,6 +120,33 @@ final class SwitchoverHandlerTest {
   }
 
   @Test
+  void anUnfitTargetMustBeNamedUnlessTheHostShutsDown() {
+    var any =
+        SwitchoverRequest.newBuilder().setCluster("orders").setRequestedBy("ada").setDryRun(true);
+    cluster.facts("b", f -> f.defects("collation_mismatch=shop"));
+    assertThat(desk.handle(any.build()).getTo()).isEqualTo("c");
+    assertThat(request(true).getFindingsList()).allMatch(SwitchoverFinding::getPassed);
+    assertThat(request(true).getWarningsList()).anyMatch(w -> w.getRemedy().endsWith("cure shop"));
+
+    cluster.primary(p -> p.noWalsender(cluster.grant("c").applicationName()));
+    assertThat(desk.handle(any.build()).getTo()).as("c is about to stream").isEqualTo("c");
+
+    cluster.silent("c", 60_000);
+    assertThat(desk.handle(any.setDryRun(false).build()).getFindingsList())
+        .anyMatch(f -> f.getNeedsOperator() && f.getFound().endsWith("--to b"));
+    assertThat(desk.handle(any.setRequestedBy(Switchover.BY_SHUTDOWN + "a").build()).getOperation())
+        .isPositive();
+  }
+
+  @Test
+  void aPrimaryThatCannotRestartStaysIfCommitsWouldNeedIt() {
+    cluster.facts("a", f -> f.defects("cannot_restart"));
+    assertThat(request(true).getFindingsList()).allMatch(SwitchoverFinding::getPassed);
+    cluster.silent("c", 60_000);
+    assertThat(obstacle().getFound()).contains("would not start again");
+  }
+
+  @Test
   void aDelayedStandbyIsChosenOnlyWithAWarning() {
     cluster.sees("b", StandbyBuilder.aStandby().delayed().build()).silent("c", 60_000);
 

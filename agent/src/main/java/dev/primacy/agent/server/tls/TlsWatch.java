@@ -186,7 +186,7 @@ public final class TlsWatch implements AutoCloseable {
         }
         case ServerVerifier.Expired(String reason) -> {
           obstacles.add(name + ": " + reason);
-          found.add(describeBadDate(name, reason));
+          found.add(describeBadDate(name, reason).toBuilder().setName(name).build());
         }
         case ServerVerifier.Refused(String reason) -> {
           obstacles.add(name + ": " + reason);

@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.agent.server.OrdinaryUser;
 import dev.primacy.agent.server.TestCluster;
 import dev.primacy.agent.server.TestServer;
+import dev.primacy.api.v1.HostDefect;
 import dev.primacy.api.v1.ServerActivity;
 import dev.primacy.api.v1.ServerInventory;
 import dev.primacy.monitor.ActivityInspector;
 import dev.primacy.monitor.InventoryScan;
+import dev.primacy.monitor.RecentInventory;
 import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.process.Libc;
 import dev.primacy.postgres.session.SuperuserSession;
@@ -45,7 +47,8 @@ class ActivityInspectorIT {
   }
 
   private static ServerActivity inspect(TestServer server, Duration longAs) {
-    return switch (new ActivityInspector(server.config, longAs).inspect()) {
+    return switch (new ActivityInspector(server.config, createInventory(server), longAs)
+        .inspect()) {
       case ActivityInspector.Result.Found(var found) -> found.toBuilder().clearInventory().build();
       case ActivityInspector.Result.Failed(var reason) -> throw new AssertionError(reason);
     };
@@ -54,7 +57,7 @@ class ActivityInspectorIT {
   @Test
   void aQuietServerIsQuiet() {
     ServerActivity found = inspect(a);
-    assertThat(found.getCollationsMap()).as("all sort by code points").isEmpty();
+    assertThat(inventory(a).getDefectsList()).isEmpty();
     assertThat(found).isEqualTo(ServerActivity.getDefaultInstance());
   }
 
@@ -68,7 +71,7 @@ class ActivityInspectorIT {
     a.signalAll(Libc.SIGSTOP);
     try {
       long began = System.nanoTime();
-      assertThat(new ActivityInspector(a.config).inspect())
+      assertThat(new ActivityInspector(a.config, createInventory(a)).inspect())
           .isInstanceOf(ActivityInspector.Result.Failed.class);
       assertThat(Duration.ofNanos(System.nanoTime() - began)).isLessThan(Duration.ofSeconds(4));
     } finally {
@@ -158,7 +161,8 @@ class ActivityInspectorIT {
       session.execute("begin; lock table public.cart");
 
       assertThat(inventory(a).getUnloggedList()).containsExactly(odd + ".public.cart (8 kB)");
-      assertThat(inventory(b).getMissingList())
+      assertThat(inventory(b).getDefectsList())
+          .map(HostDefect::getSubject)
           .satisfiesExactly(
               library -> assertThat(library).isEqualTo("the library $libdir/gone"),
               collation -> assertThat(collation).contains("collation", "o'dd?"),
@@ -167,8 +171,41 @@ class ActivityInspectorIT {
     a.execute("drop database \"" + odd + "\"", "create database another");
   }
 
+  @Test
+  void comparesCollationsWithTheRecordedVersionsAndNamesACureThatWorks() throws Exception {
+    a.execute(
+        "create database \"Shop\" template template0 encoding 'UTF8' locale_provider icu icu_locale 'en' collation_version '1.0'");
+    try (SuperuserSession session = SuperuserSession.open(a.config, "Shop", TestServer.PATIENCE)) {
+      session.execute(
+          """
+          create collation public.german (provider = icu, locale = 'de', version = '2.0');
+          create collation public.unused (provider = icu, locale = 'fr', version = '2.0');
+          create table public.names (name text collate public.german primary key)
+          """);
+      List<HostDefect> found = inventory(a).getDefectsList();
+      assertThat(found)
+          .map(HostDefect::getSubject)
+          .satisfiesExactly(
+              database -> assertThat(database).contains("Shop", "instead of 1.0"),
+              collation -> assertThat(collation).contains("Shop.public.german", "instead of 2.0"));
+      for (HostDefect defect : found) {
+        for (String statement : defect.getCure().replace("in \"Shop\": ", "").split(";", -1)) {
+          session.execute(statement);
+        }
+      }
+    }
+    assertThat(inventory(a).getDefectsList()).isEmpty();
+  }
+
+  private static RecentInventory createInventory(TestServer server) {
+    return new RecentInventory(InventoryScan.createScanner(server.config), () -> {});
+  }
+
   private static ServerInventory inventory(TestServer server) {
     return TestCluster.await()
-        .until(() -> InventoryScan.scan(server.config), found -> !found.getIncomplete());
+        .until(
+            InventoryScan.createScanner(server.config)::get,
+            found -> found.filter(f -> !f.getIncomplete()).isPresent())
+        .orElseThrow();
   }
 }

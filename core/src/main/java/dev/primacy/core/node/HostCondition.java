@@ -1,0 +1,29 @@
+package dev.primacy.core.node;
+
+import java.util.List;
+
+/**
+ * What an agent knows of how well its host would serve as primary. It outlasts a stop of the
+ * server.
+ *
+ * @param features what the server is set up for, such as TLS or archiving, in words
+ * @param clientRules a hash of each rule in pg_hba.conf; empty until the server was first inspected
+ * @param outdated whether the server has started, perhaps with other libraries, and is still being
+ *     inspected
+ */
+public record HostCondition(
+    List<Defect> defects, List<String> features, List<Integer> clientRules, boolean outdated) {
+  public static final HostCondition UNKNOWN =
+      new HostCondition(List.of(), List.of(), List.of(), false);
+
+  public HostCondition {
+    defects = List.copyOf(defects);
+    features = List.copyOf(features);
+    clientRules = List.copyOf(clientRules);
+  }
+
+  /** Whether the server was ever inspected. Every server has a client rule, for replication. */
+  public boolean isKnown() {
+    return !clientRules.isEmpty();
+  }
+}

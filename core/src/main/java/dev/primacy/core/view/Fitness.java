@@ -1,0 +1,135 @@
+package dev.primacy.core.view;
+
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.Defect;
+import dev.primacy.core.node.Defect.Kind;
+import dev.primacy.core.node.Defect.Weight;
+import dev.primacy.core.node.HostCondition;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Judges how well each node's host would serve as primary. Every choice of a primary, the preflight
+ * checks and {@code check} use this one judgement (decision 0054).
+ *
+ * <p>It reads each agent's last report, however old: a defect does not end when its agent is late.
+ */
+public record Fitness(ClusterView view) {
+  private static final int MAX_NAMED = 10;
+
+  /** Returns what the node's agent has last reported. */
+  public HostCondition conditionOf(NodeId node) {
+    return view.observations(node)
+        .report()
+        .map(heard -> heard.report().facts().condition())
+        .orElse(HostCondition.UNKNOWN);
+  }
+
+  /** Returns the defects that the node reports, and what it lacks of the last primary's setup. */
+  public List<Defect> listDefects(NodeId node) {
+    HostCondition own = conditionOf(node);
+    List<Defect> all = new ArrayList<>(own.defects());
+    if (own.isKnown()) {
+      HostCondition primary = conditionOfPrimary();
+      primary.features().stream()
+          .filter(feature -> !own.features().contains(feature))
+          .forEach(feature -> all.add(new Defect(Kind.MISSING_FEATURE, feature, "")));
+      if (!own.clientRules().containsAll(primary.clientRules())) {
+        all.add(Defect.of(Kind.MISSING_CLIENT_RULE));
+      }
+    }
+    return all;
+  }
+
+  /** Returns the node's defects of one kind. */
+  public List<Defect> listDefects(NodeId node, Kind kind) {
+    return filter(listDefects(node), kind);
+  }
+
+  /** Returns the defects that make the node unfit. */
+  public List<Defect> listMajorDefects(NodeId node) {
+    return listDefects(node).stream().filter(d -> d.kind().weight() != Weight.MINOR).toList();
+  }
+
+  /** Returns the major defects that a change of primary to this node would bring. */
+  public List<Defect> listNewMajorDefects(NodeId node) {
+    return listMajorDefects(node).stream().filter(this::isNew).toList();
+  }
+
+  /**
+   * Sorts the fitter nodes first, by the defects of these weights. Within a kind, those that the
+   * primary has too count last. Otherwise a leftover on all hosts would hide what only one lacks.
+   */
+  public Comparator<NodeId> compareBy(Weight... weights) {
+    Comparator<List<Defect>> withinKind =
+        Comparator.comparingLong((List<Defect> all) -> all.stream().filter(this::isNew).count())
+            .thenComparingInt(List::size);
+    return (one, other) -> {
+      List<Defect> ofOne = listDefects(one);
+      List<Defect> ofOther = listDefects(other);
+      return ofOne.equals(ofOther)
+          ? 0
+          : Stream.of(Kind.values())
+              .filter(kind -> List.of(weights).contains(kind.weight()))
+              .mapToInt(kind -> withinKind.compare(filter(ofOne, kind), filter(ofOther, kind)))
+              .filter(order -> order != 0)
+              .findFirst()
+              .orElse(0);
+    };
+  }
+
+  /** Whether major defects make {@code other} a worse primary than {@code one}. */
+  public boolean isFitter(NodeId one, NodeId other) {
+    return compareBy(Weight.CRITICAL, Weight.SERIOUS).compare(one, other) < 0;
+  }
+
+  /** Says what makes the node unfit; empty if it is fit. */
+  public Optional<String> describeIfUnfit(NodeId node) {
+    return Optional.of(listMajorDefects(node))
+        .filter(all -> !all.isEmpty())
+        .map(all -> node + " " + describe(all));
+  }
+
+  /** Continues a sentence that begins with a node's name. */
+  public static String describe(List<Defect> defects) {
+    return defects.stream()
+        .map(Defect::kind)
+        .distinct()
+        .sorted()
+        .map(kind -> {
+          String subjects = formatSubjects(filter(defects, kind));
+          return kind.description()
+              + (subjects.isEmpty() ? "" : ": " + subjects)
+              + (kind == Kind.COLLATION_MISMATCH
+                  ? "; its indexes on text can miss rows and accept duplicates"
+                  : "");
+        })
+        .collect(Collectors.joining("; it "));
+  }
+
+  /** Names the first few subjects. */
+  public static String formatSubjects(List<Defect> defects) {
+    return defects.stream().limit(MAX_NAMED).map(Defect::subject).collect(Collectors.joining(", "))
+        + (defects.size() > MAX_NAMED ? " and more" : "");
+  }
+
+  private boolean isNew(Defect defect) {
+    return !conditionOfPrimary().defects().contains(defect);
+  }
+
+  private HostCondition conditionOfPrimary() {
+    return view.state()
+        .lastConfirmedEpoch()
+        .filter(_ -> !view.state().isStandbyCluster())
+        .map(last -> conditionOf(last.primary()))
+        .orElse(HostCondition.UNKNOWN);
+  }
+
+  private static List<Defect> filter(List<Defect> defects, Kind kind) {
+    return defects.stream().filter(d -> d.kind() == kind).toList();
+  }
+}

@@ -1,0 +1,157 @@
+package dev.primacy.manager.diagnostics;
+
+import static dev.primacy.manager.diagnostics.DiagnosticCode.COLLATIONS_DIFFER;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.INDEXES_AT_RISK;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.MISSING_EVERYWHERE;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.MISSING_ON_HOST;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.NEXT_PRIMARY_UNFIT;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.STANDBY_UNFIT;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.TARGET_HAS_DEFECTS;
+
+import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.Defect;
+import dev.primacy.core.node.Defect.Kind;
+import dev.primacy.core.preflight.ExpectedTakeover;
+import dev.primacy.core.preflight.FailoverReadiness;
+import dev.primacy.core.preflight.SitePreflight;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.view.Fitness;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Tells operators the {@link Fitness} of the nodes. Most other defects are shown by the findings
+ * from which they come.
+ */
+public record FitnessDiagnostics(ClusterView view) {
+  private static final int MAX_CURES = 10;
+
+  /** A switchover has more exact warnings for these. */
+  private static final Set<Kind> SHOWN_ELSEWHERE =
+      Set.of(Kind.MISSING_CLIENT_RULE, Kind.ARCHIVE_AT_RISK);
+
+  /** Returns the diagnostics of all nodes. */
+  public List<Diagnostic> find() {
+    List<Diagnostic> found = new ArrayList<>();
+    for (NodeId node : view.state().nodes().ids()) {
+      findOtherCollations(node).ifPresent(found::add);
+      if (mayBePrimary(node)) {
+        findMissingSoftware(node).ifPresent(found::add);
+      }
+      findUnfitStandby(node).ifPresent(found::add);
+    }
+    return found;
+  }
+
+  /** Returns a warning if the target of a switchover has defects. */
+  public static Optional<Diagnostic> warnOfTarget(NodeId target, List<Defect> defects) {
+    return Optional.of(defects.stream().filter(d -> !SHOWN_ELSEWHERE.contains(d.kind())).toList())
+        .filter(shown -> !shown.isEmpty())
+        .map(shown ->
+            TARGET_HAS_DEFECTS.createFor(
+                target.name(),
+                target + " " + Fitness.describe(shown),
+                formatCures(shown).isEmpty()
+                    ? "for the remedy: primacy check"
+                    : "before applications write there, run " + formatCures(shown)));
+  }
+
+  private Optional<Diagnostic> findOtherCollations(NodeId node) {
+    List<Defect> defects = view.fitness().listDefects(node, Kind.COLLATION_MISMATCH);
+    if (defects.isEmpty()) {
+      return Optional.empty();
+    }
+    String message = node + " " + Fitness.describe(defects);
+    boolean isLikePrimary =
+        view.state()
+            .primary()
+            .filter(primary -> view.fitness().listDefects(primary).containsAll(defects))
+            .isPresent();
+    return Optional.of(
+        isLikePrimary
+            ? INDEXES_AT_RISK.createFor(
+                node.name(), message, "on the primary, run " + formatCures(defects))
+            : COLLATIONS_DIFFER.createFor(
+                node.name(),
+                message,
+                "give that host the recorded version, or finish the upgrade of all hosts and then reindex"));
+  }
+
+  private Optional<Diagnostic> findMissingSoftware(NodeId node) {
+    List<Defect> missing = view.fitness().listDefects(node, Kind.MISSING_SOFTWARE);
+    return Optional.of(node)
+        .filter(_ -> !missing.isEmpty())
+        .map(_ ->
+            (missing.stream().allMatch(this::isMissingEverywhere)
+                    ? MISSING_EVERYWHERE
+                    : MISSING_ON_HOST)
+                .createFor(
+                    node.name(),
+                    "%s lacks %s; applications that need this fail there"
+                        .formatted(node, Fitness.formatSubjects(missing)),
+                    "install it on that host"));
+  }
+
+  /** What no host has is often a leftover, and a change of primary makes nothing worse. */
+  private boolean isMissingEverywhere(Defect defect) {
+    return defect.kind() == Kind.MISSING_SOFTWARE
+        && view.state().nodes().ids().stream()
+            .filter(this::mayBePrimary)
+            .filter(id -> isPrimary(id) || view.fitness().conditionOf(id).isKnown())
+            .allMatch(id -> view.fitness().listDefects(id).contains(defect));
+  }
+
+  private Optional<Diagnostic> findUnfitStandby(NodeId node) {
+    if (!mayBePrimary(node)) {
+      return Optional.empty();
+    }
+    return view.fitness().listNewMajorDefects(node).stream()
+        .filter(d -> !isMissingEverywhere(d))
+        .map(Defect::kind)
+        .min(Comparator.naturalOrder())
+        .map(worst ->
+            findNextPrimary().equals(Optional.of(node))
+                ? NEXT_PRIMARY_UNFIT.createFor(
+                    node.name(),
+                    "%s would be the next primary, although it %s"
+                        .formatted(node, worst.description()),
+                    "correct that; to let writes stop instead, give it the tag promotion: must_not")
+                : STANDBY_UNFIT.createFor(
+                    node.name(),
+                    "%s is promoted only as a last resort, because it %s"
+                        .formatted(node, worst.description()),
+                    ""));
+  }
+
+  private Optional<NodeId> findNextPrimary() {
+    return view.state().isStandbyCluster()
+        ? new SitePreflight(view).findNextPrimary()
+        : FailoverReadiness.of(view)
+            .flatMap(FailoverReadiness::takeover)
+            .map(ExpectedTakeover::candidate);
+  }
+
+  private boolean isPrimary(NodeId node) {
+    return view.state().primary().equals(Optional.of(node));
+  }
+
+  private boolean mayBePrimary(NodeId node) {
+    return isPrimary(node)
+        || (view.state().nodes().mayBePromoted(node)
+            && view.runningStandby(node).isPresent()
+            && !view.state().isOutOfService(node));
+  }
+
+  private static String formatCures(List<Defect> defects) {
+    return defects.stream()
+        .map(Defect::cure)
+        .filter(cure -> !cure.isEmpty())
+        .limit(MAX_CURES)
+        .collect(Collectors.joining("; "));
+  }
+}

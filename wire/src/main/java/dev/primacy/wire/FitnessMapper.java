@@ -1,0 +1,51 @@
+package dev.primacy.wire;
+
+import dev.primacy.api.v1.HostDefect;
+import dev.primacy.core.node.Defect;
+import dev.primacy.core.node.HostCondition;
+import java.util.List;
+
+/** Converts the condition of a host to protobuf and back. */
+public final class FitnessMapper {
+  private FitnessMapper() {}
+
+  static dev.primacy.api.v1.HostCondition write(HostCondition condition) {
+    return dev.primacy.api.v1.HostCondition.newBuilder()
+        .addAllDefects(writeDefects(condition.defects()))
+        .addAllFeatures(condition.features())
+        .addAllClientRules(condition.clientRules())
+        .setOutdated(condition.outdated())
+        .build();
+  }
+
+  static HostCondition read(dev.primacy.api.v1.HostCondition condition) {
+    return new HostCondition(
+        readDefects(condition.getDefectsList()),
+        condition.getFeaturesList(),
+        condition.getClientRulesList(),
+        condition.getOutdated());
+  }
+
+  /** Converts defects to protobuf, in their order. */
+  public static List<HostDefect> writeDefects(List<Defect> defects) {
+    return defects.stream()
+        .map(d ->
+            HostDefect.newBuilder()
+                .setKind(ApiEnums.DEFECT_KIND.write(d.kind()))
+                .setSubject(d.subject())
+                .setCure(d.cure())
+                .build())
+        .toList();
+  }
+
+  /** Leaves out the kinds that only a newer agent knows. */
+  public static List<Defect> readDefects(List<HostDefect> defects) {
+    return defects.stream()
+        .flatMap(d ->
+            ApiEnums.DEFECT_KIND
+                .find(d.getKind())
+                .map(kind -> new Defect(kind, d.getSubject(), d.getCure()))
+                .stream())
+        .toList();
+  }
+}
