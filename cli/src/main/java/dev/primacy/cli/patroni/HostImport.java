@@ -134,7 +134,7 @@ final class HostImport {
     file.put("agent.health", health.toString());
     remarks.addDifference(
         "restapi.listen",
-        "the agent answers the health checks there once Patroni is paused and stopped, but not /patroni or /cluster; its metrics are on port "
+        "the agent answers the health checks, /patroni and /cluster there once Patroni is paused and stopped; its metrics are on port "
             + http.port());
     local
         .consume("restapi.certfile")
