@@ -12,11 +12,18 @@
 
 - name: Make sure that commits work without this node
   ansible.builtin.assert:
-    that: remaining | length > primacy_status_of_cluster.durability.required | default(0)
+    that:
+      - remaining | length > required | int
+      - primacy_name not in synchronous or acknowledging | length >= required | int
     fail_msg: Without {{ primacy_name }}, too few nodes are left to acknowledge commits. Nothing was changed.
   vars:
     remaining: "{{ primacy_status_of_cluster.nodes | rejectattr('name', 'eq', primacy_name)
       | selectattr('state', 'in', ['running', 'streaming']) }}"
+    required: "{{ primacy_status_of_cluster.durability.required | default(0) }}"
+    synchronous: "{{ primacy_status_of_cluster.durability.sync_standbys | default([]) }}"
+    # A standby that streams from another one joins the synchronous standbys when commits need it.
+    cascading: "{{ remaining | selectattr('upstream') | map(attribute='name') }}"
+    acknowledging: "{{ remaining | selectattr('name', 'in', synchronous + cascading) }}"
 
 - name: Make another node the primary
   ansible.builtin.command:

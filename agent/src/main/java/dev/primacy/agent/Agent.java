@@ -554,7 +554,10 @@ public final class Agent implements AutoCloseable {
     if (message.hasCancelVerification()) {
       verifier.cancel(message.getCancelVerification());
     }
-    if (message.hasRestart()) {
+    if (message.getRestart().getAnnounceOnly()) {
+      server.announceRestart(message.getRestart().getIncarnation());
+      wakeLoop();
+    } else if (message.hasRestart()) {
       restart(message.getRestart().getIncarnation());
     }
   }

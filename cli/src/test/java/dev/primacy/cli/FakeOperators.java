@@ -56,8 +56,10 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -85,6 +87,7 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
   private final FakeRecovery recovery = new FakeRecovery(this::reportStatus);
   private final AtomicInteger acceptedRequests = new AtomicInteger();
   private final List<String> restarted = new CopyOnWriteArrayList<>();
+  private final Map<String, RestartServerResponse> restartAnswers = new ConcurrentHashMap<>();
 
   private FakeOperators() throws IOException {
     server =
@@ -278,9 +281,17 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
   @Override
   public void restartServer(
       RestartServerRequest request, StreamObserver<RestartServerResponse> observer) {
-    restarted.add(request.getNode());
-    startAgain(request.getNode());
-    answer(request, observer, RestartServerResponse.getDefaultInstance());
+    RestartServerResponse response =
+        restartAnswers.getOrDefault(request.getNode(), RestartServerResponse.getDefaultInstance());
+    if (!request.getDryRun() && response.getObstaclesCount() == 0) {
+      restarted.add(request.getNode());
+      startAgain(request.getNode());
+    }
+    answer(request, observer, response);
+  }
+
+  public void answerRestartOf(String node, RestartServerResponse.Builder response) {
+    restartAnswers.put(node, response.build());
   }
 
   /** The server of a node has started again, and streams. */

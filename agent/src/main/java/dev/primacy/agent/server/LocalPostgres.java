@@ -24,6 +24,7 @@ import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
 import dev.primacy.monitor.HostNames;
 import dev.primacy.monitor.UnmanagedServerObserver;
+import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.ServerStateLock;
 import dev.primacy.postgres.datadir.LocalServerSettings;
@@ -52,6 +53,11 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(LocalPostgres.class);
 
+  // The command repeats its request sooner. If it was ended, the standby returns to the rule.
+  private static final Duration ANNOUNCED_FOR = Duration.ofSeconds(10);
+
+  private record AnnouncedRestart(long incarnation, Deadline end) {}
+
   private final LocalInstance instance;
   private final ChangeGate gate;
   private final ReceivedConfiguration configuration;
@@ -69,6 +75,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   private volatile Map<String, String> addresses = Map.of();
   private Optional<AdoptionWriteGap> adoptionWriteGap = Optional.empty();
   private volatile boolean restarts;
+  private volatile Optional<AnnouncedRestart> announced = Optional.empty();
   private volatile boolean hostShutsDown;
   private volatile ServerDetails details = ServerDetails.getDefaultInstance();
   private Optional<String> loginRefusal = Optional.empty();
@@ -283,13 +290,25 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     hostShutsDown = true;
   }
 
+  /**
+   * Reports a planned stop of this start of the server for some seconds. May be called from any
+   * thread.
+   */
+  public void announceRestart(long incarnation) {
+    announced = Optional.of(new AnnouncedRestart(incarnation, Deadline.after(ANNOUNCED_FOR)));
+  }
+
   private LocalFacts addPlannedStop(LocalFacts facts) {
     if (restarts
         && facts.server() instanceof ObservedServer.Standby
         && facts.incarnation() != parts.askedToStop) {
       restarts = false;
     }
-    return restarts || hostShutsDown ? facts.withPlannedStop() : facts;
+    boolean isAnnounced =
+        announced
+            .filter(a -> a.incarnation() == facts.incarnation() && !a.end().hasPassed())
+            .isPresent();
+    return restarts || hostShutsDown || isAnnounced ? facts.withPlannedStop() : facts;
   }
 
   /**

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -28,8 +29,14 @@ import java.util.function.Supplier;
  *
  * @param seconds how long each step may take
  * @param inPlace whether a primary stays primary
+ * @param progress gets what a step waits for
  */
-record NodeRestart(ManagerClient managers, String cluster, int seconds, boolean inPlace) {
+record NodeRestart(
+    ManagerClient managers,
+    String cluster,
+    int seconds,
+    boolean inPlace,
+    Consumer<String> progress) {
 
   /** A request is lost if the leader or the agent ends at that moment. */
   private static final Duration REPEAT = Duration.ofSeconds(2);
@@ -48,10 +55,11 @@ record NodeRestart(ManagerClient managers, String cluster, int seconds, boolean 
       restartPrimary(before);
       return;
     }
+    awaitAcceptance(before);
     if (before.getRole() == Role.ROLE_PRIMARY) {
       movePrimaryAway(name);
     }
-    AtomicLong nextRequest = new AtomicLong(System.nanoTime());
+    AtomicLong nextRequest = new AtomicLong(System.nanoTime() + REPEAT.toNanos());
     var _ =
         await(
             name,
@@ -60,13 +68,50 @@ record NodeRestart(ManagerClient managers, String cluster, int seconds, boolean 
               Optional<NodeStatus> now = findNode(status, name);
               boolean isDue = System.nanoTime() - nextRequest.get() >= 0;
               if (isDue && isSame(before, now) && before.getRole() != Role.ROLE_PRIMARY) {
-                var _ = requestRestart(before);
+                var _ = requestRestart(before, false);
                 nextRequest.addAndGet(REPEAT.toNanos());
               }
               return now.filter(n ->
                   !isSame(before, now)
                       && (isBack(before, n) || followsWithoutStream(status, before, n)));
             });
+  }
+
+  /** Returns what a restart of the node would mean for commits, if they need it. */
+  Optional<String> findWarning(NodeStatus node) {
+    return requestRestart(node, true)
+        .map(RestartServerResponse::getWarning)
+        .filter(warning -> !warning.isEmpty());
+  }
+
+  /** Asks until the managers restart a standby, or would let a switchover stop the primary. */
+  private void awaitAcceptance(NodeStatus node) {
+    AtomicReference<String> obstacle = new AtomicReference<>("no manager answers");
+    var _ =
+        new Poller(Duration.ofSeconds(seconds), REPEAT)
+            .pollUntil(() ->
+                requestIfAllowed(node)
+                    .filter(answer -> {
+                      String now = String.join("; ", answer.getObstaclesList());
+                      if (!now.isEmpty() && !now.equals(obstacle.getAndSet(now))) {
+                        progress.accept("waiting for up to %d s: %s".formatted(seconds, now));
+                      }
+                      return now.isEmpty();
+                    }))
+            .orElseThrow(() ->
+                new CommandFailure(
+                    Exit.FAILED,
+                    "%s was not restarted: %s; to see why: primacy status"
+                        .formatted(node.getName(), obstacle.get())));
+  }
+
+  /** A dry run comes first, so that a long wait does not fill the history with requests. */
+  private Optional<RestartServerResponse> requestIfAllowed(NodeStatus node) {
+    return requestRestart(node, true)
+        .flatMap(plan ->
+            plan.getObstaclesCount() > 0 || node.getRole() == Role.ROLE_PRIMARY
+                ? Optional.of(plan)
+                : requestRestart(node, false));
   }
 
   private static boolean isSteady(ClusterStatus status) {
@@ -145,7 +190,7 @@ record NodeRestart(ManagerClient managers, String cluster, int seconds, boolean 
     return new Poller(Duration.ofSeconds(seconds), REPEAT)
         .pollUntil(() -> {
           RestartServerResponse answer =
-              requestRestart(primary).orElse(RestartServerResponse.getDefaultInstance());
+              requestRestart(primary, false).orElse(RestartServerResponse.getDefaultInstance());
           answer.getObstaclesList().stream().findFirst().ifPresent(obstacle::set);
           return Optional.of(answer.getOperation())
               .filter(operation ->
@@ -160,13 +205,14 @@ record NodeRestart(ManagerClient managers, String cluster, int seconds, boolean 
                     .formatted(primary.getName(), seconds, obstacle.get())));
   }
 
-  private Optional<RestartServerResponse> requestRestart(NodeStatus node) {
+  private Optional<RestartServerResponse> requestRestart(NodeStatus node, boolean dryRun) {
     RestartServerRequest request =
         RestartServerRequest.newBuilder()
             .setCluster(cluster)
             .setNode(node.getName())
             .setIncarnation(node.getIncarnation())
             .setInPlace(inPlace)
+            .setDryRun(dryRun)
             .setRequestedBy(System.getProperty("user.name", "unknown"))
             .build();
     // It may be repeated, because it names the start of the server that has to end.
@@ -185,7 +231,7 @@ record NodeRestart(ManagerClient managers, String cluster, int seconds, boolean 
       throw new CommandFailure(
           Exit.FAILED,
           "%s was not restarted: no standby can replace it now;".formatted(primary)
-              + " to see why: primacy switchover --dry-run");
+              + " add --in-place, or see why: primacy switchover --dry-run");
     }
     Outcome outcome =
         new RequestedOperation(managers, cluster, response.getOperation())

@@ -108,18 +108,16 @@ public final class RestartCommand extends RemoteCommand {
         stays
             ? ", and stop writes while the primary " + last.getName() + " restarts"
             : ", and move the primary to another node";
+    NodeRestart restart = new NodeRestart(managers, name, wait, stays, context::printMessage);
     nodes.stream()
-        .filter(next -> isNeededForCommits(status, next.getName()))
-        .forEach(next ->
-            context.printMessage(
-                "warning: commits wait while %s restarts, because too few other standbys acknowledge them"
-                    .formatted(next.getName())));
+        .flatMap(next -> restart.findWarning(next).stream())
+        .forEach(warning -> context.printMessage("warning: " + warning));
     ConfirmationPrompt.ask(
         context,
         yes,
         "Restart PostgreSQL on %s%s?"
             .formatted(String.join(", then ", steps), withPrimary ? primary : ""));
-    restart(new NodeRestart(managers, name, wait, stays), steps);
+    restart(restart, steps);
     ClusterStatus after = managers.queryLeader(o -> o.status(request)).getClusters(0);
     if (!after.getPrimary().isEmpty() && !after.getPrimary().equals(status.getPrimary())) {
       context.out().println(after.getPrimary() + " is now the primary");
@@ -133,16 +131,6 @@ public final class RestartCommand extends RemoteCommand {
                 .stream())
         .distinct()
         .forEach(context::printMessage);
-  }
-
-  private static boolean isNeededForCommits(ClusterStatus status, String standby) {
-    List<String> synchronous = status.getDurability().getSyncStandbysList();
-    long others =
-        status.getNodesList().stream()
-            .filter(n -> n.getState().equals("streaming") && !n.getName().equals(standby))
-            .filter(n -> synchronous.contains(n.getName()))
-            .count();
-    return synchronous.contains(standby) && others < status.getDurability().getRequired();
   }
 
   private void restart(NodeRestart restart, List<String> steps) {

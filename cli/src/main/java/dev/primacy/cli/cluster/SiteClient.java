@@ -206,7 +206,7 @@ final class SiteClient {
   }
 
   void restartPrimary() {
-    new NodeRestart(managers, cluster, (int) limit.toSeconds(), true)
+    new NodeRestart(managers, cluster, (int) limit.toSeconds(), true, _ -> {})
         .restart(status().getPrimary());
   }
 }

@@ -2,6 +2,7 @@ package dev.primacy.cli.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.api.v1.RestartServerResponse;
 import dev.primacy.cli.command.CommandFixture;
 import org.junit.jupiter.api.Test;
 
@@ -41,7 +42,18 @@ final class RestartCommandTest extends CommandFixture {
 
   @Test
   void warnsIfCommitsNeedTheStandby() {
+    manager.answerRestartOf(
+        "n1", RestartServerResponse.newBuilder().setWarning("commits wait while n1 restarts"));
     assertThat(run("restart", "--rolling", "--yes")).isZero();
     assertThat(err()).contains("commits wait while n1 restarts").doesNotContain("while n3");
+  }
+
+  @Test
+  void asksAgainBeforeTheLastStep() {
+    manager.answerRestartOf(
+        "n2", RestartServerResponse.newBuilder().addObstacles("commits need n2"));
+    assertThat(run("restart", "--rolling", "--yes", "--wait", "1")).isEqualTo(1);
+    assertThat(err()).contains("n2 was not restarted: commits need n2");
+    assertThat(manager.acceptedRequests()).isZero();
   }
 }

@@ -165,8 +165,8 @@ final class DurabilityRuleUpdater {
     for (Node node : view.state().nodes().byId().values()) {
       node.grant().filter(a -> !next.contains(a) && mayEnterRule(a)).ifPresent(next::add);
     }
-    next.removeIf(a -> view.state().pauses().isNodePaused(a.node()));
-    boolean mayDegrade = mayDegrade() || mayDegradeForPause(current);
+    next.removeIf(a -> isSteppingAside(a.node()));
+    boolean mayDegrade = mayDegrade() || mayDegradeAtOnce(current);
     // After a fallback, standbys in the primary's zone are better than none.
     boolean ownZoneCounts =
         (mayDegrade || zones.hasFallenBack()) && next.stream().noneMatch(this::keepsZonePromise);
@@ -351,11 +351,15 @@ final class DurabilityRuleUpdater {
   }
 
   /**
-   * Whether the policy lets commits do without a paused standby. Waiting for it first would only
-   * hold them up.
+   * Whether the policy lets commits do without a standby that steps aside. Waiting for it first
+   * would only hold them up.
    */
-  private boolean mayDegradeForPause(DurabilityRule current) {
+  private boolean mayDegradeAtOnce(DurabilityRule current) {
     return NodePausePreflight.allowsFallback(view.state())
-        && view.state().pauses().nodes().keySet().stream().anyMatch(current::includes);
+        && current.syncStandbys().stream().anyMatch(a -> isSteppingAside(a.node()));
+  }
+
+  private boolean isSteppingAside(NodeId node) {
+    return view.state().pauses().isNodePaused(node) || view.isStopPlanned(node);
   }
 }

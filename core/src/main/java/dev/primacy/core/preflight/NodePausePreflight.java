@@ -5,7 +5,6 @@ import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.view.ClusterView;
 import java.util.List;
 
@@ -29,13 +28,7 @@ public enum NodePausePreflight {
         .allMatch(n -> n.equals(node) || state.pauses().isNodePaused(n))) {
       return WRITES_STOP;
     }
-    long others =
-        rule.syncStandbys().stream()
-            .filter(a -> !a.node().equals(node) && !state.pauses().isNodePaused(a.node()))
-            .flatMap(a ->
-                view.runningPrimary().flatMap(p -> p.findWalsender(a.applicationName())).stream())
-            .filter(ObservedServer.Walsender::streaming)
-            .count();
+    int others = view.listWorkingStandbys(rule, node).size();
     boolean enough =
         isPrimary
             ? rule.isAsync()

@@ -44,22 +44,16 @@ public final class ReinitPreflight {
     if (primary.isEmpty() || !(view.isPrimaryUp() || isAwaited)) {
       return Optional.of(Obstacle.NO_PRIMARY);
     }
-    boolean spare = view.state().isSpare(node) && isReplaceable(view, node, primary.get());
+    boolean spare = view.state().isSpare(node) && isReplaceable(view, node);
     return view.state().mayLoseData(node) || spare
         ? Optional.empty()
         : Optional.of(Obstacle.IS_NEEDED);
   }
 
   /** Whether enough other standbys of the durability rule stream now. */
-  private static boolean isReplaceable(
-      ClusterView view, NodeId node, ObservedServer.Primary primary) {
+  private static boolean isReplaceable(ClusterView view, NodeId node) {
     DurabilityRule rule = view.state().primaryEpochs().getLast().newestRule().rule();
-    return rule.syncStandbys().stream()
-            .filter(a -> !a.node().equals(node))
-            .flatMap(a -> primary.findWalsender(a.applicationName()).stream())
-            .filter(ObservedServer.Walsender::streaming)
-            .count()
-        >= rule.required();
+    return view.listWorkingStandbys(rule, node).size() >= rule.required();
   }
 
   private static boolean canCopySource(ClusterView view, NodeId node) {

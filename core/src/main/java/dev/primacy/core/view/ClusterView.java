@@ -4,6 +4,7 @@ import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Node;
 import dev.primacy.core.cluster.Policy.Times;
 import dev.primacy.core.cluster.ZonePromise;
+import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.evidence.Verdict;
@@ -268,6 +269,29 @@ public record ClusterView(
     return findFreshReport(node)
         .flatMap(r ->
             r.server() instanceof ObservedServer.Standby s ? Optional.of(s) : Optional.empty());
+  }
+
+  /** Whether an operator restarts this standby, or shuts its host down. */
+  public boolean isStopPlanned(NodeId node) {
+    return findFreshReport(node).filter(r -> r.facts().isStopPlanned()).isPresent();
+  }
+
+  /**
+   * Returns the standbys of a rule on which commits could count without one node. A walsender alone
+   * does not show that: it outlives a lost host.
+   */
+  public List<NodeId> listWorkingStandbys(DurabilityRule rule, NodeId without) {
+    return rule.syncStandbys().stream()
+        .filter(a -> state.nodes().grantOf(a.node()).equals(Optional.of(a)))
+        .filter(a ->
+            runningPrimary()
+                .flatMap(p -> p.findWalsender(a.applicationName()))
+                .filter(ObservedServer.Walsender::streaming)
+                .isPresent())
+        .map(SyncStandbyGrant::node)
+        .filter(id -> !id.equals(without) && !state.pauses().isNodePaused(id))
+        .filter(id -> runningStandby(id).isPresent() && !isStopPlanned(id))
+        .toList();
   }
 
   /** Whether the node runs as a standby with {@code recovery_min_apply_delay}. */

@@ -71,11 +71,21 @@ final class UnequalNodesTest {
     ClusterBuilder cluster =
         pair().sees("b", new ObservedServer.Down(false)).given(v -> v.shortFor(waited));
     if (planned) {
-      cluster.facts("b", FactsBuilder::plannedStop);
+      cluster
+          .facts("b", FactsBuilder::plannedStop)
+          .silent("b", 3000)
+          .missing("b", 3000); // its host is off
     }
 
     assertThat(DurabilityRuleUpdater.decide(cluster.view()) instanceof Decision.Commit)
         .isEqualTo(fallsBack);
+  }
+
+  @Test
+  void aStandbyThatAnnouncesItsStopLeavesTheRuleWhileItStillStreams() {
+    assertThat(DurabilityRuleUpdater.decide(pair().facts("b", FactsBuilder::plannedStop).view()))
+        .isEqualTo(
+            new Decision.Commit(new ReplicatedCommand.ChangeRule(DurabilityRule.NONE_REQUIRED)));
   }
 
   /** Commits would wait for its replay, and no fallback would come while it is connected. */

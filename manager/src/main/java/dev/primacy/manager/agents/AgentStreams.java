@@ -247,8 +247,7 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
   }
 
   /** Asks the agent of a standby, if it has a stream here, to end this start of its server. */
-  public void requestRestart(ClusterId cluster, NodeId standby, long incarnation) {
-    RestartServer restart = RestartServer.newBuilder().setIncarnation(incarnation).build();
+  public void requestRestart(ClusterId cluster, NodeId standby, RestartServer restart) {
     send(new Key(cluster, standby), ManagerMessage.newBuilder().setRestart(restart).build());
   }
 

@@ -101,8 +101,13 @@ public final class ReplicatedClusters {
             || state.primaryEpoch().filter(epoch -> epoch.rules().size() > 1).isPresent()
             || state.nodes().ids().stream()
                 .filter(id -> state.pauses().find(Optional.of(id)).isEmpty())
-                .anyMatch(id -> onItsWay.contains(DisplayedNode.of(view, id).state()));
+                .anyMatch(id ->
+                    onItsWay.contains(DisplayedNode.of(view, id).state()) || isLate(view, id));
     return isEarly ? Reason.TOO_EARLY : Reason.NOT_READY;
+  }
+
+  private static boolean isLate(ClusterView view, NodeId id) {
+    return view.findFreshReport(id).isEmpty() && view.findReportEvenIfLate(id).isPresent();
   }
 
   /** Returns the confirmed primary. */

@@ -1,12 +1,15 @@
 package dev.primacy.manager.operator;
 
 import dev.primacy.api.Refusal;
+import dev.primacy.api.v1.RestartServer;
 import dev.primacy.api.v1.RestartServerRequest;
 import dev.primacy.api.v1.RestartServerResponse;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.events.LogLine;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Switchover;
+import dev.primacy.core.preflight.RestartPreflight;
 import dev.primacy.core.preflight.SwitchoverPreflight;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.manager.agents.AgentStreams;
@@ -31,11 +34,56 @@ record ServerRestartHandler(ReplicatedClusters clusters, AgentStreams agents) {
           .addObstacles("a failover or switchover is in progress")
           .build();
     }
+    RestartPreflight result = RestartPreflight.of(view, node);
+    RestartServerResponse answer = describe(view, node, result);
+    if (request.getDryRun() || result == RestartPreflight.CANNOT_RESTART) {
+      return answer;
+    }
     if (state.primary().filter(node::equals).isPresent()) {
       return restartPrimary(view, node, request);
     }
-    agents.requestRestart(state.id(), node, request.getIncarnation());
-    return RestartServerResponse.getDefaultInstance();
+    if (answer.getObstaclesCount() > 0) {
+      return answer;
+    }
+    boolean stepsAside = result == RestartPreflight.STEPS_ASIDE;
+    agents.requestRestart(
+        state.id(),
+        node,
+        RestartServer.newBuilder()
+            .setIncarnation(request.getIncarnation())
+            .setAnnounceOnly(stepsAside)
+            .build());
+    return stepsAside
+        ? answer.toBuilder().addObstacles(node + " has not left the durability rule yet").build()
+        : answer;
+  }
+
+  private static RestartServerResponse describe(
+      ClusterView view, NodeId node, RestartPreflight result) {
+    RestartServerResponse.Builder answer = RestartServerResponse.newBuilder();
+    return (switch (result) {
+          case WRITES_CONTINUE -> answer;
+          case STEPS_ASIDE ->
+              answer.setWarning(
+                  "commits go on without %s while it restarts, so they have one copy less"
+                      .formatted(node));
+          case WRITES_WAIT ->
+              answer.setWarning(
+                  "commits wait while %s restarts, because too few other standbys acknowledge them"
+                      .formatted(node));
+          case RULE_CHANGING -> answer.addObstacles("the durability rule is being changed");
+          case OTHER_STANDBY_MISSING ->
+              answer.addObstacles(
+                  "commits need %s, because they cannot count on %s"
+                      .formatted(
+                          node,
+                          LogLine.joinWithAnd(
+                              RestartPreflight.listMissingStandbys(view, node).stream()
+                                  .map(NodeId::name)
+                                  .toList())));
+          case CANNOT_RESTART -> answer.addObstacles("PostgreSQL would not start again on " + node);
+        })
+        .build();
   }
 
   private RestartServerResponse restartPrimary(

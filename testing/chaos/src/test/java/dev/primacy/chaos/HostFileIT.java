@@ -13,6 +13,7 @@ import dev.primacy.postgres.process.Libc;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.function.Predicate;
@@ -100,6 +101,51 @@ class HostFileIT {
     awaitOnAll("max_wal_senders", "8");
     awaitOnAll("max_worker_processes", "9");
     awaitFindings(List::isEmpty);
+  }
+
+  @Test
+  void aRestartSparesAServerThatWouldNotStartAndTheLastWorkingStandby() throws IOException {
+    NodeId broken = CLUSTER.testbed().standby(_ -> true);
+    NodeId last = CLUSTER.testbed().standby(node -> !node.equals(broken));
+    Path data = Path.of(cluster.server(broken).executeSql("show data_directory"));
+    String started = cluster.server(last).executeSql("select pg_postmaster_start_time()");
+    var permissions = Files.getPosixFilePermissions(data);
+    try {
+      Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("rwxrwx---"));
+      awaitCheck(1, "would not start again", "chmod");
+      assertThat(Run.of(cluster, "restart", "--rolling", "--yes").toString())
+          .contains("nothing was restarted");
+
+      Libc.kill(
+          Integer.parseInt(Files.readAllLines(data.resolve("postmaster.pid")).getFirst()),
+          Libc.SIGINT);
+      awaitCheck(1, "invalid permissions");
+      assertThat(
+              Run.of(cluster, "restart", "--node", last.name(), "--yes", "--wait", "3").toString())
+          .contains(last + " was not restarted", "cannot count on " + broken);
+      assertThat(cluster.server(last).executeSql("select pg_postmaster_start_time()"))
+          .isEqualTo(started);
+    } finally {
+      Files.setPosixFilePermissions(data, permissions);
+    }
+    var _ = CLUSTER.awaitSteady();
+  }
+
+  @Test
+  @Order(0)
+  void checkFailsUntilTheRecordedCollationFits() {
+    var primary = cluster.server(cluster.findPrimary());
+    var _ =
+        primary.executeSql(
+            "create database sorted template template0 encoding 'UTF8' locale_provider icu icu_locale 'en' collation_version '1.0'");
+    try {
+      String cure = "alter database sorted refresh collation version";
+      awaitCheck(1, "instead of 1.0", cure);
+      var _ = primary.executeSql(cure);
+      awaitCheck(0, "a failover would work now");
+    } finally {
+      var _ = primary.executeSql("drop database sorted with (force)");
+    }
   }
 
   private Run succeed(String... arguments) {
