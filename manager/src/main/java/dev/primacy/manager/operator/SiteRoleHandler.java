@@ -296,7 +296,7 @@ record SiteRoleHandler(
               "standbys of the source still answer, so it may take writes again at any moment; stop its servers, or add --force");
       case SOURCE_STARTING ->
           refuse(
-              Reason.NOT_READY,
+              Reason.TOO_EARLY,
               "the source is not lost: PostgreSQL is starting or stopping on %s, and may hold commits that this site lacks; wait for it, or add --force"
                   .formatted(String.join(", ", new SitePreflight(view).listStartingHosts())));
       case REPLACED ->
