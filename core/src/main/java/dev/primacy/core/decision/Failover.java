@@ -127,12 +127,15 @@ public final class Failover {
   }
 
   private static Decision detachAndChoose(ClusterView view, ChoosingPrimary begun) {
-    OtherSite otherSite = new OtherSite(view);
-    if (otherSite.hasTakenOver()) {
-      return new Hold(NoActionReason.SITE_REPLACED);
-    }
     List<FailoverCandidate> candidates = FailoverCandidate.of(view, begun);
     PrimaryChoiceResult result = PrimaryChoiceResult.of(view, begun, candidates);
+    OtherSite otherSite = new OtherSite(view);
+    // A false suspicion must not cost a primary that was allowed to go on.
+    boolean reinstates =
+        result.choice().filter(c -> c.origin() == PrimaryEpoch.Origin.REINSTATED).isPresent();
+    if (reinstates ? view.state().isReplaced() : otherSite.hasTakenOver()) {
+      return new Hold(NoActionReason.SITE_REPLACED);
+    }
     if (result.choice().isEmpty()) {
       return new Hold(
           result.reason() == NoActionReason.OLD_PRIMARY_NOT_FENCED

@@ -30,12 +30,10 @@ public record OtherSite(ClusterView view) {
           .filter(_ -> !isChoosing);
     }
     return listSuccessorServers()
-        .filter(server -> server.isOrderedPrimary() && (isChoosing || !server.isBesidePrimary()))
+        .filter(server -> server.isOrderedPrimary() && !server.isBesidePrimary())
         .map(server -> server.lineage().findLastSitePromotion())
         .max(Timeline::compareTo)
-        .map(successor ->
-            new StepDown(
-                view.nextEpoch(), successor, successor.isBesidePrimary() || hasJustServed()));
+        .map(successor -> new StepDown(view.nextEpoch(), successor, hasJustServed()));
   }
 
   /** The primary's agent may have seen the successor first, and stopped its server. */
@@ -50,9 +48,14 @@ public record OtherSite(ClusterView view) {
             .isPresent();
   }
 
-  /** Whether this site has stepped down, and may hold the applications' newest commits. */
+  /**
+   * Whether this site has given way to the other, but may hold the applications' newest commits.
+   */
   public boolean hasSteppedDownWhileRunning() {
-    return view.state().isReplaced() && view.state().sitePromotions().wasServing();
+    return view.state().isReplaced()
+        ? view.state().sitePromotions().wasServing()
+        : !view.isPrimaryUp()
+            && listSuccessorServers().anyMatch(ObservedSource.Server::isBesidePrimary);
   }
 
   /** Whether this site has no primary, and gets one only if an operator takes the writes back. */

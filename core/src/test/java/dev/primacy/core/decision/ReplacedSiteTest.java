@@ -40,7 +40,7 @@ final class ReplacedSiteTest {
           z primary 1:90 12^         | PRIMARY_HEALTHY | Choose
           x primary 1:90 12^         | StepDown        | StepDown
           x primary 1:90 12^:95 13=  | StepDown        | StepDown
-          x primary 1:90 12?         | PRIMARY_HEALTHY | StepDown
+          x primary 1:90 12?         | PRIMARY_HEALTHY | SITE_REPLACED
           x standby 1:90 12?         | PRIMARY_HEALTHY | Choose
           x standby 1:90 12^         | PRIMARY_HEALTHY | SITE_REPLACED
           x primary 1:90 12^:95 13   | PRIMARY_HEALTHY | SITE_REPLACED
@@ -48,6 +48,19 @@ final class ReplacedSiteTest {
   void givesWayOnlyToALaterPromotion(String other, String withPrimary, String inFailover) {
     assertThat(decide(withSource(aWritableSite(), other))).isEqualTo(withPrimary);
     assertThat(decide(withSource(detach(aWritableSite().begin()), other))).isEqualTo(inFailover);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"x primary 1:90 12?, Choose", "x primary 1:90 12^, StepDown"})
+  void reinstatesOnlyAPrimaryThatMayGoOn(String other, String decision) {
+    ClusterBuilder site =
+        aWritableSite()
+            .begin()
+            .candidate("b", "1:100")
+            .candidate("c", "1:100")
+            .promised("a")
+            .memory("a", memory -> memory.goal(new Goal.PromiseOnly()));
+    assertThat(decide(withSource(site, other))).isEqualTo(decision);
   }
 
   @Test

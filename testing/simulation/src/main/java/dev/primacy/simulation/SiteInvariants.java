@@ -26,6 +26,7 @@ final class SiteInvariants {
   private final SortedSet<Integer> timelines = new TreeSet<>();
   private BitSet handedOver = new BitSet();
   private boolean isSplit;
+  private boolean wasEverSplit;
   // The site that a promotion has left behind, and the last timeline number that is free for it.
   private final Map<World, Integer> lastFreeTimeline = new HashMap<>();
   private boolean hasUsedUpFreeTimelines;
@@ -81,7 +82,8 @@ final class SiteInvariants {
           !after.isReplaced() || !site.otherSite().orElseThrow().raft().state().isReplaced(),
           "SitesNeverStopEachOther",
           command);
-      require(isSplit || !after.isReplaced(), "OnlyPromotionsStopASite", command);
+      // An agent's answer may be older than the end of a split.
+      require(wasEverSplit || !after.isReplaced(), "OnlyPromotionsStopASite", command);
       requireOneWritableSite();
       checkTopology(after);
     }
@@ -96,6 +98,7 @@ final class SiteInvariants {
             "EpochIsAboveTheSource",
             promotion);
       } else {
+        wasEverSplit = true;
         isSplit = true;
         lastFreeTimeline.put(source, promotion.lineage().current().number() + NUMBERS_LEFT_FREE);
       }
