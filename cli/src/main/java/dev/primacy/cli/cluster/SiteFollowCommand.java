@@ -3,6 +3,8 @@ package dev.primacy.cli.cluster;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.FollowSiteRequest;
 import dev.primacy.api.v1.NodeStatus;
+import dev.primacy.api.v1.ServerDetails;
+import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.SiteChangeResponse;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.RemoteCommand;
@@ -10,7 +12,9 @@ import dev.primacy.cli.command.RemoteOptions;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
 import dev.primacy.cli.command.Seconds;
 import dev.primacy.operatorclient.ManagerClient;
+import dev.primacy.os.Deadline;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -33,6 +37,9 @@ import picocli.CommandLine.Option;
       "During a drill, it only ends the drill."
     })
 final class SiteFollowCommand extends RemoteCommand {
+  // A primary's agent searches every ten seconds.
+  private static final Duration FOR_ARCHIVE_SEARCH = Duration.ofSeconds(15);
+
   @Mixin private final ClusterParameter cluster = new ClusterParameter();
   @Mixin private final SiteCommand.Consent consent = new SiteCommand.Consent();
 
@@ -42,7 +49,9 @@ final class SiteFollowCommand extends RemoteCommand {
       description = "The client file of the writable site. Without it, source.hosts must be set.")
   private @Nullable Path sourceFile;
 
-  @Option(names = "--force", description = "Go on although this is the site that was promoted.")
+  @Option(
+      names = "--force",
+      description = "Go on although your applications may have written at this site.")
   private boolean force;
 
   @Option(
@@ -77,6 +86,11 @@ final class SiteFollowCommand extends RemoteCommand {
             "the site of %1$s only runs a drill; to end it: primacy site follow %2$s -c %1$s"
                 .formatted(sourceFile, source.cluster()));
       }
+      if (source.last().getReplaced()) {
+        throw SiteClient.refuse(
+            "the site of %1$s has stepped down, and still has all its data; to keep that site, first give it the writes back: primacy site promote %2$s -c %1$s --force"
+                .formatted(sourceFile, source.cluster()));
+      }
       if (source.isStandbyCluster() || source.status().getSite().hasSuccessor()) {
         throw SiteClient.refuse(
             "the site of %s takes no writes, so the sites would follow each other; for a planned move: primacy site switchover"
@@ -96,18 +110,24 @@ final class SiteFollowCommand extends RemoteCommand {
     source
         .map(SiteClient::last)
         .ifPresent(other ->
-            request.addAllSourceHosts(other.getAddressesList()).setLineage(other.getLineage()));
+            request
+                .addAllSourceHosts(other.getAddressesList())
+                .setLineage(other.getLineage())
+                .setSourceEnd(other.getWalEnd()));
     SiteChangeResponse plan = site.send(o -> o.followSite(request.setDryRun(true).build()));
-    // The record of a standby cluster also knows the source's own number.
-    int ofSource = site.isStandbyCluster() ? 1 : 0;
-    Predicate<SiteClient> isOvertaken =
-        other -> readTimeline(other) <= site.last().getLastTimeline() - ofSource;
+    boolean hadPrimary = !site.isStandbyCluster();
+    Predicate<SiteClient> mayBeMisled =
+        other ->
+            hadPrimary
+                && readTimeline(other) <= site.last().getLastTimeline()
+                && listPrimaryDetails(other)
+                    .anyMatch(details -> !details.getArchiver().getMode().equals("off"));
+    Optional<SiteClient> mayRestart = source.filter(mayBeMisled);
     List<String> consequences = new ArrayList<>(plan.getConsequencesList());
-    source
-        .filter(isOvertaken)
-        .ifPresent(_ ->
-            consequences.add(
-                "a restore from a shared archive would follow this site's timeline, so the writable site's primary is restarted at the end, to take a higher one; writes stop for a moment"));
+    if (mayRestart.isPresent()) {
+      consequences.add(
+          "only if the other site finds this site's timeline in its archive, where a restore would follow it, its primary is restarted at the end; writes then stop for a moment");
+    }
     if ((consent.dryRun || !consequences.isEmpty())
         && !consent.ask(
             context,
@@ -120,17 +140,10 @@ final class SiteFollowCommand extends RemoteCommand {
       var _ = site.send(o -> o.followSite(request.setDryRun(false).build()));
     }
     awaitNoPrimary(site);
-    // A site that has just started may have taken a timeline while the question was open.
-    Optional<SiteClient> toRestart = source.filter(isOvertaken);
-    int deadTimeline = site.last().getLastTimeline() - ofSource;
+    Deadline searched = Deadline.after(FOR_ARCHIVE_SEARCH);
     site.awaitStreaming();
-    if (toRestart.isPresent()) { // not earlier, because it would interrupt the rewinds
-      toRestart.get().awaitPrimary();
-      toRestart.get().restartPrimary();
-      toRestart.get().awaitPrimary();
-      context
-          .out()
-          .println("the writable site is now on timeline " + readTimeline(toRestart.get()));
+    if (mayRestart.isPresent()) { // not earlier, because it would interrupt the rewinds
+      leaveArchivedTimeline(mayRestart.get(), searched);
       site.awaitStreaming();
     }
     context
@@ -140,11 +153,40 @@ final class SiteFollowCommand extends RemoteCommand {
                 .formatted(
                     site.status().getSite().getSourcePrimary(),
                     site.status().getSite().getStandbyLeader()));
-    if (readTimeline(source.orElse(site)) <= deadTimeline) {
+    if (source
+        .map(other -> mayBeMisled.test(other) || (!hadPrimary && hasForeignTimeline(other)))
+        .orElse(hadPrimary && readTimeline(site) <= site.last().getLastTimeline())) {
       context.printMessage(
-          "warning: if the sites share an archive, a restore follows the timeline that was given up; make a switchover at the writable site, and check that it takes a number above "
-              + site.last().getLastTimeline());
+          "warning: if the sites share an archive, a restore may follow the timeline that was given up; with backup.restore_command, primacy check at the writable site tells");
     }
+  }
+
+  /**
+   * A restart takes a higher timeline only if the agents have found the other one in the archive.
+   */
+  private void leaveArchivedTimeline(SiteClient source, Deadline searched) {
+    source.await(_ ->
+        Optional.of("the writable site searches its archive")
+            .filter(_ -> !hasForeignTimeline(source) && !searched.hasPassed()));
+    if (hasForeignTimeline(source)) {
+      source.awaitPrimary();
+      source.restartPrimary();
+      source.awaitPrimary();
+      context.out().println("the writable site is now on timeline " + readTimeline(source));
+    }
+  }
+
+  private static boolean hasForeignTimeline(SiteClient site) {
+    return listPrimaryDetails(site)
+        .flatMap(details -> details.getFindingsList().stream())
+        .anyMatch(
+            finding -> finding.getKind() == ServerFindingKind.SERVER_FINDING_KIND_FOREIGN_TIMELINE);
+  }
+
+  private static Stream<ServerDetails> listPrimaryDetails(SiteClient site) {
+    return site.status().getNodesList().stream()
+        .filter(node -> node.getName().equals(site.status().getPrimary()))
+        .map(NodeStatus::getDetails);
   }
 
   private static int readTimeline(SiteClient site) {

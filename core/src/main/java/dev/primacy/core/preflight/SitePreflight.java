@@ -208,7 +208,7 @@ public record SitePreflight(ClusterView view) {
    * Whether an operator has promoted this site since its history left the source's. Timeline
    * numbers do not tell: a site that returns takes a number above those in a shared archive.
    */
-  public boolean hasReplaced(Lineage source) {
+  boolean hasReplaced(Lineage source) {
     Lineage own = view.state().primaryEpochs().getLast().writtenLineage();
     int shared =
         findOwnFork(source).map(fork -> fork.timeline().number()).orElse(Integer.MAX_VALUE);

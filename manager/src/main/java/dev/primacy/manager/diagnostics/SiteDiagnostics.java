@@ -117,9 +117,8 @@ public final class SiteDiagnostics {
             BOTH_SITES_WRITABLE.create(
                 "the other site takes writes too, on %s, so the commits of one site will be lost"
                     .formatted(server.address()),
-                "keep applications away from the site that was replaced, probably %s one, and type for it: primacy site follow %s -c SITE_TO_GIVE_UP --source SITE_TO_KEEP"
-                    .formatted(
-                        preflight.hasReplaced(server.lineage()) ? "the other" : "this", cluster)));
+                "find out where your applications have written, and send them all there; to see what each site would lose: primacy site follow %s -c SITE_TO_GIVE_UP --source SITE_TO_KEEP --dry-run"
+                    .formatted(cluster)));
   }
 
   /** Says why the source's hosts do not have exactly one primary. */

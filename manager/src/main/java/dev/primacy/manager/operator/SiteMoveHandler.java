@@ -63,6 +63,7 @@ record SiteMoveHandler(
     var site =
         GetSiteResponse.newBuilder()
             .setLastTimeline(state.lastTimeline())
+            .setReplaced(state.isReplaced())
             .setStatus(
                 ClusterStatusMapper.write(view, Optional.empty(), details).toBuilder()
                     .addAllDiagnostics(new SiteDiagnostics(view).find(details)));
@@ -76,6 +77,7 @@ record SiteMoveHandler(
         .map(PrimaryEpoch::writtenLineage)
         .map(ValueMapper::write)
         .ifPresent(site::setLineage);
+    view.runningPrimary().ifPresent(primary -> site.setWalEnd(primary.flushed().value()));
     if (state.operation() instanceof Operation.Following following) {
       site.setId(following.id());
       preflight

@@ -9,15 +9,14 @@ import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.node.ObservedSource;
 import dev.primacy.core.operation.Operation;
+import dev.primacy.core.preflight.DivergedSites;
 import dev.primacy.core.preflight.SitePreflight;
 import dev.primacy.core.preflight.SitePreflight.Obstacle;
 import dev.primacy.core.preflight.SitePreflight.Result;
 import dev.primacy.core.units.Amounts;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.OtherSite;
-import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
-import dev.primacy.core.wal.Position;
 import dev.primacy.manager.agents.AgentStreams;
 import dev.primacy.manager.control.ReplicatedClusters;
 import dev.primacy.manager.diagnostics.Diagnostics;
@@ -166,14 +165,13 @@ record SiteRoleHandler(
           "source.hosts leads to %s, which is not on the timeline of the site that --source names; correct one of them"
               .formatted(source.address()));
     }
-    requireRightSite(view, source.lineage(), request);
+    DivergedSites sites = new DivergedSites(view, source.lineage(), source.end());
+    requireRightSite(sites, request);
     if (state.operation() instanceof Operation.Following following
         && command.equals(new ReplicatedCommand.FollowSource(following.acceptedForks()))) {
       return SiteChangeResponse.getDefaultInstance();
     }
-    return request.getDryRun()
-        ? toDryRun(describeFollowing(view, source.lineage()))
-        : apply(state, command);
+    return request.getDryRun() ? toDryRun(describeFollowing(sites)) : apply(state, command);
   }
 
   /**
@@ -186,35 +184,50 @@ record SiteRoleHandler(
           Reason.NOT_READY,
           "source.hosts is not set; set it, or give the client file of the writable site: --source FILE");
     }
-    Lineage source = ValueMapper.read(request.getLineage());
-    requireRightSite(view, source, request);
+    DivergedSites sites =
+        new DivergedSites(
+            view, ValueMapper.read(request.getLineage()), new Lsn(request.getSourceEnd()));
+    requireRightSite(sites, request);
     configuration.setSourceHosts(
         request.getCluster(), request.getSourceHostsList(), request.getDryRun());
     if (!request.getDryRun()) {
       throw new ReplicatedClusters.ChangedMeanwhileException();
     }
-    return toDryRun(describeFollowing(view, source));
+    return toDryRun(describeFollowing(sites));
   }
 
-  private static void requireRightSite(
-      ClusterView view, Lineage source, FollowSiteRequest request) {
+  private static void requireRightSite(DivergedSites sites, FollowSiteRequest request) {
+    ClusterView view = sites.view();
     if (!view.state().hasHadPrimary()) {
       return;
     }
-    SitePreflight preflight = new SitePreflight(view);
-    if (preflight.findOwnFork(source).isEmpty()) {
+    if (new SitePreflight(view).findOwnFork(sites.source()).isEmpty()) {
       throw refuse(
           Reason.NOT_READY,
           "the source writes on this site's own timeline, so it is this site itself, or a copy that was never promoted; name the other site");
     }
-    if (preflight.hasReplaced(source) && !request.getForce()) {
-      throw refuse(
-          Reason.NOT_READY,
-          "this site was promoted to replace the other one, so it probably has the commits to keep; run the command for the other site. To give up all that was written here since, add --force");
+    Optional<String> doubt = describeDoubt(sites);
+    if (doubt.isPresent() && !request.getForce() && !request.getDryRun()) {
+      throw refuse(Reason.NOT_READY, doubt.get());
     }
   }
 
-  private static List<String> describeFollowing(ClusterView view, Lineage source) {
+  private static Optional<String> describeDoubt(DivergedSites sites) {
+    return sites
+        .findDoubt()
+        .map(doubt ->
+            switch (doubt) {
+                  case KEPT_RUNNING ->
+                      "this site went on taking writes after the other one was promoted";
+                  case REPLACED_SOURCE -> "this site was promoted to replace the other one";
+                  case WROTE_MORE ->
+                      "this site has written more than the other one since its promotion";
+                }
+                + ", so it may hold your applications' commits; giving it up needs --force");
+  }
+
+  private static List<String> describeFollowing(DivergedSites sites) {
+    ClusterView view = sites.view();
     List<String> lines = new ArrayList<>();
     view.state()
         .primary()
@@ -229,21 +242,23 @@ record SiteRoleHandler(
             lines.add(
                 id
                     + " would give up "
-                    + view.runningStandby(id)
-                        .map(s -> describeOwnWal(source, s.lineage(), s.end()))
-                        .or(() ->
-                            view.runningPrimary()
-                                .filter(_ -> view.state().primary().equals(Optional.of(id)))
-                                .map(p -> describeOwnWal(source, p.lineage(), p.walEnd())))
+                    + sites
+                        .findLoss(id)
+                        .map(wal ->
+                            "%s of WAL, after %s"
+                                .formatted(Amounts.formatBytes(wal.bytes()), wal.fork().lsn()))
                         .orElse("an unknown amount of WAL, because it does not answer")));
     lines.add(
         "the commits in that WAL would be lost; each node keeps its files in *.primacy-quarantine, beside its data directory");
+    lines.add(
+        "the other site loses nothing; if you kept this site instead, the other would give up %s of WAL"
+            .formatted(
+                sites
+                    .findLargestLoss()
+                    .map(wal -> Amounts.formatBytes(wal.otherBytes()))
+                    .orElse("an unknown amount")));
+    describeDoubt(sites).ifPresent(lines::add);
     return lines;
-  }
-
-  private static String describeOwnWal(Lineage source, Lineage own, Position end) {
-    Lsn fork = source.withIdsOf(own).findLastSharedPosition(own, end).lsn();
-    return "%s of WAL, after %s".formatted(Amounts.formatBytes(end.lsn().bytesSince(fork)), fork);
   }
 
   private static SiteChangeResponse toDryRun(List<String> consequences) {

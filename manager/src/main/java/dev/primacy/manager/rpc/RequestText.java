@@ -96,6 +96,7 @@ final class RequestText {
           "successor",
           "source_hosts",
           "end_drill",
+          "source_end",
           "failover_slots" ->
           "";
       case "manager", "certificate" -> " " + text;

@@ -73,7 +73,8 @@ final class SiteDiagnosticsTest {
     assertThat(find(withSource(aWritableSite(), "x standby 1"))).isEmpty();
     assertThat(find(withSource(aWritableSite(), "x primary 1:90 12")))
         .singleElement()
-        .satisfies(found -> assertThat(found.getRemedy()).contains("probably this one"));
+        .satisfies(found ->
+            assertThat(found.getRemedy()).endsWith("--dry-run").doesNotContain("probably"));
   }
 
   private static List<Diagnostic> find(ClusterBuilder site) {

@@ -256,7 +256,11 @@ class SecondSiteGuideIT {
         .contains("promoted to replace this one");
     assertThat(requireRefusal(berlin, "site promote --yes")).contains("add --force");
     assertThat(requireSuccess(berlin, "history")).contains("promotion of the other site");
-    assertThat(runNextBlock()).contains("would give up", "this site follows");
+    assertThat(requireRefusal(paris, "site follow --yes --source " + clientFile(berlin)))
+        .contains("first give it the writes back");
+    assertThat(runNextBlock())
+        .contains("would give up", "the other would give up", "this site follows")
+        .doesNotContain("is now on timeline");
     var _ = sites.awaitFollowing(berlin);
     for (PlannedNode node : berlin.plan().nodes()) {
       assertThat(

@@ -269,7 +269,7 @@ class SiteMovesIT {
               () -> assertThat(adapter.saidOnError().toString()).contains("PgBouncer leads to"));
 
       assertThat(requireSuccess(to, "site follow --force --yes --source " + clientFile(from)))
-          .contains("is restarted");
+          .contains("is restarted", "is now on timeline");
 
       var _ = sites.awaitFollowing(to);
       assertThat(adapter.saidOnError().toString()).contains("the writes have moved");
