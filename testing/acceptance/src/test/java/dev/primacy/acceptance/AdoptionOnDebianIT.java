@@ -265,6 +265,7 @@ class AdoptionOnDebianIT extends OnFreshHosts {
             echo '"app" "secret"' >userlist.txt
             sed -i '/^.databases/a %%include /etc/pgbouncer/orders.ini' pgbouncer.ini
             sed -i '/^.pgbouncer/a pool_mode = transaction' pgbouncer.ini
+            sed -i '/^.pgbouncer/a query_wait_timeout = 600' pgbouncer.ini
             echo "ARGUMENTS=--socket /run/postgresql/.s.PGSQL.6432 --databases $PWD/orders.ini" >/etc/primacy/pooler-pgbouncer.env
             systemctl restart pgbouncer
             END
