@@ -117,6 +117,7 @@ public final class Simulation {
       if (outages.holds()) {
         return false;
       }
+      new SimulatedOperator(world).reinitWaitingNodes(); // commits may wait for just such a node
     }
     throw new InvariantViolation(property, "not well again: " + describe(before));
   }
