@@ -3,6 +3,7 @@ package dev.primacy.agent;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.agent.replication.copy.CopySource;
+import dev.primacy.agent.server.OrdinaryUser;
 import dev.primacy.agent.server.TestCluster;
 import dev.primacy.agent.server.TestServer;
 import dev.primacy.core.id.Epoch;
@@ -12,9 +13,11 @@ import dev.primacy.core.order.EpochPromise;
 import dev.primacy.core.time.MonoTime;
 import java.sql.Connection;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests the questions and answers of agents on a real primary. */
-final class PromiseExchangeIT {
+@ExtendWith(OrdinaryUser.class)
+class PromiseExchangeIT {
   private static final MonoTime FIRST = new MonoTime(Long.MAX_VALUE - 1);
   private static final MonoTime SECOND = new MonoTime(Long.MAX_VALUE);
 
