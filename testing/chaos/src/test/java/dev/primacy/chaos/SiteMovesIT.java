@@ -182,6 +182,7 @@ class SiteMovesIT {
   @Test
   void aStalledSiteStepsDownWithoutItsManagerAndTakesTheWritesBack() throws IOException {
     List<Object> data = sites.identifyData();
+    requireSuccess(from, "config set demo --yes source.hosts=" + formatHosts(to));
     runOnPrimary(from, "psql -c 'create unlogged table kept as select 1'");
     var _ = sites.awaitFollowing(to);
     NodeId primary = from.findPrimary();
