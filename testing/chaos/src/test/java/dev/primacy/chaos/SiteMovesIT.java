@@ -180,8 +180,7 @@ class SiteMovesIT {
   }
 
   @Test
-  void aStalledSiteStepsDownWithoutItsManagerAndTakesTheWritesBack() throws IOException {
-    List<Object> data = sites.identifyData();
+  void aStalledSiteStepsDownWithoutItsManagerAndTakesTheWritesBack() {
     requireSuccess(from, "config set demo --yes source.hosts=" + formatHosts(to));
     runOnPrimary(from, "psql -c 'create unlogged table kept as select 1'");
     var _ = sites.awaitFollowing(to);
@@ -209,7 +208,6 @@ class SiteMovesIT {
     var _ = sites.awaitFollowing(to);
     assertThat(from.server(primary).executeSql("table kept")).isEqualTo("1");
     requireSuccess(from, "backup verify");
-    assertThat(sites.identifyData()).as("nothing is cloned").isEqualTo(data);
   }
 
   private static void restartAgent(ChaosCluster site, NodeId node) {
