@@ -30,6 +30,7 @@ source:
   hosts: db1,db2:5433
   archive: true
   slot: second_site
+  max_data_loss: 1MB
 initdb:
   encoding: UTF8
   locale: C.UTF-8
