@@ -66,6 +66,8 @@ public final class ChaosCluster extends LocalCluster {
     environment.put("HOME", plan().directory().toString());
     environment.put("PRIMACY_MANAGERS", managers);
     environment.put("PRIMACY_CLIENT_FILE", "none");
+    // A playground in another network namespace may have the same addresses.
+    environment.put("PRIMACY_PLAYGROUNDS", plan().directory().toString());
     if (plan().hasTls()) {
       environment.put("PRIMACY_CERTIFICATES", plan().tlsDirectory().toString());
     }
