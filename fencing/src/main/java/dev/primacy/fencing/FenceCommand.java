@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,6 +35,8 @@ public record FenceCommand(
 
   private static final Logger LOGGER = LoggerFactory.getLogger(FenceCommand.class);
 
+  private static final int ATTEMPTS = 3;
+  private static final Duration BACKOFF = Duration.ofSeconds(1);
   private static final int SUCCESS = 0;
   private static final int STATUS_OFF = 2;
   private static final Pattern OPTION = Pattern.compile("(?!(action|option)=)[a-z][\\w-]*=.*");
@@ -54,6 +57,18 @@ public record FenceCommand(
    * many programs exit with 2 after a mistake in their arguments.
    */
   public Optional<String> switchOff(Deadline deadline) {
+    Optional<String> failure = trySwitchOff(deadline);
+    // A power switch may have no free session. With a lease, a failure lets the failover go on.
+    for (int attempt = 1; attempt < ATTEMPTS && failure.isPresent(); attempt++) {
+      LockSupport.parkNanos(deadline.limitTo(BACKOFF).remaining().toNanos());
+      if (!deadline.hasPassed()) {
+        failure = trySwitchOff(deadline);
+      }
+    }
+    return failure;
+  }
+
+  private Optional<String> trySwitchOff(Deadline deadline) {
     return runAndExpect("off", SUCCESS, deadline)
         .or(() -> runAndExpect("status", STATUS_OFF, deadline));
   }

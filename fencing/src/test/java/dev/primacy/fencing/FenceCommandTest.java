@@ -69,6 +69,11 @@ final class FenceCommandTest {
   }
 
   @Test
+  void aPowerSwitchThatIsBusyIsAskedAgain() throws IOException {
+    assertThat(command("! mkdir $0.asked", "exit 2").switchOff(Deadline.after(LONG))).isEmpty();
+  }
+
+  @Test
   void aProgramThatHangsHasFailed() throws IOException {
     assertThat(
             command("exec sleep 600", "exit 2").switchOff(Deadline.after(Duration.ofMillis(200))))

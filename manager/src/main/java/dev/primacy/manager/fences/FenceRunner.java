@@ -118,8 +118,7 @@ public final class FenceRunner implements AutoCloseable {
       log(
           run,
           Level.ERROR,
-          "the host of %s is not known to be off, so no standby is promoted yet: %s"
-              .formatted(node, failure.get()));
+          "the host of %s is not known to be off: %s".formatted(node, failure.get()));
     }
     inbox.accept(run.cluster(), new ControllerInput.SwitchOffEnded(run.request(), failure));
   }
@@ -149,11 +148,11 @@ public final class FenceRunner implements AutoCloseable {
             .flatMap(state -> state.nodes().find(run.request().node()));
     return node.isEmpty()
         ? Optional.of("it was not run, because this manager no longer leads that failover")
-        : reserveHost(run, node.get().settings());
+        : reserveHost(run, node.get().settings(), deadline);
   }
 
   /** Returns why the managers cannot do without that host. Otherwise it counts as off from now. */
-  private synchronized Optional<String> reserveHost(Run run, NodeSettings node) {
+  private synchronized Optional<String> reserveHost(Run run, NodeSettings node, Deadline deadline) {
     List<NodeSettings> off = Stream.concat(goingOff.values().stream(), Stream.of(node)).toList();
     ManagersBesideHost others = ManagersBesideHost.of(settings.id(), log.status().members(), off);
     if (!others.areMajority()) {
@@ -161,8 +160,14 @@ public final class FenceRunner implements AutoCloseable {
           "it was not run, because without the manager on that host no majority would be left; start the missing manager");
     }
     if (!others.working().contains(settings.id())) {
-      // Nobody would hear the result. The next leader runs its own command.
-      var _ = log.transferLeadership(others.working().getFirst());
+      // Nobody would hear the result. The next leader runs its own command. An earlier answer
+      // would count as a failure, and let this leader go on by the lease.
+      var _ =
+          log.transferLeadership(others.working().getFirst())
+              .handle((_, _) -> true)
+              .toCompletableFuture()
+              .completeOnTimeout(false, deadline.remaining().toMillis(), TimeUnit.MILLISECONDS)
+              .join();
       return Optional.of(
           "it was not run, because the leading manager runs on that host, and first transfers its leadership");
     }
