@@ -24,7 +24,7 @@ public record SoakPlan(
     List<Round> givenRounds,
     List<PlantedDefect> defects,
     UnreliableArchive.Tool tool) {
-  static final long ASYNC_LOSS_BYTES = 64L << 20;
+  static final long ASYNC_LOSS_BYTES = 256L << 20;
 
   enum Layout {
     THREE_NODES,
