@@ -106,14 +106,23 @@ public record StandbyCluster(ClusterView view, Following following) {
 
   /** A second restore to the same point has the same fork, and gives up other commits. */
   private Optional<ReplicatedCommand> endConsent() {
+    List<NodeId> present = view.state().nodes().ids().stream().filter(id -> !isAway(id)).toList();
     boolean isUsedUp =
         !following.acceptedForks().isEmpty()
-            && view.state().nodes().ids().stream()
+            && !present.isEmpty()
+            && present.stream()
                 .allMatch(id ->
                     hasJustHeardUpstream(id)
                         && findSourcePrimary(id).isPresent()
                         && findFork(id).isEmpty());
     return isUsedUp ? Optional.of(new ReplicatedCommand.FollowSource(List.of())) : Optional.empty();
+  }
+
+  /** Such a node needs a new consent if it returns with diverged WAL. */
+  private boolean isAway(NodeId id) {
+    return view.state().isOutOfService(id)
+        || (view.hasOperationLasted(view.times().stuck())
+            && view.observations(id).findFreshReport(view.now(), view.times().stuck()).isEmpty());
   }
 
   /**

@@ -62,6 +62,22 @@ final class SecondSiteAheadTest {
         .hasMessageContaining("gives up the acknowledged commits");
   }
 
+  /** A second restore to the same point would otherwise count as accepted. */
+  @Test
+  void aLostNodeDoesNotKeepTheConsentAlive() {
+    World second = play(Event.RESTORE, Safeguards.ALL);
+    second.agent(List.copyOf(second.raft().state().nodes().ids()).getLast()).power(false);
+    var consent =
+        (SitePreflight.Result.Passed)
+            new SitePreflight(second.leaderView().orElseThrow()).checkFollowing();
+
+    new SimulatedOperator(second).inject(consent.command());
+    second.clock().runUntil(second.clock().micros() + 15_000_000);
+
+    assertThat(listGrounds(second)).containsOnly(RebuildGround.SITE_FOLLOW);
+    assertThat(second.raft().state().following().orElseThrow().acceptedForks()).isEmpty();
+  }
+
   private static World play(Event event, Safeguards safeguards) {
     ScenarioDraft draft = ScenarioDraft.tight(1).nodes(3).required(1).safeguards(safeguards);
     Stage source =
