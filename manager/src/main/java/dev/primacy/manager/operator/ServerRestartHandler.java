@@ -98,6 +98,7 @@ record ServerRestartHandler(ReplicatedClusters clusters, AgentStreams agents) {
       throw buildNotReadyRefusal(
           "%s has become the primary, and was not restarted; repeat the command".formatted(node));
     }
+    var _ = ReplicatedClusters.requirePrimary(view); // a replaced site would not promote it again
     for (SwitchoverPreflight.Finding finding : SwitchoverPreflight.check(view, node)) {
       if (finding.passed()) {
         continue;
