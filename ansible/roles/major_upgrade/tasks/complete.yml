@@ -46,6 +46,7 @@
   primacy.postgresql.major_upgrade_step:
     step: start_backup
   register: primacy_backup_begun
+  ignore_errors: true # the other problems must be shown, and the statistics made
   when: primacy_stanza is not failed
 
 - name: Say what has failed since the last way back
@@ -66,6 +67,13 @@
       The cluster has the new version, and Primacy manages it. But WAL is not archived, and fills the disk, because stanza-upgrade has failed:
       {{ primacy_stanza.msg }} Remove the cause, and run the playbook again.
   when: primacy_stanza is failed
+
+- name: Say that there is no backup
+  ansible.builtin.fail:
+    msg: >-
+      The cluster has the new version, and Primacy manages it. But no backup protects it, because the full backup has not started:
+      {{ primacy_backup_begun.msg }} Remove the cause, and run the playbook again.
+  when: primacy_backup_begun is failed
 
 - name: Wait for the standbys
   ansible.builtin.command:
