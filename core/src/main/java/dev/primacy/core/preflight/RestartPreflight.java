@@ -61,6 +61,7 @@ public enum RestartPreflight {
     List<NodeId> working = view.listWorkingStandbys(last.newestRule().rule(), node);
     return view.state().nodes().ids().stream()
         .filter(id -> !id.equals(node) && !working.contains(id))
+        .filter(id -> view.state().nodes().find(id).orElseThrow().settings().acknowledge())
         .filter(id ->
             view.state().pauses().isNodePaused(id)
                 || (view.canAcknowledgeFor(last.primary(), id) && !isInReserve(view, id)))

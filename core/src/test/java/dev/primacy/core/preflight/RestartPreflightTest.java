@@ -49,6 +49,9 @@ final class RestartPreflightTest {
   void withoutAFallbackOrASpareStandbyCommitsHaveToWait() {
     cluster.withStandby("c").neverAcknowledges("c").pendingRule(1, "b").activate();
     assertThat(judge("b")).isEqualTo(RestartPreflight.WRITES_WAIT);
+
+    cluster.paused("c");
+    assertThat(judge("b")).isEqualTo(RestartPreflight.WRITES_WAIT);
   }
 
   @Test
