@@ -17,6 +17,8 @@ public final class RecentInventory {
   private static final Duration RECENT = Duration.ofMinutes(1);
 
   private static final Duration AFTER_FAILURE = Duration.ofSeconds(5);
+  // A switchover waits for the first result, but must not wait for ever.
+  private static final int ATTEMPTS = 3;
   // With very many databases, the regular scans become rarer.
   private static final int REST_FACTOR = 50;
   private static final Duration LONGEST_REST = Duration.ofMinutes(10);
@@ -24,7 +26,7 @@ public final class RecentInventory {
   /**
    * The result of the last scan.
    *
-   * @param incarnation the start of the server at which the scan began
+   * @param incarnation the last start of the server that counts as inspected
    * @param due when the next regular scan begins
    */
   public record Scanned(ServerInventory found, long incarnation, Deadline due) {}
@@ -34,6 +36,8 @@ public final class RecentInventory {
   private volatile Scanned last =
       new Scanned(ServerInventory.getDefaultInstance(), 0, Deadline.after(Duration.ZERO));
   private volatile long incarnation;
+  private volatile long attempted; // the incarnation of the last scan, also of a failed one
+  private int attempts; // for that incarnation; only the scans use it
   private final BackgroundTask scans = BackgroundTask.create("inventory");
 
   /**
@@ -51,7 +55,7 @@ public final class RecentInventory {
   /** Begins a scan if one is due for this start of the server. Nobody waits for it. */
   public void scanIfDue(long running) {
     incarnation = running;
-    if (last.incarnation() != running || last.due().hasPassed()) {
+    if (attempted != running || last.due().hasPassed()) {
       scans.start(Duration.ZERO, this::runScan);
     }
   }
@@ -69,6 +73,7 @@ public final class RecentInventory {
   /** A scan that fails leaves the earlier defects, because nothing shows that they have ended. */
   private void runScan() {
     long scanned = incarnation;
+    attempts = scanned == attempted ? attempts + 1 : 1;
     long began = System.nanoTime();
     Optional<ServerInventory> found = Optional.empty();
     try {
@@ -83,8 +88,9 @@ public final class RecentInventory {
       last =
           new Scanned(
               found.orElse(last.found().toBuilder().setIncomplete(true).build()),
-              scanned,
+              found.isPresent() || attempts >= ATTEMPTS ? scanned : last.incarnation(),
               Deadline.after(found.isPresent() ? rest : AFTER_FAILURE));
+      attempted = scanned;
     }
     onScanned.run();
   }

@@ -1,6 +1,7 @@
 package dev.primacy.monitor;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.v1.HostDefect;
 import dev.primacy.api.v1.ServerInventory;
@@ -9,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 final class RecentInventoryTest {
@@ -32,5 +34,21 @@ final class RecentInventoryTest {
     assertThat(inventory.awaitOrGetLast(deadline)).isEqualTo(found);
     assertThat(inventory.awaitOrGetLast(deadline))
         .isEqualTo(found.toBuilder().setIncomplete(true).build());
+  }
+
+  @Test
+  void aStartedServerCountsAsInspectedOnlyAfterSeveralFailedScans() {
+    AtomicInteger scans = new AtomicInteger();
+    RecentInventory inventory = new RecentInventory(Optional::empty, scans::incrementAndGet);
+
+    inventory.scanIfDue(7);
+    await().until(() -> scans.get() == 1);
+    assertThat(inventory.last().incarnation()).isNotEqualTo(7);
+
+    await()
+        .until(() -> {
+          var _ = inventory.awaitOrGetLast(Deadline.after(Duration.ofMinutes(1)));
+          return inventory.last().incarnation() == 7;
+        });
   }
 }

@@ -144,7 +144,7 @@ public final class CandidateRanking {
     if (isRefused(other) && !isRefused(chosen)) {
       return Standing.CERTIFICATE_REFUSED;
     }
-    if (view.fitness().compareBy(Weight.values()).compare(chosen.node(), other.node()) < 0) {
+    if (view.fitness().isFitter(chosen.node(), other.node())) {
       return Standing.LESS_FIT;
     }
     if (view.isDelayed(other.node()) && !view.isDelayed(chosen.node())) {
@@ -152,6 +152,10 @@ public final class CandidateRanking {
     }
     if (chosen.failoverSlots() > other.failoverSlots()) {
       return Standing.FEWER_SLOTS;
+    }
+    if (promotionPriorityOf(other) == promotionPriorityOf(chosen)
+        && view.fitness().compareBy(Weight.MINOR).compare(chosen.node(), other.node()) < 0) {
+      return Standing.LESS_FIT;
     }
     return promotionPriorityOf(other).compareTo(promotionPriorityOf(chosen)) <= 0
             && chosen.unreplayedBytes() < other.unreplayedBytes()

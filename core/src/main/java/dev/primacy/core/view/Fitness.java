@@ -69,8 +69,8 @@ public record Fitness(ClusterView view) {
         Comparator.comparingLong((List<Defect> all) -> all.stream().filter(this::isNew).count())
             .thenComparingInt(List::size);
     return (one, other) -> {
-      List<Defect> ofOne = listDefects(one);
-      List<Defect> ofOther = listDefects(other);
+      List<Defect> ofOne = listExpectedDefects(one);
+      List<Defect> ofOther = listExpectedDefects(other);
       return ofOne.equals(ofOther)
           ? 0
           : Stream.of(Kind.values())
@@ -80,6 +80,16 @@ public record Fitness(ClusterView view) {
               .findFirst()
               .orElse(0);
     };
+  }
+
+  /** A host that was never inspected probably has the same software as the primary's. */
+  private List<Defect> listExpectedDefects(NodeId node) {
+    List<Defect> all = new ArrayList<>(listDefects(node));
+    if (!conditionOf(node).isKnown()) {
+      all.addAll(filter(conditionOfPrimary().defects(), Kind.COLLATION_MISMATCH));
+      all.addAll(filter(conditionOfPrimary().defects(), Kind.MISSING_SOFTWARE));
+    }
+    return all;
   }
 
   /** Whether major defects make {@code other} a worse primary than {@code one}. */

@@ -22,6 +22,7 @@ final class FitnessTest {
 
   @Test
   void theRecordedVersionCountsAndNotThePrimarys() {
+    cluster.facts("c", f -> f.defects());
     List.of("a", "b").forEach(n -> cluster.facts(n, f -> f.defects("collation_mismatch=shop")));
     assertThat(cluster.view().fitness().isFitter(node("c"), node("b"))).isTrue();
   }
@@ -49,5 +50,12 @@ final class FitnessTest {
         .isEqualTo(
             "lacks a feature of the primary: archiving; it lacks client rules of the primary");
     assertThat(cluster.view().fitness().listDefects(node("c"))).isEmpty();
+  }
+
+  @Test
+  void aHostThatWasNotInspectedYetIsNoFitterThanThePrimary() {
+    List.of("a", "b").forEach(n -> cluster.facts(n, f -> f.defects("collation_mismatch=shop")));
+
+    assertThat(cluster.view().fitness().isFitter(node("c"), node("b"))).isFalse();
   }
 }

@@ -185,12 +185,15 @@ final class SwitchoverHandler {
     return standbys.stream()
         .filter(id -> runPreflight(view, id).stream().allMatch(SwitchoverPreflight.Finding::passed))
         .min(SwitchoverPreflight.buildTargetComparator(view))
-        // A fitter standby is worth the wait.
+        // A fitter standby that is catching up is worth the wait.
         .filter(best ->
             standbys.stream()
                 .noneMatch(id ->
                     view.fitness().isFitter(id, best)
-                        && view.runningStandby(id).isPresent()
+                        && view.runningStandby(id)
+                            .filter(standby -> standby.receiving())
+                            .isPresent()
+                        && SwitchoverPreflight.buildTargetComparator(view).compare(id, best) < 0
                         && !isExcluded(view, id)))
         .or(() ->
             standbys.stream()
