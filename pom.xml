@@ -18,6 +18,7 @@
   <modules>
     <module>core</module>
     <module>api</module>
+    <module>os</module>
     <module>wire</module>
     <module>client</module>
     <module>consensus</module>

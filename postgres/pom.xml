@@ -16,6 +16,11 @@
       <version>${project.version}</version>
     </dependency>
     <dependency>
+      <groupId>dev.primacy</groupId>
+      <artifactId>primacy-os</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
       <!-- The JDBC driver, for sessions on the local socket and for probes over TCP. -->
       <groupId>org.postgresql</groupId>
       <artifactId>postgresql</artifactId>
@@ -27,7 +32,7 @@
       <scope>provided</scope>
     </dependency>
     <dependency>
-      <!-- Files and child processes, and the messages that only operators read. -->
+      <!-- The messages that only operators read. -->
       <groupId>dev.primacy</groupId>
       <artifactId>primacy-api</artifactId>
       <version>${project.version}</version>

@@ -1,6 +1,4 @@
-/**
- * Helpers for the API's messages: refusals with a reason, and messages as plain values and JSON.
- */
+/** What both ends of a call share beside its messages: refusals with a reason, and mutual TLS. */
 @NullMarked
 package dev.primacy.api;
 

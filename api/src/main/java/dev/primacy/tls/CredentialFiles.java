@@ -3,18 +3,21 @@ package dev.primacy.tls;
 import dev.primacy.tls.PresentedCertificate.Credential;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.util.List;
-import java.util.function.Supplier;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
 
 /** A certificate and its key in two files, which are read again when the certificate changes. */
-final class CredentialFiles implements Supplier<Credential> {
+public final class CredentialFiles {
 
   private final Path certificate;
   private final Path key;
   private Credential current;
 
-  CredentialFiles(Path certificate, Path key) throws IOException {
+  private CredentialFiles(Path certificate, Path key) throws IOException {
     this.certificate = certificate;
     this.key = key;
     current = readCredential(PemFile.read(certificate).parseCertificates(), key);
@@ -25,8 +28,7 @@ final class CredentialFiles implements Supplier<Credential> {
     return new Credential(PemFile.read(key).parsePrivateKeyFor(chain.get(0)), chain);
   }
 
-  @Override
-  public synchronized Credential get() {
+  private synchronized Credential readIfChanged() {
     try {
       List<X509Certificate> chain = PemFile.read(certificate).parseCertificates();
       if (!chain.equals(current.chain())) {
@@ -35,6 +37,22 @@ final class CredentialFiles implements Supplier<Credential> {
       return current;
     } catch (IOException e) {
       return current; // a renewal has replaced only one of the files so far
+    }
+  }
+
+  /** Presents a certificate of any CA, and follows its renewals. */
+  public static SSLContext createSslContext(Path certificate, Path key) throws IOException {
+    try {
+      SSLContext context = SSLContext.getInstance("TLS");
+      context.init(
+          new KeyManager[] {
+            new PresentedCertificate(new CredentialFiles(certificate, key)::readIfChanged)
+          },
+          new TrustManager[0],
+          null);
+      return context;
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("every Java has TLS", e);
     }
   }
 }

@@ -1,6 +1,5 @@
 package dev.primacy.tls;
 
-import dev.primacy.os.WallClock;
 import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
@@ -48,7 +47,7 @@ final class PeerCertificateCheck extends X509ExtendedTrustManager {
       CertificateHolder peer = CertificateHolder.of(chain.get(0));
       who = peer.toString();
       Instant end = TrustedRoots.findEarliestExpiry(chain);
-      Instant now = WallClock.now();
+      Instant now = Instant.now();
       boolean isLate =
           now.isAfter(end)
               && now.isBefore(end.plus(GRACE))

@@ -1,6 +1,5 @@
 package dev.primacy.tls;
 
-import dev.primacy.os.WallClock;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -12,6 +11,7 @@ import java.security.cert.CertificateException;
 import java.security.cert.TrustAnchor;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -108,7 +108,7 @@ public final class TlsFiles {
   /** Returns how long this process' certificate is still valid; negative after its end. */
   public Duration remainingValidity() {
     return Duration.between(
-        WallClock.now(), TrustedRoots.findEarliestExpiry(reloadIfChanged().credential().chain()));
+        Instant.now(), TrustedRoots.findEarliestExpiry(reloadIfChanged().credential().chain()));
   }
 
   /**

@@ -1,4 +1,4 @@
-/** Certificates: who a process is, which peers it accepts, and a private CA to issue them. */
+/** Certificates: who a process is, and which peers it accepts. Applications need them too. */
 @NullMarked
 package dev.primacy.tls;
 

@@ -1,10 +1,10 @@
 package dev.primacy.tls;
 
-import dev.primacy.os.DurableFiles;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
@@ -138,7 +138,9 @@ public record TestCa(Path directory, String domain) {
       }
       var signed = draft.build(new JcaContentSignerBuilder("SHA256withECDSA").build(signer));
       String certificate = PemFile.format(new JcaX509CertificateConverter().getCertificate(signed));
-      DurableFiles.write(directory.resolve(file), PemFile.format(keys.getPrivate()) + certificate);
+      Path temporary = Files.createTempFile(Files.createDirectories(directory), "draft", "");
+      Files.writeString(temporary, PemFile.format(keys.getPrivate()) + certificate);
+      Files.move(temporary, directory.resolve(file), StandardCopyOption.ATOMIC_MOVE);
       return certificate;
     } catch (GeneralSecurityException | OperatorCreationException e) {
       throw new IOException(e);

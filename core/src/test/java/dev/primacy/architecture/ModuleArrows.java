@@ -22,7 +22,7 @@ public final class ModuleArrows {
 
   private static final String ROOT = "dev.primacy";
 
-  // The build keeps it from core, which depends on no module.
+  // The build keeps it from core, api and client.
   private static final List<String> FOR_ALL = List.of("os");
 
   private static final List<Module> MODULES =
@@ -30,8 +30,9 @@ public final class ModuleArrows {
           module("core"),
           module("os"),
           module("tls"),
+          module("ports", "tls"),
           module("certificates", "tls"),
-          module("consensus", "core", "tls", "api", "wire").owning("log", "raft"),
+          module("consensus", "core", "tls", "ports", "api", "wire").owning("log", "raft"),
           module("postgres", "core", "api"),
           module("monitor", "core", "api", "postgres"),
           module("api", "tls"),
@@ -41,6 +42,7 @@ public final class ModuleArrows {
           module("client", "api", "tls"),
           module(
               "agent",
+              "ports",
               "client",
               "core",
               "postgres",
@@ -52,6 +54,7 @@ public final class ModuleArrows {
               "tls"),
           module(
               "manager",
+              "ports",
               "core",
               "consensus",
               "monitor",

@@ -10,7 +10,8 @@ import java.util.List;
 
 /**
  * The rule that time of day decides nothing: a clock that an operator or NTP may set is read in
- * {@code WallClock} alone, which stamps what people read. Everything timed takes a monotonic clock.
+ * {@code WallClock} alone, which stamps what people read. Only certificates, which expire by the
+ * time of day, are exempt. Everything timed takes a monotonic clock.
  */
 public final class WallClocks {
 
@@ -31,6 +32,8 @@ public final class WallClocks {
   public static ArchRule rule() {
     return noClasses()
         .that()
+        .resideOutsideOfPackage("dev.primacy.tls")
+        .and()
         .doNotHaveSimpleName(ALLOWED)
         .should()
         .accessTargetWhere(

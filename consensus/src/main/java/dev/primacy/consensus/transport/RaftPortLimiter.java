@@ -1,6 +1,6 @@
 package dev.primacy.consensus.transport;
 
-import dev.primacy.tls.ConnectionLimit;
+import dev.primacy.ports.ConnectionLimit;
 import java.net.InetSocketAddress;
 import org.apache.ratis.thirdparty.io.netty.channel.Channel;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelFutureListener;

@@ -1,6 +1,6 @@
 package dev.primacy.consensus.transport;
 
-import dev.primacy.tls.CallerIdentity;
+import dev.primacy.ports.CallerIdentity;
 import dev.primacy.tls.CertificateId;
 import dev.primacy.tls.RevokedCertificates;
 import java.security.cert.CertificateException;

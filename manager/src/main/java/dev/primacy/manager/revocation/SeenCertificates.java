@@ -2,7 +2,7 @@ package dev.primacy.manager.revocation;
 
 import dev.primacy.api.v1.SeenCertificate;
 import dev.primacy.os.WallClock;
-import dev.primacy.tls.CallerIdentity;
+import dev.primacy.ports.CallerIdentity;
 import dev.primacy.tls.CertificateId;
 import java.util.Comparator;
 import java.util.LinkedHashMap;

@@ -7,7 +7,7 @@ import dev.primacy.api.v1.TopologyServiceGrpc;
 import dev.primacy.core.id.Address;
 import dev.primacy.manager.config.ManagerSettings;
 import dev.primacy.manager.topology.TopologyPublisher;
-import dev.primacy.tls.CallerIdentity;
+import dev.primacy.ports.CallerIdentity;
 import dev.primacy.tls.TlsFiles;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;

@@ -1,6 +1,6 @@
 package dev.primacy.manager.rpc;
 
-import dev.primacy.tls.ConnectionLimit;
+import dev.primacy.ports.ConnectionLimit;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.ServerTransportFilter;

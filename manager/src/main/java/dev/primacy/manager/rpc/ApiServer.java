@@ -3,7 +3,7 @@ package dev.primacy.manager.rpc;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.RequestRecord;
 import dev.primacy.manager.config.ManagerSettings;
-import dev.primacy.tls.CallerIdentity;
+import dev.primacy.ports.CallerIdentity;
 import io.grpc.BindableService;
 import io.grpc.Metadata;
 import io.grpc.Server;

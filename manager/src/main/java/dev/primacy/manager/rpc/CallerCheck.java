@@ -1,7 +1,7 @@
 package dev.primacy.manager.rpc;
 
 import dev.primacy.api.Refusal;
-import dev.primacy.tls.CallerIdentity;
+import dev.primacy.ports.CallerIdentity;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateLimits;
 import dev.primacy.tls.CertificateRole;

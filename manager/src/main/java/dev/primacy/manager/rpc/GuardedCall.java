@@ -3,7 +3,7 @@ package dev.primacy.manager.rpc;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import dev.primacy.api.Refusal;
-import dev.primacy.tls.CallerIdentity;
+import dev.primacy.ports.CallerIdentity;
 import dev.primacy.tls.CertificateId;
 import dev.primacy.tls.CertificateLimits;
 import dev.primacy.tls.CertificateRole;

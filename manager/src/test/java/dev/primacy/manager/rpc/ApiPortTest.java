@@ -10,7 +10,7 @@ import dev.primacy.api.v1.TopologyHeartbeat;
 import dev.primacy.api.v1.TopologyServiceGrpc;
 import dev.primacy.api.v1.WatchTopologyRequest;
 import dev.primacy.api.v1.WatchTopologyResponse;
-import dev.primacy.tls.ConnectionLimit;
+import dev.primacy.ports.ConnectionLimit;
 import io.grpc.Attributes;
 import io.grpc.BindableService;
 import io.grpc.ConnectivityState;

@@ -8,7 +8,7 @@ import dev.primacy.core.node.ObservedServer;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.MetricsPage;
 import dev.primacy.os.TaskSupervisor;
-import dev.primacy.tls.HttpPort;
+import dev.primacy.ports.HttpPort;
 import dev.primacy.tls.TlsFiles;
 import java.io.IOException;
 import java.net.InetSocketAddress;

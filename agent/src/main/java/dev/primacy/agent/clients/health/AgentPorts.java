@@ -11,7 +11,7 @@ import dev.primacy.metrics.Metrics;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.datadir.PostgresTls;
-import dev.primacy.tls.HttpPort;
+import dev.primacy.tls.CredentialFiles;
 import dev.primacy.tls.TlsFiles;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -108,7 +108,7 @@ public final class AgentPorts implements AutoCloseable {
 
   private static SSLContext createSslContext(PostgresTls.KeyFiles files) throws IOException {
     try {
-      return HttpPort.createSslContext(files.certificate(), files.key());
+      return CredentialFiles.createSslContext(files.certificate(), files.key());
     } catch (IOException e) {
       throw new IOException("agent.health_tls: " + e.getMessage(), e);
     }

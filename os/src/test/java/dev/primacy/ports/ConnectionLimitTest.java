@@ -1,4 +1,4 @@
-package dev.primacy.tls;
+package dev.primacy.ports;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package dev.primacy.tls;
+package dev.primacy.ports;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -1,5 +1,6 @@
-package dev.primacy.tls;
+package dev.primacy.ports;
 
+import dev.primacy.tls.WarningLimit;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.HashMap;

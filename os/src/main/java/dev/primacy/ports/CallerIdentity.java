@@ -1,5 +1,8 @@
-package dev.primacy.tls;
+package dev.primacy.ports;
 
+import dev.primacy.tls.CertificateHolder;
+import dev.primacy.tls.CertificateId;
+import dev.primacy.tls.CertificateLimits;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import javax.net.ssl.SSLPeerUnverifiedException;

@@ -1,8 +1,13 @@
-package dev.primacy.tls;
+package dev.primacy.ports;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
+import dev.primacy.tls.CertificateHolder;
+import dev.primacy.tls.CertificateRole;
+import dev.primacy.tls.CredentialFiles;
+import dev.primacy.tls.TestCa;
+import dev.primacy.tls.TlsFiles;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -67,7 +72,7 @@ final class HttpPortTest {
     HttpServer server =
         HttpPort.openToAll(
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-            Optional.of(HttpPort.createSslContext(file, file)));
+            Optional.of(CredentialFiles.createSslContext(file, file)));
     server.start();
     try {
       assertThat(firstLine(server, anonymous.getSocketFactory().createSocket()))

@@ -1,4 +1,4 @@
-package dev.primacy.tls;
+package dev.primacy.ports;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
@@ -7,18 +7,18 @@ import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsExchange;
 import com.sun.net.httpserver.HttpsParameters;
 import com.sun.net.httpserver.HttpsServer;
+import dev.primacy.tls.CertificateLimits;
+import dev.primacy.tls.CertificateRole;
+import dev.primacy.tls.RevokedCertificates;
+import dev.primacy.tls.TlsFiles;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
-import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.util.EnumSet;
 import java.util.Optional;
-import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
-import javax.net.ssl.TrustManager;
 
 /** Opens a port for health and metrics: HTTPS for callers with a certificate, or plain HTTP. */
 public final class HttpPort {
@@ -104,19 +104,5 @@ public final class HttpPort {
     HttpsServer server = HttpsServer.create(address, BACKLOG);
     server.setHttpsConfigurator(new HttpsConfigurator(tls.get()));
     return server;
-  }
-
-  /** Presents a certificate of any CA, and follows its renewals. */
-  public static SSLContext createSslContext(Path certificate, Path key) throws IOException {
-    try {
-      SSLContext context = SSLContext.getInstance("TLS");
-      context.init(
-          new KeyManager[] {new PresentedCertificate(new CredentialFiles(certificate, key))},
-          new TrustManager[0],
-          null);
-      return context;
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every Java has TLS", e);
-    }
   }
 }
