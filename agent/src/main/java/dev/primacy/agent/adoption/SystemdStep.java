@@ -1,7 +1,7 @@
 package dev.primacy.agent.adoption;
 
-import dev.primacy.agent.adoption.systemd.FormerUnits;
-import dev.primacy.agent.adoption.systemd.SystemdUnit;
+import dev.primacy.agent.server.systemd.FormerUnits;
+import dev.primacy.agent.server.systemd.SystemdUnit;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.FailureText;
 import dev.primacy.postgres.config.DebianCluster;

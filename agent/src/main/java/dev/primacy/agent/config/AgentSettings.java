@@ -1,7 +1,5 @@
 package dev.primacy.agent.config;
 
-import dev.primacy.agent.clients.health.HealthAddress;
-import dev.primacy.agent.clients.role.RoleChangeCommand;
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;

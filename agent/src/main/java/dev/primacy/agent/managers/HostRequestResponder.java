@@ -1,6 +1,6 @@
 package dev.primacy.agent.managers;
 
-import dev.primacy.agent.server.LocalPostgres;
+import dev.primacy.agent.local.LocalPostgres;
 import dev.primacy.api.v1.AdoptionPlanned;
 import dev.primacy.api.v1.AgentMessage;
 import dev.primacy.api.v1.CheckConfiguration;

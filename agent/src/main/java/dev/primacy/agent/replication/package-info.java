@@ -1,4 +1,4 @@
-/** Keeps standbys and consumers able to follow the primary: slots, rewind and clone. */
+/** Keeps standbys and consumers able to follow the primary, and reads from other nodes. */
 @NullMarked
 package dev.primacy.agent.replication;
 

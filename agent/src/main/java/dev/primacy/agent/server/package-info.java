@@ -1,4 +1,4 @@
-/** Carries out the agent's effects on the local PostgreSQL server. */
+/** Starts, attaches, promotes, stops and configures PostgreSQL. */
 @NullMarked
 package dev.primacy.agent.server;
 

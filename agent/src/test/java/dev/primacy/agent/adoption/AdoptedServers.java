@@ -1,11 +1,11 @@
 package dev.primacy.agent.adoption;
 
-import static dev.primacy.agent.server.TestCluster.await;
+import static dev.primacy.agent.local.TestCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.agent.server.HandMadeServers;
-import dev.primacy.agent.server.TestCluster;
-import dev.primacy.agent.server.TestServer;
+import dev.primacy.agent.local.HandMadeServers;
+import dev.primacy.agent.local.TestCluster;
+import dev.primacy.agent.local.TestServer;
 import dev.primacy.api.v1.AdoptionObstacle;
 import dev.primacy.api.v1.NodeAdoptionPlan;
 import dev.primacy.api.v1.PlanAdoption;

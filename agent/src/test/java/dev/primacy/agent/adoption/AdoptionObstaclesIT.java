@@ -3,10 +3,10 @@ package dev.primacy.agent.adoption;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.agent.server.HandMadeServers;
-import dev.primacy.agent.server.OrdinaryUser;
-import dev.primacy.agent.server.TestCluster;
-import dev.primacy.agent.server.TestServer;
+import dev.primacy.agent.local.HandMadeServers;
+import dev.primacy.agent.local.OrdinaryUser;
+import dev.primacy.agent.local.TestCluster;
+import dev.primacy.agent.local.TestServer;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.order.Goal;

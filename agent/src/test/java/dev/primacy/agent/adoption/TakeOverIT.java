@@ -1,14 +1,14 @@
 package dev.primacy.agent.adoption;
 
-import static dev.primacy.agent.server.TestCluster.await;
+import static dev.primacy.agent.local.TestCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.bouncycastle.asn1.x509.KeyPurposeId.id_kp_serverAuth;
 
-import dev.primacy.agent.server.HandMadeServers;
-import dev.primacy.agent.server.OrdinaryUser;
-import dev.primacy.agent.server.TestCluster;
-import dev.primacy.agent.server.TestServer;
+import dev.primacy.agent.local.HandMadeServers;
+import dev.primacy.agent.local.OrdinaryUser;
+import dev.primacy.agent.local.TestCluster;
+import dev.primacy.agent.local.TestServer;
 import dev.primacy.core.cluster.ClusterConfiguration;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.PostgresConfiguration;

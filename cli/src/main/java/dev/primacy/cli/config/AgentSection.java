@@ -1,8 +1,8 @@
 package dev.primacy.cli.config;
 
-import dev.primacy.agent.clients.health.HealthAddress;
-import dev.primacy.agent.clients.role.RoleChangeCommand;
 import dev.primacy.agent.config.AgentSettings;
+import dev.primacy.agent.config.HealthAddress;
+import dev.primacy.agent.config.RoleChangeCommand;
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.id.Address;

@@ -7,12 +7,17 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.lang.ArchRule;
 import dev.primacy.agent.Agent;
-import dev.primacy.agent.server.LocalPostgres;
+import dev.primacy.agent.local.LocalPostgres;
 import dev.primacy.architecture.ModuleArrows;
 import dev.primacy.architecture.WallClocks;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.ProgramRunner;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -60,6 +65,34 @@ final class ArchitectureTest {
   void theProgramIsLookedAtAsAWhole(String module) {
     assertThat(PRODUCTION.stream().map(JavaClass::getPackageName))
         .anyMatch(name -> name.startsWith("dev.primacy." + module));
+  }
+
+  @Test
+  void eachSubjectOfTheAgentUsesOnlyThoseBelowItInTheDocument() throws IOException {
+    List<String> subjects =
+        Files.readAllLines(Path.of("../../ARCHITECTURE.md")).stream()
+            .dropWhile(line -> !line.equals("| package | what it does |"))
+            .skip(2)
+            .takeWhile(line -> line.startsWith("| `"))
+            .map(line -> line.replaceFirst("\\| `(\\w+)`.*", "dev.primacy.agent.$1.."))
+            .toList();
+    List<String> above = new ArrayList<>(List.of("dev.primacy.agent"));
+    for (String subject : subjects) {
+      noClasses()
+          .that()
+          .resideInAPackage(subject)
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage(above.toArray(String[]::new))
+          .check(PRODUCTION);
+      above.add(subject);
+    }
+    noClasses()
+        .that()
+        .resideInAPackage("dev.primacy.agent..")
+        .should()
+        .resideOutsideOfPackages(above.toArray(String[]::new))
+        .check(PRODUCTION);
   }
 
   @Test

@@ -1,9 +1,9 @@
 package dev.primacy.agent.adoption.release;
 
-import dev.primacy.agent.adoption.systemd.FormerUnits;
 import dev.primacy.agent.archive.backlog.ReleasedBacklog;
 import dev.primacy.agent.replication.slots.ReleasedSlots;
 import dev.primacy.agent.server.lifecycle.StandbyAttacher;
+import dev.primacy.agent.server.systemd.FormerUnits;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.node.LocalEffect.LetGo;
 import dev.primacy.core.order.Goal;

@@ -3,6 +3,7 @@ package dev.primacy.agent.clients.health;
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 import dev.primacy.agent.adoption.othertools.LocalPatroni;
+import dev.primacy.agent.config.HealthAddress;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.id.Address;

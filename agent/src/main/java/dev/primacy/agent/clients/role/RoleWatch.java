@@ -1,5 +1,6 @@
 package dev.primacy.agent.clients.role;
 
+import dev.primacy.agent.config.RoleChangeCommand;
 import dev.primacy.api.v1.NodeStanding;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;

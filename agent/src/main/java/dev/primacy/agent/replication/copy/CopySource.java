@@ -1,6 +1,5 @@
 package dev.primacy.agent.replication.copy;
 
-import dev.primacy.agent.server.tls.ServerNames;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.node.ObservedServer.Upstream;
 import dev.primacy.core.wal.Lineage;

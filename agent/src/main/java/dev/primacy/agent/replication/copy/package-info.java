@@ -1,4 +1,4 @@
-/** What rewind and clone share: the source, its slots, free space and progress. */
+/** What every copy from another node needs: the source, its slots, free space and progress. */
 @NullMarked
 package dev.primacy.agent.replication.copy;
 

@@ -1,6 +1,6 @@
 package dev.primacy.agent.server.lifecycle;
 
-import dev.primacy.agent.adoption.systemd.FormerUnits;
+import dev.primacy.agent.server.systemd.FormerUnits;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.fencing.StandbyDetacher;
 import dev.primacy.monitor.IncarnationObservations;

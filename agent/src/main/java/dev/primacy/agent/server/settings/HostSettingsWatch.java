@@ -3,7 +3,7 @@ package dev.primacy.agent.server.settings;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_CONNECTIONS_TAKEN;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_HOST_FILE_REFUSED;
 
-import dev.primacy.agent.adoption.systemd.FormerUnits;
+import dev.primacy.agent.server.systemd.FormerUnits;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.os.Deadline;

@@ -1,5 +1,6 @@
 package dev.primacy.agent.server.tls;
 
+import dev.primacy.agent.replication.copy.ServerNames;
 import dev.primacy.os.WallClock;
 import java.security.GeneralSecurityException;
 import java.security.cert.PKIXBuilderParameters;

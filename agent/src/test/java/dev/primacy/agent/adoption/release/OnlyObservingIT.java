@@ -1,13 +1,13 @@
 package dev.primacy.agent.adoption.release;
 
-import static dev.primacy.agent.server.TestCluster.await;
+import static dev.primacy.agent.local.TestCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.agent.server.HandMadeServers;
-import dev.primacy.agent.server.LocalPostgres;
-import dev.primacy.agent.server.OrdinaryUser;
-import dev.primacy.agent.server.TestCluster;
-import dev.primacy.agent.server.TestServer;
+import dev.primacy.agent.local.HandMadeServers;
+import dev.primacy.agent.local.LocalPostgres;
+import dev.primacy.agent.local.OrdinaryUser;
+import dev.primacy.agent.local.TestCluster;
+import dev.primacy.agent.local.TestServer;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;

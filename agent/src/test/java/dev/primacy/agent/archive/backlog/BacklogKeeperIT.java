@@ -5,10 +5,10 @@ import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_ARCHIVE_H
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNARCHIVED_WAL_NOT_KEPT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.agent.local.OrdinaryUser;
+import dev.primacy.agent.local.TestCluster;
+import dev.primacy.agent.local.TestServer;
 import dev.primacy.agent.replication.slots.SlotNames;
-import dev.primacy.agent.server.OrdinaryUser;
-import dev.primacy.agent.server.TestCluster;
-import dev.primacy.agent.server.TestServer;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.cluster.BackupSettings;

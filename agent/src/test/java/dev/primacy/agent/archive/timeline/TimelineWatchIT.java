@@ -6,9 +6,9 @@ import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_HISTORY_N
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_TIMELINE_CLASH;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.agent.server.OrdinaryUser;
-import dev.primacy.agent.server.TestCluster;
-import dev.primacy.agent.server.TestServer;
+import dev.primacy.agent.local.OrdinaryUser;
+import dev.primacy.agent.local.TestCluster;
+import dev.primacy.agent.local.TestServer;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.cluster.BackupSettings;
 import dev.primacy.core.cluster.CloneSettings;

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpExchange;
 import dev.primacy.agent.adoption.othertools.IdleProgram;
+import dev.primacy.agent.config.HealthAddress;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.node.ObservedServer;

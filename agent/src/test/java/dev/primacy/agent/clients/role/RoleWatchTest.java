@@ -3,6 +3,7 @@ package dev.primacy.agent.clients.role;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.primacy.agent.config.RoleChangeCommand;
 import dev.primacy.api.v1.NodeStanding;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.core.cluster.NodeSettings;

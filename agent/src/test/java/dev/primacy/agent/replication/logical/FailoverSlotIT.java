@@ -2,8 +2,8 @@ package dev.primacy.agent.replication.logical;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.agent.server.TestCluster;
-import dev.primacy.agent.server.TestServer;
+import dev.primacy.agent.local.TestCluster;
+import dev.primacy.agent.local.TestServer;
 import dev.primacy.core.TestPostgres;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.node.LocalEffect;

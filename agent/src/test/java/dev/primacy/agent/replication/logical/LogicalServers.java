@@ -1,9 +1,9 @@
 package dev.primacy.agent.replication.logical;
 
+import dev.primacy.agent.local.OrdinaryUser;
+import dev.primacy.agent.local.TestCluster;
+import dev.primacy.agent.local.TestServer;
 import dev.primacy.agent.replication.slots.SlotNames;
-import dev.primacy.agent.server.OrdinaryUser;
-import dev.primacy.agent.server.TestCluster;
-import dev.primacy.agent.server.TestServer;
 import dev.primacy.core.TestPostgres;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.ObservedServer;

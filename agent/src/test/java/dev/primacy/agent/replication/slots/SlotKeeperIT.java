@@ -5,10 +5,10 @@ import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_SLOT_LOST
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_SLOT_NEAR_LIMIT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.agent.local.OrdinaryUser;
+import dev.primacy.agent.local.TestCluster;
+import dev.primacy.agent.local.TestServer;
 import dev.primacy.agent.replication.copy.CloneSlots;
-import dev.primacy.agent.server.OrdinaryUser;
-import dev.primacy.agent.server.TestCluster;
-import dev.primacy.agent.server.TestServer;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.node.LocalEffect;

@@ -3,9 +3,9 @@ package dev.primacy.agent.replication.source;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.bouncycastle.asn1.x509.KeyPurposeId.id_kp_serverAuth;
 
+import dev.primacy.agent.local.TestCluster;
+import dev.primacy.agent.local.TestServer;
 import dev.primacy.agent.replication.copy.CopySource;
-import dev.primacy.agent.server.TestCluster;
-import dev.primacy.agent.server.TestServer;
 import dev.primacy.core.TestPostgres;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;

@@ -2,8 +2,8 @@ package dev.primacy.agent.replication.source;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.agent.server.TestCluster;
-import dev.primacy.agent.server.TestServer;
+import dev.primacy.agent.local.TestCluster;
+import dev.primacy.agent.local.TestServer;
 import dev.primacy.api.v1.SourceLag;
 import dev.primacy.core.PlainServer;
 import dev.primacy.core.TestPostgres;

@@ -2,10 +2,10 @@ package dev.primacy.agent.server.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.agent.server.DivergedServers;
-import dev.primacy.agent.server.OrdinaryUser;
-import dev.primacy.agent.server.TestCluster;
-import dev.primacy.agent.server.TestServer;
+import dev.primacy.agent.local.DivergedServers;
+import dev.primacy.agent.local.OrdinaryUser;
+import dev.primacy.agent.local.TestCluster;
+import dev.primacy.agent.local.TestServer;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.node.LocalEffect.Attach;
 import dev.primacy.core.node.LocalEffect.Detach;

@@ -2,9 +2,9 @@ package dev.primacy.agent.server.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.agent.server.OrdinaryUser;
-import dev.primacy.agent.server.TestCluster;
-import dev.primacy.agent.server.TestServer;
+import dev.primacy.agent.local.OrdinaryUser;
+import dev.primacy.agent.local.TestCluster;
+import dev.primacy.agent.local.TestServer;
 import dev.primacy.agent.server.settings.CatalogReconcilerIT;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.os.DurableFiles;

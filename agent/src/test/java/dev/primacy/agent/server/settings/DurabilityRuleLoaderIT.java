@@ -2,9 +2,9 @@ package dev.primacy.agent.server.settings;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.agent.server.OrdinaryUser;
-import dev.primacy.agent.server.TestCluster;
-import dev.primacy.agent.server.TestServer;
+import dev.primacy.agent.local.OrdinaryUser;
+import dev.primacy.agent.local.TestCluster;
+import dev.primacy.agent.local.TestServer;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.id.Epoch;

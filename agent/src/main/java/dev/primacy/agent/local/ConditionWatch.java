@@ -1,0 +1,97 @@
+package dev.primacy.agent.local;
+
+import dev.primacy.api.v1.ServerDetails;
+import dev.primacy.api.v1.ServerFinding;
+import dev.primacy.api.v1.ServerInventory;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.Defect;
+import dev.primacy.core.node.Defect.Kind;
+import dev.primacy.core.node.HostCondition;
+import dev.primacy.core.node.LocalFacts;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.monitor.RecentInventory;
+import dev.primacy.wire.FitnessMapper;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Collects what the agent has found about its host, as far as it matters for the choice of a
+ * primary. Only one thread at a time may use it.
+ */
+public final class ConditionWatch {
+  private final NodeId node;
+  private final RecentInventory inventory;
+  private boolean archives;
+
+  public ConditionWatch(NodeId node, RecentInventory inventory) {
+    this.node = node;
+    this.inventory = inventory;
+  }
+
+  /** Returns the facts with the host's condition, and begins the next inspection if it is due. */
+  public LocalFacts addCondition(LocalFacts facts, ServerDetails details) {
+    boolean answers =
+        facts.server() instanceof ObservedServer.Primary
+            || facts.server() instanceof ObservedServer.Standby;
+    if (answers) {
+      inventory.scanIfDue(facts.incarnation());
+    }
+    if (details.hasArchiver()) {
+      archives =
+          details.getArchiver().getCommandSet() && !details.getArchiver().getMode().equals("off");
+    }
+    RecentInventory.Scanned last = inventory.last();
+    List<Defect> defects =
+        new ArrayList<>(FitnessMapper.readDefects(last.found().getDefectsList()));
+    details.getFindingsList().stream()
+        .flatMap(finding -> classify(finding).stream())
+        .distinct()
+        .map(Defect::of)
+        .forEach(defects::add);
+    return facts.withCondition(
+        new HostCondition(
+            defects,
+            listFeatures(last.found()),
+            last.found().getClientRulesList().stream().map(String::hashCode).toList(),
+            answers && last.incarnation() != facts.incarnation()));
+  }
+
+  /** Findings that a promotion ends, or that would move with the primary role, are no defects. */
+  private Optional<Kind> classify(ServerFinding finding) {
+    return switch (finding.getKind()) {
+      case SERVER_FINDING_KIND_DISK_FULL -> Optional.of(Kind.DISK_FULL);
+      case SERVER_FINDING_KIND_DISK_LOW -> Optional.of(Kind.DISK_LOW);
+      case SERVER_FINDING_KIND_HEALTH_PORT_TAKEN -> Optional.of(Kind.HEALTH_PORT_TAKEN);
+      case SERVER_FINDING_KIND_OTHER_FAILOVER_TOOL -> Optional.of(Kind.OTHER_FAILOVER_TOOL);
+      case SERVER_FINDING_KIND_ARCHIVE_NOT_READABLE, SERVER_FINDING_KIND_UNARCHIVED_WAL_NOT_KEPT ->
+          Optional.of(Kind.ARCHIVE_AT_RISK);
+      case SERVER_FINDING_KIND_PREVENTS_START,
+          SERVER_FINDING_KIND_UNREADABLE_SETTING,
+          SERVER_FINDING_KIND_WRONG_PERMISSIONS ->
+          Optional.of(Kind.CANNOT_RESTART);
+      case SERVER_FINDING_KIND_CONFIGURATION_REFUSED, SERVER_FINDING_KIND_UNREADABLE_RULE ->
+          Optional.of(Kind.CONFIGURATION_REFUSED);
+      case SERVER_FINDING_KIND_UNREADABLE_FILE -> Optional.of(Kind.CANNOT_BE_COPIED);
+      case SERVER_FINDING_KIND_WATCHDOG_UNUSABLE -> Optional.of(Kind.WATCHDOG_UNUSABLE);
+      case SERVER_FINDING_KIND_CERTIFICATE ->
+          Optional.of(Kind.CERTIFICATE_EXPIRED).filter(_ -> finding.getName().equals(node.name()));
+      default -> Optional.empty();
+    };
+  }
+
+  private List<String> listFeatures(ServerInventory found) {
+    List<String> features = new ArrayList<>(archives ? List.of("archiving") : List.of());
+    for (String name : List.of("ssl", "wal_level", "track_commit_timestamp")) {
+      String value = found.getSettingsOrDefault(name, "");
+      if (value.equals("on") || value.equals("logical")) {
+        features.add(name + " = " + value);
+      }
+    }
+    Stream.of(found.getSettingsOrDefault("shared_preload_libraries", "").split(",", -1))
+        .filter(name -> !name.isEmpty())
+        .forEach(name -> features.add("the preloaded library " + name));
+    return features;
+  }
+}

@@ -1,0 +1,380 @@
+package dev.primacy.agent.local;
+
+import dev.primacy.agent.adoption.ServerAdoption;
+import dev.primacy.agent.adoption.release.ServerRelease;
+import dev.primacy.agent.server.lifecycle.ClosedStandbyPromotion;
+import dev.primacy.agent.server.lifecycle.ClusterBootstrapper;
+import dev.primacy.agent.server.lifecycle.DrillServer;
+import dev.primacy.agent.server.lifecycle.InterruptedPromotion;
+import dev.primacy.agent.server.lifecycle.ServerLogExcerpt;
+import dev.primacy.agent.server.lifecycle.ServerStarter;
+import dev.primacy.agent.server.lifecycle.ServerStopper;
+import dev.primacy.agent.server.lifecycle.StandbyAttacher;
+import dev.primacy.agent.server.lifecycle.StandbyPromoter;
+import dev.primacy.agent.server.lifecycle.SynchronizedCopies;
+import dev.primacy.agent.server.settings.DurabilityRuleLoader;
+import dev.primacy.agent.server.settings.ReceivedConfiguration;
+import dev.primacy.core.node.LocalEffect;
+import dev.primacy.core.node.LocalEffect.Attach;
+import dev.primacy.core.node.LocalEffect.Checkpoint;
+import dev.primacy.core.node.LocalEffect.Clone;
+import dev.primacy.core.node.LocalEffect.CreateDatabaseCluster;
+import dev.primacy.core.node.LocalEffect.Detach;
+import dev.primacy.core.node.LocalEffect.LoadRule;
+import dev.primacy.core.node.LocalEffect.Promote;
+import dev.primacy.core.node.LocalEffect.Rewind;
+import dev.primacy.core.node.LocalEffect.StartDetached;
+import dev.primacy.core.node.LocalEffect.Stop;
+import dev.primacy.core.node.LocalEffect.StopCleanly;
+import dev.primacy.core.node.LocalEffect.WriteMarker;
+import dev.primacy.core.node.LongRunningEffects;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
+import dev.primacy.fencing.StandbyDetacher;
+import dev.primacy.monitor.IncarnationObservations;
+import dev.primacy.monitor.WalEndFinder;
+import dev.primacy.os.Deadline;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.gate.ChangeKind;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.process.Postmaster;
+import dev.primacy.postgres.session.ServerState;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Carries out the controller's {@link LocalEffect}s on the real server, one at a time. */
+final class EffectRunner {
+  private static final Logger LOGGER = LoggerFactory.getLogger(EffectRunner.class);
+  // No report is sent meanwhile, so this is one heartbeat. The controller repeats the release.
+  private static final Duration FOR_UNFINISHED_CHANGES = Duration.ofMillis(250);
+
+  private final ServerParts parts;
+  private final LocalInstance instance;
+  private final LocalServerSettings config;
+  private final IncarnationObservations observations;
+  private final ReceivedConfiguration configuration;
+  private final Supplier<ServerAdoption> adoption;
+  private final StandbyPromoter promoter;
+  private volatile Optional<String> trouble = Optional.empty();
+
+  EffectRunner(
+      ServerParts parts, ReceivedConfiguration configuration, Supplier<ServerAdoption> adoption) {
+    this.parts = parts;
+    this.instance = parts.instance;
+    this.config = instance.config();
+    this.observations = parts.observations;
+    this.configuration = configuration;
+    this.adoption = adoption;
+    this.promoter = new StandbyPromoter(instance);
+  }
+
+  /** Returns why the last effect has failed. */
+  Optional<String> lastFailure() {
+    return trouble;
+  }
+
+  void clearFailure() {
+    trouble = Optional.empty();
+  }
+
+  boolean perform(LocalEffect effect) {
+    instance.lock().beginEffect();
+    EffectOutcome outcome =
+        describeMissingConfiguration(effect)
+            .map(EffectOutcome::failed)
+            .orElseGet(() -> attempt(effect));
+    Optional<String> before = trouble;
+    trouble =
+        switch (outcome) {
+          case EffectOutcome.Done _ -> Optional.empty();
+          case EffectOutcome.Failed failed ->
+              Optional.of(EffectFailureMessage.describeFailure(effect, failed.reason()));
+        };
+    if (instance.lock().isEffectCancelled()) {
+      // That is no fault, and a server that was launched goes on starting.
+      if (trouble.isPresent() && !(effect instanceof StartDetached)) {
+        LOGGER.info("the agent no longer tries to {}", EffectFailureMessage.describeEffect(effect));
+      }
+    } else if (!trouble.equals(before)) {
+      trouble.ifPresent(message -> LOGGER.warn("{}", message));
+    }
+    return outcome instanceof EffectOutcome.Done;
+  }
+
+  /** A database is created only with the newest configuration, and no server starts without any. */
+  private Optional<String> describeMissingConfiguration(LocalEffect effect) {
+    boolean isFirst = !instance.config().hasClusterConfiguration();
+    if (isFirst && effect instanceof Clone) {
+      var _ =
+          configuration
+              .awaitCheck(); // a copy takes long, and can go on while a mistake is corrected
+    }
+    return effect instanceof CreateDatabaseCluster || (isFirst && effect instanceof StartDetached)
+        ? configuration.awaitCheck()
+        : Optional.empty();
+  }
+
+  private EffectOutcome attempt(LocalEffect effect) {
+    Duration time = timeoutFor(effect);
+    Deadline deadline =
+        LongRunningEffects.includes(effect)
+            ? instance.lock().createDeadline(time)
+            : Deadline.after(time);
+    try {
+      return instance
+          .gate()
+          .call(
+              ChangeKind.of(effect),
+              () -> instance.lock().runEffect(() -> executeLocked(effect, deadline)))
+          .orElseGet(() ->
+              EffectOutcome.failed(
+                  "the node is " + instance.gate().mode().name().toLowerCase(Locale.ROOT)));
+    } catch (IOException | SQLException e) {
+      return EffectOutcome.failed(String.valueOf(e.getMessage()));
+    } finally {
+      parts.copying.clear();
+    }
+  }
+
+  private Duration timeoutFor(LocalEffect effect) {
+    return switch (effect) {
+      case CreateDatabaseCluster _ -> config.times().bootstrap();
+      case Promote _, StartDetached _, LocalEffect.TakeOver _, LocalEffect.LetGo _ ->
+          config.times().patience();
+      case Clone _, Rewind _, LocalEffect.OpenDrill _ -> config.times().copy();
+      case Stop _, StopCleanly _, Checkpoint _, Detach _, Attach _, LoadRule _, WriteMarker _ ->
+          config.times().effect();
+    };
+  }
+
+  /**
+   * Returns the time limit for single answers during an effect. A copy takes hours, but its queries
+   * must not, because observations wait for them.
+   */
+  private Duration queryTimeoutFor(LocalEffect effect) {
+    return effect instanceof CreateDatabaseCluster ? timeoutFor(effect) : config.times().effect();
+  }
+
+  private EffectOutcome executeLocked(LocalEffect effect, Deadline deadline)
+      throws IOException, SQLException {
+    instance.setQueryTimeout(queryTimeoutFor(effect));
+    try {
+      if (effect instanceof Attach && isWarmStandby()) {
+        return new ServerStopper(instance)
+            .stop(deadline)
+            .then(() ->
+                EffectOutcome.failed(
+                    "another node has become primary, so PostgreSQL starts again as a hot standby"));
+      }
+      refreshIncarnation();
+      if (effect instanceof CreateDatabaseCluster
+          || effect instanceof LocalEffect.TakeOver
+          || effect instanceof StartDetached
+          || effect instanceof Clone
+          || effect instanceof Rewind) {
+        parts.tls.prepare();
+      }
+      if (effect instanceof Attach || effect instanceof Clone || effect instanceof Rewind) {
+        parts.backlog.prepareRejoin();
+        parts.timelines.stop();
+      }
+      if (effect instanceof Clone
+          || effect instanceof Rewind
+          || effect instanceof LocalEffect.LetGo) {
+        parts.unlogged.discard();
+      }
+      if (effect instanceof LocalEffect.TakeOver) {
+        instance
+            .directory()
+            .historyFiles()
+            .saveObservedIds(); // the managers record the observed ones
+      }
+      return execute(effect, deadline);
+    } finally {
+      instance.setQueryTimeout(config.times().observation());
+      instance.closeSpareSession();
+    }
+  }
+
+  private EffectOutcome execute(LocalEffect effect, Deadline deadline)
+      throws IOException, SQLException {
+    return switch (effect) {
+      case CreateDatabaseCluster step ->
+          new ClusterBootstrapper(instance, observations).run(step.token(), deadline);
+      case LocalEffect.TakeOver step -> adoption.get().takeOver(step, deadline);
+      case StartDetached _ -> startServer(deadline);
+      case Stop _ -> new ServerStopper(instance).stop(deadline);
+      case StopCleanly _ -> {
+        parts.askedToStop = observations.incarnation();
+        parts.handover.beginStop();
+        yield new ServerStopper(instance).beginCleanStop();
+      }
+      case Checkpoint step ->
+          parts.checkpoints.begin(
+              step.number(),
+              observations.incarnation(),
+              _ -> {
+                parts.timelines.searchArchiveBeforeSwitchover();
+                parts.handover.prepare();
+              });
+      case Detach _ -> new StandbyDetacher(instance, observations).detach(deadline);
+      // It keeps its copies of the slots, which it needs as the next primary.
+      // The source has no slot with the name of this node, or one of its own node of that name.
+      case Attach step when step.upstream().isForCatchUp() || step.upstream().isOtherSite() ->
+          new StandbyAttacher(instance, parts.ipAddress, Optional.empty())
+              .attach(step, observations, deadline);
+      case Attach step ->
+          (step.upstream().isStandby() && parts.findClosedStandbyWalEnd().isEmpty()
+                  ? new SynchronizedCopies(instance).remove(deadline)
+                  : EffectOutcome.DONE)
+              .then(() ->
+                  new StandbyAttacher(instance, parts.ipAddress, parts.slots.expectedSlot())
+                      .attach(step, observations, deadline));
+      case LocalEffect.OpenDrill step ->
+          new DrillServer(instance, observations).open(step, deadline);
+      case Promote step -> promote(step, deadline);
+      case LoadRule step -> loadDurabilityRule(step, deadline);
+      case WriteMarker step -> commitMarker(step);
+      case LocalEffect.LetGo step -> releaseServer(step, deadline);
+      case Rewind step ->
+          (isWarmStandby() ? new ServerStopper(instance).stop(deadline) : EffectOutcome.DONE)
+              .then(() -> parts.rebuilder.rewind(step, deadline));
+      case Clone step ->
+          adoption
+              .get()
+              .takeOverBeforeClone(step, deadline)
+              .then(() -> parts.rebuilder.clone(step, deadline));
+    };
+  }
+
+  /**
+   * A start whose postmaster runs has not failed: recovery may take hours, and observations show
+   * its end.
+   */
+  private EffectOutcome startServer(Deadline deadline) throws IOException, SQLException {
+    if (instance.hasEnded()
+        && instance.directory().inspectContents() instanceof DataDirectory.Contents.Data) {
+      parts.unlogged.prepareStart();
+    }
+    EffectOutcome started = new ServerStarter(instance, observations).startAsCandidate(deadline);
+    return instance.findPostmaster().filter(p -> p.isStarting() || p.isWarmStandby()).isPresent()
+        ? EffectOutcome.DONE
+        : started;
+  }
+
+  /** A change that still runs could create a slot or a .ready file again. */
+  private EffectOutcome releaseServer(LocalEffect.LetGo step, Deadline deadline)
+      throws IOException, SQLException {
+    return EffectOutcome.doneIf(
+            deadline
+                .limitTo(FOR_UNFINISHED_CHANGES)
+                .await(
+                    Duration.ofMillis(10), () -> instance.gate().findUnfinishedChange().isEmpty()),
+            "an earlier change of the server has not ended yet")
+        .then(() -> new ServerRelease(instance).run(step, deadline));
+  }
+
+  private boolean isWarmStandby() throws IOException {
+    return instance.findPostmaster().filter(Postmaster::isWarmStandby).isPresent();
+  }
+
+  private void refreshIncarnation() throws IOException {
+    observations.resetIfNew(instance.findPostmaster().map(Postmaster::incarnation).orElse(0L));
+  }
+
+  private EffectOutcome promote(Promote step, Deadline deadline) throws IOException, SQLException {
+    if (observations.provenRule().filter(p -> p.number() == step.number()).isPresent()) {
+      return EffectOutcome.DONE;
+    }
+    parts.catalog.postpone();
+    ServerLogExcerpt serverLog = ServerLogExcerpt.startAtCurrentEnd(config);
+    try {
+      Optional<Position> end = findFinalWalEnd();
+      parts.unlogged.beginPromotion(end);
+      return new InterruptedPromotion(instance)
+          .checkBeforePromotion(step.timeline(), end, deadline)
+          .then(() -> promoteNow(step, deadline));
+    } catch (SQLException e) {
+      return EffectOutcome.failed(
+          "PostgreSQL exited: " + serverLog.findRecoveryFailure().orElseThrow(() -> e));
+    } finally {
+      parts.unlogged.finishPromotion();
+    }
+  }
+
+  private EffectOutcome promoteNow(Promote step, Deadline deadline)
+      throws IOException, SQLException {
+    Optional<Position> closedEnd = parts.findClosedStandbyWalEnd();
+    if (closedEnd.isPresent()) {
+      parts.backlog.preparePromotion(closedEnd.get(), step.timeline());
+      return new ClosedStandbyPromotion(instance).run(step, closedEnd.get());
+    }
+    ServerState state = promoter.readState();
+    boolean waiting = state.inRecovery();
+    if (waiting && parts.backlog.mayArchive(observations.incarnation())) {
+      WalEndFinder.findEndUpTo(instance.directory(), WalEndFinder.findReceivedEnd(state), state)
+          .ifPresent(end -> parts.backlog.preparePromotion(end, step.timeline()));
+    }
+    EffectOutcome promoted = promoter.ensurePromoted(step, deadline);
+    // If the server was a primary already, the rule that its processes use is unknown. A later
+    // LoadRule proves it.
+    if (waiting && promoted instanceof EffectOutcome.Done) {
+      // The rule was set in recovery and read back, so each process that started since then uses
+      // it.
+      Lsn barrier = WalEndFinder.findFlushedEnd(instance.directory(), promoter.readState());
+      observations.recordProvenRule(
+          new IncarnationObservations.Proven(step.number(), step.rule(), barrier));
+      new DurabilityRuleLoader(instance).saveProvenRule(step.rule());
+    }
+    return promoted;
+  }
+
+  /** Returns the WAL end of a standby that receives no more WAL; empty if it is not known. */
+  private Optional<Position> findFinalWalEnd() throws IOException, SQLException {
+    if (parts.findClosedStandbyWalEnd().isPresent()) {
+      return parts.findClosedStandbyWalEnd();
+    }
+    ServerState state = promoter.readState();
+    Optional<Lsn> end = state.inRecovery() ? observations.findFinalWalEnd(state) : Optional.empty();
+    return end.isEmpty()
+        ? Optional.empty()
+        : WalEndFinder.findEndUpTo(instance.directory(), end.get(), state);
+  }
+
+  private EffectOutcome loadDurabilityRule(LoadRule step, Deadline deadline)
+      throws IOException, SQLException {
+    // If somebody else has changed the setting, it is unknown which rule each process uses.
+    String current = instance.readState().settings().standbyNames();
+    Optional<IncarnationObservations.Proven> known =
+        observations.provenRule().filter(p -> p.rule().formatStandbyNames().equals(current));
+    if (known.filter(p -> p.number() == step.number()).isPresent()) {
+      return EffectOutcome.DONE;
+    }
+    observations.forgetProvenRule();
+    DurabilityRuleLoader.Result result =
+        new DurabilityRuleLoader(instance)
+            .loadAndProve(step.rule(), known.map(IncarnationObservations.Proven::rule), deadline);
+    if (result.outcome() instanceof EffectOutcome.Done) {
+      observations.recordProvenRule(
+          new IncarnationObservations.Proven(step.number(), step.rule(), result.barrier()));
+    }
+    return result.outcome();
+  }
+
+  private EffectOutcome commitMarker(WriteMarker step) throws IOException, SQLException {
+    if (observations.provenRule().isEmpty()) {
+      return EffectOutcome.failed("the server has not loaded its durability rule yet");
+    }
+    return instance.readState().inRecovery()
+        ? EffectOutcome.failed("the server runs as a standby")
+        : parts.marker.beginWrite(step, observations.incarnation());
+  }
+}

@@ -1,0 +1,462 @@
+package dev.primacy.agent.local;
+
+import dev.primacy.agent.adoption.AdoptionWriteGap;
+import dev.primacy.agent.adoption.ServerAdoption;
+import dev.primacy.agent.rebuild.CommitSearch;
+import dev.primacy.agent.replication.source.SourceWatch;
+import dev.primacy.agent.server.lifecycle.ReplayUnblocker;
+import dev.primacy.agent.server.lifecycle.ServerLogRotation;
+import dev.primacy.agent.server.lifecycle.ServerStopper;
+import dev.primacy.agent.server.settings.ConfigurationCheck;
+import dev.primacy.agent.server.settings.ReceivedConfiguration;
+import dev.primacy.api.v1.ConfigurationChecked;
+import dev.primacy.api.v1.NodeAdoptionPlan;
+import dev.primacy.api.v1.NodeReload;
+import dev.primacy.api.v1.PlanAdoption;
+import dev.primacy.api.v1.ServerDetails;
+import dev.primacy.core.cluster.ClusterConfiguration;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.LocalEffect;
+import dev.primacy.core.node.LocalEffect.Stop;
+import dev.primacy.core.node.LocalFacts;
+import dev.primacy.core.node.LocalServer;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.order.Goal;
+import dev.primacy.monitor.HostNames;
+import dev.primacy.monitor.UnmanagedServerObserver;
+import dev.primacy.os.Deadline;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.ServerStateLock;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.gate.AgentMode;
+import dev.primacy.postgres.gate.ChangeGate;
+import dev.primacy.postgres.gate.ChangeKind;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The {@link LocalServer} for the real PostgreSQL server of this host. The server keeps running
+ * when the agent restarts, and the new agent takes it over with its first observation.
+ *
+ * <p>One thread observes the server and acts on it. During a long effect, another may observe.
+ */
+public final class LocalPostgres implements LocalServer, AutoCloseable {
+
+  private static final Logger LOGGER = LoggerFactory.getLogger(LocalPostgres.class);
+
+  // The command repeats its request sooner. If it was ended, the standby returns to the rule.
+  private static final Duration ANNOUNCED_FOR = Duration.ofSeconds(10);
+
+  private record AnnouncedRestart(long incarnation, Deadline end) {}
+
+  private final LocalInstance instance;
+  private final ChangeGate gate;
+  private final ReceivedConfiguration configuration;
+  private final UnmanagedServerObserver observer;
+  private final ServerLogRotation serverLog;
+  private final SourceWatch source;
+  private final CommitSearch commits;
+  private final ReplayUnblocker replayUnblocker;
+  private final Supplier<ServerParts> newParts;
+  private volatile ServerParts parts;
+  private volatile EffectRunner effects;
+  private ServerUpkeep upkeep;
+  private volatile Goal goal = new Goal.Enrol(0);
+  private volatile Optional<NodeId> node = Optional.empty();
+  private volatile Map<String, String> addresses = Map.of();
+  private Optional<AdoptionWriteGap> adoptionWriteGap = Optional.empty();
+  private volatile boolean restarts;
+  private volatile Optional<AnnouncedRestart> announced = Optional.empty();
+  private volatile boolean hostShutsDown;
+  private volatile ServerDetails details = ServerDetails.getDefaultInstance();
+  private Optional<String> loginRefusal = Optional.empty();
+
+  /**
+   * Opens access to the server, which is only observed until a goal says otherwise.
+   *
+   * @param observeSoon called within milliseconds after the end of the postmaster or the streaming
+   *     WAL receiver that the last observation found, from a separate thread; also when the next
+   *     observation is urgent
+   * @param acknowledges whether the node may be a synchronous standby
+   * @param committed receives the duration of each probe commit on a primary, from a separate
+   *     thread
+   */
+  public LocalPostgres(
+      LocalServerSettings config,
+      Runnable observeSoon,
+      boolean acknowledges,
+      Consumer<Duration> committed) {
+    this(config, observeSoon, acknowledges, committed, new HostNames());
+  }
+
+  public LocalPostgres(
+      LocalServerSettings config,
+      Runnable observeSoon,
+      boolean acknowledges,
+      Consumer<Duration> committed,
+      HostNames names) {
+
+    instance = new LocalInstance(config);
+    gate = instance.gate();
+    configuration = new ReceivedConfiguration(instance);
+    observer = new UnmanagedServerObserver(instance.config());
+    source = new SourceWatch(instance);
+    this.commits = new CommitSearch(instance);
+    serverLog = new ServerLogRotation(config.serverLog());
+    replayUnblocker = new ReplayUnblocker(instance, acknowledges);
+    newParts = () -> new ServerParts(instance, observeSoon, committed, names);
+    createParts();
+  }
+
+  private void createParts() {
+    parts = newParts.get();
+    effects = new EffectRunner(parts, configuration, this::createAdoption);
+    upkeep = new ServerUpkeep(parts, replayUnblocker);
+    restarts = false;
+    node.ifPresent(this::setOwnNode);
+    setNodes(addresses);
+  }
+
+  public ChangeGate gate() {
+    return gate;
+  }
+
+  @Override
+  public void setGoal(Goal next) {
+    gate.setMode(AgentMode.of(next));
+    if (next.managesServer()) {
+      observer.close();
+      if (goal instanceof Goal.Adopt) {
+        postponeUpkeepDuring(new AdoptionWriteGap(next));
+      }
+    } else if (!next.getClass().equals(goal.getClass())) {
+      parts.handover.recordGoal(next);
+      parts.close();
+      instance.findings().clear();
+      createParts();
+    }
+    goal = next;
+    adoptionWriteGap = adoptionWriteGap.filter(begun -> begun.goal().equals(next));
+    if (next instanceof Goal.Observe) {
+      gate.runUnchecked(ChangeKind.STATE_DIRECTORY, createAdoption()::recordObserved);
+    }
+    parts.handover.recordGoal(next);
+    parts.rebuilder.recordGoal(next);
+  }
+
+  /** Postpones all upkeep that the waiting commits do not need. */
+  public void postponeUpkeepDuring(AdoptionWriteGap begun) {
+    adoptionWriteGap = Optional.of(begun);
+  }
+
+  @Override
+  public LocalFacts observe() {
+    return commits.addTo(
+        source.addTo(
+            goal.managesServer() ? observeThen(this::addEffectResults) : observeUnmanaged(), goal));
+  }
+
+  @Override
+  public LocalFacts observeAndMaintain() {
+    serverLog.rotateIfNeeded(gate); // a released server still writes there
+    if (goal.managesServer()) {
+      return commits.addTo(source.addTo(observeThen(this::maintain), goal));
+    }
+    LocalFacts facts = observeUnmanaged();
+    // Before the managers accept the agent, these may be the wrong disks.
+    if (goal.isObserving()) {
+      gate.runUnchecked(ChangeKind.STATE_DIRECTORY, () -> observer.rememberDisks(facts));
+    }
+    return source.addTo(facts, goal);
+  }
+
+  /**
+   * Holds the lock over both steps. If a promotion could end between them, the new primary would
+   * get the settings of a standby.
+   */
+  private LocalFacts observeThen(UnaryOperator<LocalFacts> step) {
+    ServerStateLock lock = instance.lock();
+    lock.lock();
+    try {
+      instance.beginObservation(lock.isEffectWaiting());
+      return step.apply(parts.collector.collect());
+    } finally {
+      instance.finishObservation();
+      lock.unlock();
+    }
+  }
+
+  private LocalFacts maintain(LocalFacts seen) {
+    LocalFacts facts = addEffectResults(parts.collector.saveNotes(seen));
+    parts.collector.startProbes(facts);
+    adoptionWriteGap = adoptionWriteGap.filter(begun -> begun.isOngoing(seen.server()));
+    if (adoptionWriteGap.isPresent()) {
+      details = collectBasicDetails(facts).build();
+      return upkeep.runUrgentSteps(facts);
+    }
+    facts = addPlannedStop(upkeep.run(facts, goal));
+    details = collectDetails(facts);
+    return parts
+        .hostSettings
+        .addLimits(facts)
+        .withAddedFailoverSlots(
+            facts.server() instanceof ObservedServer.Standby
+                ? parts.slots.usableCopies()
+                : List.of())
+        .withRefusedServers(parts.tls.listRefusedServers())
+        .withArchivedTimeline(parts.timelines.archivedTimeline());
+  }
+
+  private LocalFacts addEffectResults(LocalFacts seen) {
+    // While the next attempt copies, the cause of the last failure is gone.
+    boolean copies =
+        parts
+            .copying
+            .getProgressAt(System.nanoTime())
+            .filter(copy -> copy.getDoneBytes() > 0)
+            .isPresent();
+    return parts.rebuilder.addRewindState(
+        effects.lastFailure().filter(_ -> !copies).map(seen::withTrouble).orElse(seen));
+  }
+
+  private ServerDetails.Builder collectBasicDetails(LocalFacts facts) {
+    return parts.collector.details().toBuilder()
+        .setConfigurationVersion(parts.hostSettings.configurationVersion(facts));
+  }
+
+  private ServerDetails collectDetails(LocalFacts facts) {
+    ServerDetails.Builder found = collectBasicDetails(facts);
+    found.addAllFindings(parts.tls.findings()).addAllFindings(instance.findings().all());
+    parts.archiver.checkIfDue(facts.server()).ifPresent(found::setArchiver);
+    found.addAllSlots(parts.slots.keptWal());
+    parts.copying.getProgressAt(System.nanoTime()).ifPresent(found::setCopying);
+    configuration.describeRefusal().ifPresent(found::addFindings);
+    return found.addAllFindings(parts.hostSettings.listFindings(facts)).build();
+  }
+
+  private LocalFacts observeUnmanaged() {
+    LocalFacts facts = observer.collect();
+    if (!facts.trouble().equals(loginRefusal)) {
+      loginRefusal = facts.trouble();
+      loginRefusal.ifPresent(words -> LOGGER.warn("{}", words));
+    }
+    ServerDetails.Builder found =
+        observer.details().toBuilder().setConfigurationVersion(settings().cluster().version());
+    configuration.describeRefusal().ifPresent(found::addFindings);
+    details = found.build();
+    return loginRefusal.or(effects::lastFailure).map(facts::withTrouble).orElse(facts);
+  }
+
+  /** Returns the display-only part of a report. May be called from any thread. */
+  public ServerDetails details() {
+    ServerDetails.Builder all = details.toBuilder();
+    gate.findUnfinishedChange().ifPresent(kind -> all.setUnfinishedChange(kind.description()));
+    source.lag().ifPresent(all::setSourceLag);
+    return all.build();
+  }
+
+  @Override
+  public boolean perform(LocalEffect effect) {
+    try {
+      return effects.perform(effect);
+    } finally {
+      if (!goal.managesServer()) {
+        instance.close(); // its sessions would hold up a smart shutdown
+      }
+    }
+  }
+
+  /**
+   * Ends the report of a failed effect that is no longer needed, for example after a start by hand.
+   * While the server does not work, the failure may still be the reason.
+   */
+  public void clearFailureIfWorking(ObservedServer server) {
+    if (server instanceof ObservedServer.Primary || details.getReplayPace().getStreaming()) {
+      effects.clearFailure();
+    }
+  }
+
+  /** Lets the next observations report a planned stop. May be called from any thread. */
+  public void announceHostShutdown() {
+    hostShutsDown = true;
+  }
+
+  /**
+   * Reports a planned stop of this start of the server for some seconds. May be called from any
+   * thread.
+   */
+  public void announceRestart(long incarnation) {
+    announced = Optional.of(new AnnouncedRestart(incarnation, Deadline.after(ANNOUNCED_FOR)));
+  }
+
+  private LocalFacts addPlannedStop(LocalFacts facts) {
+    if (restarts
+        && facts.server() instanceof ObservedServer.Standby
+        && facts.incarnation() != parts.askedToStop) {
+      restarts = false;
+    }
+    boolean isAnnounced =
+        announced
+            .filter(a -> a.incarnation() == facts.incarnation() && !a.end().hasPassed())
+            .isPresent();
+    return restarts || hostShutsDown || isAnnounced ? facts.withPlannedStop() : facts;
+  }
+
+  /**
+   * Takes over the parameters and client rules of a changed configuration. The next observation
+   * brings them to the running server, without a restart. May be called from any thread.
+   */
+  public void reconfigure(LocalServerSettings changed) {
+    parts.hostSettings.refuse(Optional.empty());
+    instance.reconfigure(changed);
+    checkCertificatesSoon();
+  }
+
+  /** Installs PostgreSQL's certificate, which the check of a cluster's configuration may need. */
+  public void prepareTls() {
+    try {
+      gate.run(ChangeKind.STATE_DIRECTORY, parts.tls::prepare);
+    } catch (IOException | SQLException e) {
+      LOGGER.debug("the first observation tries again, and reports it", e);
+    }
+  }
+
+  /** Whether this node could not verify that node's server. May be called from any thread. */
+  public boolean refusesCertificateOf(String node) {
+    return parts.tls.listRefusedServers().contains(node);
+  }
+
+  void checkCertificatesSoon() {
+    parts.tls.checkSoon();
+  }
+
+  /** Says which of the nodes this one is. */
+  public void setOwnNode(NodeId node) {
+    this.node = Optional.of(node);
+    parts.slots.setOwnNode(node);
+  }
+
+  /** Takes the replication addresses of all nodes, by name. May be called from any thread. */
+  public void setNodes(Map<String, String> addresses) {
+    this.addresses = addresses;
+    parts.slots.setNodes(addresses.keySet());
+    parts.tls.setNodes(addresses);
+    parts.backlog.setNodes(addresses.values());
+  }
+
+  /** Returns the present settings, with the cluster's. May be called from any thread. */
+  public LocalServerSettings settings() {
+    return instance.config();
+  }
+
+  public ReceivedConfiguration configuration() {
+    return configuration;
+  }
+
+  /** Finds out whether this node could use a configuration. May be called from any thread. */
+  public ConfigurationChecked checkConfiguration(ClusterConfiguration proposed) {
+    ConfigurationChecked ofSource = source.check(proposed);
+    return ofSource.getProblemsCount() > 0
+        ? ofSource
+        : ofSource.toBuilder().mergeFrom(new ConfigurationCheck(instance).check(proposed)).build();
+  }
+
+  /** Reloads the server, and waits for the result. Another thread must observe meanwhile. */
+  public NodeReload reload(Duration limit) {
+    if (!gate.allows(ChangeKind.SETTINGS)) {
+      return NodeReload.newBuilder()
+          .setProblem(
+              goal.managesServer()
+                  ? "it is paused, and gets its settings when it is resumed"
+                  : "it is only observed, and gets its settings when it is adopted")
+          .build();
+    }
+    configuration.update();
+    NodeReload.Builder result = NodeReload.newBuilder();
+    parts
+        .hostSettings
+        .reload(limit)
+        .ifPresentOrElse(
+            result::addAllFindings,
+            () -> result.setProblem("its PostgreSQL does not run or does not answer"));
+    configuration.describeRefusal().ifPresent(result::addFindings);
+    return result.build();
+  }
+
+  /** Takes over {@code synchronous.remote_apply}; empty unless the node is to be primary. */
+  public void setRemoteApply(Optional<Boolean> wanted) {
+    parts.catalog.setRemoteApply(wanted);
+  }
+
+  /** Takes over a changed tag {@code acknowledge}. May be called from any thread. */
+  public void mayAcknowledge(boolean may) {
+
+    replayUnblocker.mayAcknowledge(may);
+  }
+
+  /**
+   * Reports from now on that a changed configuration was refused, and why. May be called from any
+   * thread.
+   */
+  public void refuseConfiguration(String problem) {
+    parts.hostSettings.refuse(Optional.of(problem));
+  }
+
+  @Override
+  public void cancelEffect() {
+    instance.lock().cancelEffect();
+  }
+
+  /**
+   * Requests an immediate stop, whatever else is in progress, and returns without waiting. A later
+   * {@link Stop} completes it. May be called from any thread.
+   */
+  public void requestImmediateShutdown() {
+    gate.runUnchecked(ChangeKind.FENCE, new ServerStopper(instance)::requestImmediateShutdown);
+  }
+
+  /**
+   * Begins a clean end of the server, if it still is the given incarnation. Returns whether it has.
+   * May be called from any thread.
+   */
+  public boolean requestFastShutdown(long incarnation) {
+    boolean begun =
+        gate.callUnchecked(
+                ChangeKind.ROLE, () -> new ServerStopper(instance).requestFastShutdown(incarnation))
+            .orElse(false);
+    if (begun) {
+      parts.askedToStop = incarnation;
+      restarts = true;
+    }
+    return begun;
+  }
+
+  /** Closes the sessions and the watch. The server keeps running. */
+  @Override
+  public void close() {
+    configuration.close();
+    source.close();
+    observer.close();
+    parts.close();
+  }
+
+  /** Returns what an adoption would do on this host. It changes nothing. */
+  public NodeAdoptionPlan planAdoption(PlanAdoption question) {
+    prepareTls(); // writes only to the state directory
+    return createAdoption().describePlan(question);
+  }
+
+  private ServerAdoption createAdoption() {
+    return new ServerAdoption(
+        instance, configuration, node.map(NodeId::name).orElse(""), addresses.keySet());
+  }
+}

@@ -1,0 +1,141 @@
+package dev.primacy.agent.rebuild;
+
+import dev.primacy.agent.archive.WalArchive;
+import dev.primacy.api.v1.Copying;
+import dev.primacy.api.v1.ServerFinding;
+import dev.primacy.api.v1.ServerFindingKind;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.order.CloneOptions;
+import dev.primacy.core.order.Goal;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.FailureText;
+import dev.primacy.postgres.Findings;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.datadir.StandbyNote;
+import dev.primacy.postgres.process.EffectOutcome;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tries the ways to a standby's data, the cheapest for the primary first: archived WAL, a backup,
+ * another standby, the primary. Until the node follows, operators see why a way was passed over.
+ */
+final class CloneMethods {
+
+  private static final Logger LOGGER = LoggerFactory.getLogger(CloneMethods.class);
+  private static final String SUBJECT = "its rebuild";
+
+  private final LocalInstance instance;
+  private final Consumer<Copying> progress;
+  private final Map<String, ServerFinding> failures = new ConcurrentSkipListMap<>();
+  private volatile CloneOptions options = CloneOptions.NONE;
+  private volatile boolean catchingUp;
+
+  // The ways that have succeeded since the node last had a grant. If it is rebuilt again, their
+  // result was useless.
+  private final Set<String> unproven = new ConcurrentSkipListSet<>();
+
+  CloneMethods(LocalInstance instance, Consumer<Copying> progress) {
+    this.instance = instance;
+    this.progress = progress;
+  }
+
+  void recordGoal(Goal goal) {
+    options = goal instanceof Goal.Rebuild rebuild ? rebuild.options() : CloneOptions.NONE;
+    if (!(goal instanceof Goal.Rebuild)) {
+      unproven.clear();
+      failures.clear();
+      instance.findings().publish(SUBJECT, List.of());
+    }
+  }
+
+  boolean isCatchingUp() {
+    return catchingUp;
+  }
+
+  /** Returns whether archived WAL has made a copy unnecessary. */
+  boolean catchUpFromArchive(DataDirectoryCloner cloner, Deadline deadline)
+      throws IOException, SQLException {
+    DataDirectory data = instance.directory();
+    catchingUp =
+        options.lacksOnlyWal()
+            && WalArchive.of(instance).isConfigured()
+            && data.inspectContents() instanceof DataDirectory.Contents.Data
+            && !new StandbyNote(data).hasDiverged();
+    try {
+      return catchingUp
+          && tryMethod("the WAL archive", () -> cloner.catchUpFromArchive(deadline), deadline);
+    } finally {
+      catchingUp = false;
+    }
+  }
+
+  EffectOutcome copy(DataDirectoryCloner cloner, Deadline deadline)
+      throws IOException, SQLException {
+    Optional<String> command = instance.config().cluster().postgres().cloning().command();
+    if (command.isPresent()
+        && tryMethod(
+            "clone.command",
+            () -> cloner.restoreBackup(command.get(), options.mayOverwrite(), deadline),
+            deadline)) {
+      return EffectOutcome.DONE;
+    }
+    for (Address standby :
+        options.standbys().stream().flatMap(text -> Address.parse(text).stream()).toList()) {
+      if (tryMethod(
+          "the standby " + standby, () -> cloner.copyFromStandby(standby, deadline), deadline)) {
+        return EffectOutcome.DONE;
+      }
+    }
+    if (!failures.isEmpty()) {
+      progress.accept(Copying.newBuilder().setMethod("copying the primary").build());
+    }
+    return deadline.hasPassed()
+        ? EffectOutcome.failed("the clone was cancelled")
+        : cloner.copyFromPrimary(deadline);
+  }
+
+  private boolean tryMethod(String way, EffectOutcome.Attempt attempt, Deadline deadline)
+      throws SQLException {
+    if (deadline.hasPassed()) {
+      return false;
+    }
+    LOGGER.info("this node tries to get its data from {}", way);
+    EffectOutcome outcome;
+    try {
+      outcome =
+          EffectOutcome.doneIf(
+                  !unproven.contains(way), "it could not follow the primary after the last attempt")
+              .then(attempt);
+    } catch (IOException | NumberFormatException e) {
+      outcome = EffectOutcome.failed(FailureText.describe(e));
+    }
+    if (!(outcome instanceof EffectOutcome.Failed(String reason))) {
+      LOGGER.info("this node has received its data from {}", way);
+      unproven.add(way);
+      return true;
+    }
+    if (!deadline.hasPassed()) {
+      failures.put(
+          way,
+          Findings.warning(
+              ServerFindingKind.SERVER_FINDING_KIND_REBUILD_FALLS_BACK,
+              way,
+              "this node cannot get its data from %s, and is cloned in another way: %s"
+                  .formatted(way, reason),
+              ""));
+      instance.findings().publish(SUBJECT, List.copyOf(failures.values()));
+    }
+    return false;
+  }
+}

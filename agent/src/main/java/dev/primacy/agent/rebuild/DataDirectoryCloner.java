@@ -1,0 +1,455 @@
+package dev.primacy.agent.rebuild;
+
+import dev.primacy.agent.replication.copy.CloneSlots;
+import dev.primacy.agent.replication.copy.CopiedDataDirectory;
+import dev.primacy.agent.replication.copy.CopyProgress;
+import dev.primacy.agent.replication.copy.CopySource;
+import dev.primacy.agent.replication.copy.CopySpace;
+import dev.primacy.api.v1.Copying;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.wal.Position;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.os.FailureText;
+import dev.primacy.os.ProgramRunner;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.WalOriginals;
+import dev.primacy.postgres.config.HostFileBackup;
+import dev.primacy.postgres.config.HostOwnedFiles;
+import dev.primacy.postgres.datadir.AgentFile;
+import dev.primacy.postgres.datadir.AgentFile.Fates;
+import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.datadir.InstalledVersion;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.datadir.ReplacementPaths;
+import dev.primacy.postgres.datadir.Tablespaces;
+import dev.primacy.postgres.datadir.WalEndAtFollow;
+import dev.primacy.postgres.disk.DataMountCheck;
+import dev.primacy.postgres.disk.DataMover;
+import dev.primacy.postgres.disk.DiskSpace;
+import dev.primacy.postgres.disk.SeparateWalDisk;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.session.SessionOptions;
+import dev.primacy.postgres.wal.HistoryFiles.Fork;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Replaces the data directory by a copy of another node's. The copy is made, verified and completed
+ * in a work directory. Only then does it take the place of the old data, which are deleted last.
+ */
+final class DataDirectoryCloner {
+
+  private static final Logger LOGGER = LoggerFactory.getLogger(DataDirectoryCloner.class);
+  private static final Pattern DELTA = Pattern.compile("\\s--delta(?![\\w=-])");
+  private static final String NO_SPACE = "No space left on device";
+
+  private final LocalInstance instance;
+  private final CloneSlots slots;
+  private final Optional<Address> source; // empty in a standby cluster that has only an archive
+
+  private final long token;
+  private final Consumer<Copying> progress;
+  // Names the directories that get tablespaces, until the copy itself links to them.
+  private final Path tablespaceNote;
+
+  DataDirectoryCloner(
+      LocalInstance instance,
+      CloneSlots slots,
+      Optional<Address> source,
+      long token,
+      Consumer<Copying> progress) {
+    this.instance = instance;
+    this.slots = slots;
+    this.source = source;
+    this.token = token;
+    this.progress = progress;
+    this.tablespaceNote = AgentFile.CLONE_TABLESPACES.pathIn(instance.config());
+  }
+
+  /**
+   * Checks whether the data directory may be replaced. Otherwise the failure contains the reason.
+   */
+  EffectOutcome checkReplaceable() throws IOException {
+    DataDirectory.Contents contents = instance.directory().inspectContents();
+    if (contents instanceof DataDirectory.Contents.Foreign foreign) {
+      return EffectOutcome.failed(foreign.reason());
+    }
+    Optional<String> obstacle = DataMountCheck.findObstacle(instance.config());
+    if (obstacle.isPresent()) {
+      return EffectOutcome.failed(obstacle.get());
+    }
+
+    return instance.hasEnded()
+        ? EffectOutcome.DONE
+        : EffectOutcome.failed(
+            "the server still runs and must be stopped first"
+                + instance.describeSurvivingProcesses());
+  }
+
+  /** Brings the present data up to date with archived WAL, so that no copy is needed. */
+  EffectOutcome catchUpFromArchive(Deadline deadline) throws SQLException, IOException {
+    DataDirectory data = instance.directory();
+    new WalEndAtFollow(data).restore(new WalOriginals(instance)::saveCopy);
+    return replay(data, deadline)
+        .then(() -> {
+          DurableFiles.delete(instance.config().deleteOldDataSignalFile()); // they count again
+          data.writeToken(token);
+          return EffectOutcome.DONE;
+        });
+  }
+
+  private EffectOutcome replay(DataDirectory data, Deadline deadline)
+      throws SQLException, IOException {
+    return retryWhileSourceStalls(
+        () ->
+            source.isPresent() && new CopySource(instance.config(), source.get()).mayReadFiles()
+                ? new ArchiveReplay(instance, slots, source.get(), data, progress, deadline).run()
+                : new BackupReplay(instance, data, progress, deadline).run(source, slots),
+        deadline);
+  }
+
+  private Address requireSource() throws IOException {
+    return source.orElseThrow(() ->
+        new IOException(
+            "no server can be copied, because source.hosts is not set; set it, or a clone.command that restores a backup"));
+  }
+
+  /**
+   * Makes the copy from a backup. Only a command with {@code --delta} finds files in its directory:
+   * any other would mix them with the backup.
+   *
+   * @param mayOverwrite whether these may be the files of the present data
+   */
+  EffectOutcome restoreBackup(String command, boolean mayOverwrite, Deadline deadline)
+      throws SQLException, IOException {
+    LocalServerSettings config = instance.config();
+    Optional<CopySource> primary = source.map(address -> new CopySource(config, address));
+    Optional<CopySource.Identity> identity =
+        primary.isEmpty() ? Optional.empty() : Optional.of(primary.get().identifySystem());
+    SortedMap<Long, Path> tablespaces =
+        primary.isEmpty() ? new TreeMap<>() : primary.get().readTablespaces();
+    DataDirectory draft = new DataDirectory(instance.replacementPaths().cloneDirectory());
+    RestoreDirectory directory = new RestoreDirectory(config, draft);
+    boolean delta = DELTA.matcher(command).find();
+
+    boolean reuses =
+        delta
+            && mayOverwrite
+            && instance.directory().inspectContents() instanceof DataDirectory.Contents.Data
+            && instance.directory().readMajorVersion() == InstalledVersion.readMajor(config);
+    new HostFileBackup(config).save();
+    return directory
+        .checkTablespaces(tablespaces.values(), reuses)
+        .then(() ->
+            reuses
+                ? moveOldDataAway(draft.path(), DataMover.Purpose.RESTORE, deadline)
+                : EffectOutcome.DONE)
+        .then(() -> {
+          if (!delta || !directory.isReusable(tablespaces)) {
+            new CloneRemains(instance).delete();
+          }
+          DurableFiles.delete(tablespaceNote);
+          directory.prepare();
+          EffectOutcome restored =
+              new CloneCommand(draft.path(), stallTimeout(), progress, deadline).run(command);
+          directory.unlinkWal();
+          return restored;
+        })
+        .then(() -> directory.validateAndCleanUp(identity))
+        .then(() -> adoptCopy(draft, deadline))
+        .then(() -> replay(draft, deadline));
+  }
+
+  private DataMover createMover() throws IOException {
+    return DataMover.of(instance.config());
+  }
+
+  /** Deletes the old data before the copy is made, if an operator has asked for that. */
+  EffectOutcome deleteOldDataIfRequested(Deadline deadline) throws SQLException, IOException {
+    Path signal = instance.config().deleteOldDataSignalFile();
+    if (Files.notExists(signal)) {
+      return EffectOutcome.DONE;
+    }
+    var _ =
+        new CopySource(instance.config(), requireSource())
+            .identifySystem(); // throws if nothing can be copied
+    new HostFileBackup(instance.config()).save();
+    EffectOutcome moved =
+        instance.directory().inspectContents() instanceof DataDirectory.Contents.Data
+            ? moveOldDataAway(
+                instance.replacementPaths().oldDataDirectory(), DataMover.Purpose.DELETE, deadline)
+            : EffectOutcome.DONE;
+    return moved.then(() -> {
+      LOGGER.warn("the old data are deleted before the clone, because {} exists", signal);
+      createMover().deleteReplaced();
+      DurableFiles.delete(signal);
+      return EffectOutcome.DONE;
+    });
+  }
+
+  /** Moves the present data away before there is a copy, after saving WAL that only they have. */
+  private EffectOutcome moveOldDataAway(Path to, DataMover.Purpose purpose, Deadline deadline)
+      throws SQLException, IOException {
+    new CloneRemains(instance).delete();
+    ReplacementPaths paths = instance.replacementPaths();
+    DataDirectory draft = new DataDirectory(paths.cloneDirectory());
+    DurableFiles.createPrivateDirectories(draft.walDirectory());
+    CopySource primary = new CopySource(instance.config(), requireSource());
+    CopySource.Identity identity = primary.identifySystem();
+    primary.fetchHistory(draft.historyFiles(), identity.timeline());
+    return prepareSwap(new DataDirectory.Contents.Data(identity.systemId()), deadline)
+        .then(() ->
+            instance
+                .lock()
+                .runEffect(() ->
+                    EffectOutcome.doneIf(!deadline.hasPassed(), "the clone was cancelled")
+                        .then(this::checkReplaceable)
+                        .then(() -> {
+                          createMover().moveOut(to, purpose);
+                          return EffectOutcome.DONE;
+                        })));
+  }
+
+  /** Returns how long a way to copy may make no progress, if another one is left. */
+  private Duration stallTimeout() {
+    return instance.config().times().patience().multipliedBy(10);
+  }
+
+  /** Makes the copy from another standby. The primary keeps the WAL that is written meanwhile. */
+  EffectOutcome copyFromStandby(Address standby, Deadline deadline)
+      throws SQLException, IOException {
+    CopySource primary = new CopySource(instance.config(), requireSource());
+    CopySource.Identity wanted = primary.identifySystem();
+    slots.reserve(requireSource());
+    AtomicReference<Deadline> stalled = new AtomicReference<>(Deadline.after(stallTimeout()));
+    Consumer<Copying> named =
+        done -> {
+          stalled.set(Deadline.after(stallTimeout()));
+          progress.accept(done.toBuilder().setMethod("copying the standby " + standby).build());
+        };
+    try {
+      CopySource.Identity found = new CopySource(instance.config(), standby).identifySystem();
+      return EffectOutcome.doneIf(
+              found.systemId() == wanted.systemId()
+                  && found.timeline() == wanted.timeline()
+                  && (!primary.mayReadFiles() || primary.hasWalFrom(found.end())),
+              "it does not follow the primary")
+          .then(() ->
+              copy(
+                  standby,
+                  named,
+                  Deadline.after(
+                      deadline.remaining(),
+                      () ->
+                          deadline.hasPassed()
+                              || Objects.requireNonNull(stalled.get()).hasPassed()),
+                  deadline));
+    } catch (SQLException e) {
+      return EffectOutcome.failed(FailureText.describe(e));
+    }
+  }
+
+  /** Makes the copy from the primary. Does not touch the present data. */
+  EffectOutcome copyFromPrimary(Deadline deadline) throws SQLException, IOException {
+    return copy(requireSource(), progress, deadline, deadline);
+  }
+
+  private EffectOutcome copy(
+      Address from, Consumer<Copying> onProgress, Deadline transfer, Deadline deadline)
+      throws SQLException, IOException {
+    LocalServerSettings config = instance.config();
+    Path draft = instance.replacementPaths().cloneDirectory();
+    new CloneRemains(instance).delete();
+    Collection<Path> tablespaces = new CopySource(config, from).readTablespaces().values();
+    SortedSet<Path> disks = new TreeSet<>(List.of(config.dataDir()));
+    for (Path tablespace : tablespaces) {
+      Path chosen = Tablespaces.findOriginalLocation(tablespace);
+      if (!Files.isDirectory(chosen)) {
+        return EffectOutcome.failed(
+            "%s has a tablespace in %s, and this host has no such directory; create it for the user that runs PostgreSQL"
+                .formatted(from, chosen));
+      }
+      disks.add(chosen);
+    }
+    Optional<String> unmounted = DataMountCheck.findUnmounted(tablespaces);
+    if (unmounted.isPresent()) {
+      return EffectOutcome.failed(unmounted.get());
+    }
+    instance.replacementPaths().createWork();
+    HostOwnedFiles files = new HostOwnedFiles(config);
+    files.refresh();
+    files.refreshPassFile();
+    ProgramRunner backup =
+        new ProgramRunner(buildBaseBackupCommand(from, draft, tablespaces))
+            .withEnvironment(SessionOptions.buildEnvironment(config, from))
+            .withEnglishOutput()
+            .onLine(line -> CopyProgress.parse(line).ifPresent(onProgress));
+    CopySpace space =
+        new CopySpace(
+            List.copyOf(disks),
+            SeparateWalDisk.chooseWalLocation(config),
+            config.deleteOldDataSignalFile());
+    EffectOutcome copied = EffectOutcome.of(backup.runUntil(space::isTooSmall, transfer));
+    if (copied instanceof EffectOutcome.Failed failed && failed.reason().contains(NO_SPACE)) {
+      return EffectOutcome.failed(
+          space.describeFullDisk(DiskSpace.measure(config), failed.reason()));
+    }
+    return copied
+        .then(space::failIfOutOfSpace)
+        .then(() ->
+            EffectOutcome.of(
+                new ProgramRunner(
+                        List.of(config.programPath("pg_verifybackup").toString(), draft.toString()))
+                    .run(deadline)))
+        .then(() -> {
+          new HostFileBackup(config).save();
+          EffectOutcome adopted = adoptCopy(new DataDirectory(draft), deadline);
+          DurableFiles.delete(tablespaceNote);
+          return adopted;
+        });
+  }
+
+  private EffectOutcome adoptCopy(DataDirectory copy, Deadline deadline)
+      throws SQLException, IOException {
+    return retryWhileSourceStalls(
+        () -> {
+          AgentFile.deleteStale(Fates::atClone, AgentFile.Place.DATA, copy.path());
+          new CopiedDataDirectory(copy).adopt(instance.config(), source, token);
+          return EffectOutcome.DONE;
+        },
+        deadline);
+  }
+
+  /** Waits for a source that stalls now, because a failure would begin the whole copy again. */
+  static EffectOutcome retryWhileSourceStalls(EffectOutcome.Attempt step, Deadline deadline)
+      throws SQLException, IOException {
+    while (true) {
+      try {
+        return step.run();
+      } catch (SQLException e) {
+        if (!RewindAttempts.isTransient(e)
+            || deadline
+                .limitTo(Duration.ofSeconds(1))
+                .await(Duration.ofMillis(20), deadline::hasPassed)) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private List<String> buildBaseBackupCommand(
+      Address from, Path draft, Collection<Path> tablespaces) throws IOException, SQLException {
+    LocalServerSettings config = instance.config();
+    List<String> command = new ArrayList<>();
+    command.add(config.programPath("pg_basebackup").toString());
+    command.add("--pgdata=" + draft);
+    command.addAll(SeparateWalDisk.buildWaldirOption(config, draft));
+    StringBuilder note = new StringBuilder();
+    for (Path tablespace : tablespaces) {
+      Path here = Tablespaces.chooseCopyDirectory(tablespace);
+      note.append(here).append('\n');
+      command.add("--tablespace-mapping=" + escapePath(tablespace) + "=" + escapePath(here));
+    }
+    DurableFiles.write(tablespaceNote, note.toString());
+    if (from.equals(requireSource())) {
+      command.addAll(slots.create(from));
+    }
+    config
+        .cluster()
+        .postgres()
+        .cloning()
+        .maxRate()
+        .ifPresent(rate -> command.add("--max-rate=" + rate / 1024 + "k"));
+    command.add("--host=" + from.host());
+    command.add("--port=" + from.port());
+    command.add("--username=" + config.replication().user());
+    command.addAll(
+        List.of(
+            "--no-password",
+            "--wal-method=stream",
+            "--checkpoint=fast",
+            "--label=" + CopySource.CLONE_LABEL,
+            "--no-sync",
+            "--progress"));
+    return command;
+  }
+
+  private static String escapePath(Path directory) {
+    return directory.toString().replace("=", "\\=");
+  }
+
+  /**
+   * Saves the WAL that only the old data contain to the quarantine. Also deletes the old data of an
+   * earlier clone. Both may take long.
+   */
+  EffectOutcome prepareSwap(Deadline deadline) throws IOException {
+    return prepareSwap(
+        new DataDirectory(instance.replacementPaths().cloneDirectory()).inspectContents(),
+        deadline);
+  }
+
+  private EffectOutcome prepareSwap(DataDirectory.Contents next, Deadline deadline)
+      throws IOException {
+    createMover().delete(instance.replacementPaths().oldDataDirectory());
+    DataDirectory old = instance.directory();
+    // Another database, such as that before a major upgrade, has no WAL in common with this one.
+    if (!old.inspectContents().equals(next) || old.isBeingBootstrapped()) {
+      return EffectOutcome.DONE;
+    }
+    DataDirectory copy = new DataDirectory(instance.replacementPaths().cloneDirectory());
+    Optional<Position> divergence =
+        old.historyFiles()
+            .readNewestLineage()
+            .findDivergenceFrom(copy.historyFiles().readNewestLineage());
+    return divergence.isEmpty()
+        ? EffectOutcome.DONE
+        : new WalQuarantine(instance.config(), token)
+            .saveDivergedWal(
+                old,
+                new Fork(divergence.get().timeline().number(), divergence.get().lsn()),
+                WalQuarantine.TransferMode.SHARE,
+                deadline);
+  }
+
+  /** Moves the copy into place. */
+  EffectOutcome swapCopyIntoPlace(Deadline deadline) throws IOException {
+    if (deadline.hasPassed()) {
+      return EffectOutcome.failed("the clone was cancelled before it replaced the old data");
+    }
+    if (checkReplaceable() instanceof EffectOutcome.Failed failed) {
+      return failed;
+    }
+    ReplacementPaths paths = instance.replacementPaths();
+    if (instance.directory().inspectContents() instanceof DataDirectory.Contents.Data) {
+      createMover().moveOut(paths.oldDataDirectory(), DataMover.Purpose.DELETE);
+    }
+    AgentFile.deleteStale(Fates::atClone, AgentFile.Place.STATE, instance.config().stateDir());
+    createMover().moveIn(paths.cloneDirectory());
+    new HostFileBackup(instance.config()).delete();
+    return EffectOutcome.DONE;
+  }
+
+  /** Deletes the replaced data and the remains of an interrupted rewind. */
+  EffectOutcome deleteReplacedData() throws IOException {
+    createMover().deleteReplaced();
+    return EffectOutcome.DONE;
+  }
+}

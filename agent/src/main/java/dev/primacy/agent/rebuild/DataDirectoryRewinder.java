@@ -1,0 +1,535 @@
+package dev.primacy.agent.rebuild;
+
+import dev.primacy.agent.archive.WalArchive;
+import dev.primacy.agent.replication.copy.CloneSlots;
+import dev.primacy.agent.replication.copy.CopiedDataDirectory;
+import dev.primacy.agent.replication.copy.CopyProgress;
+import dev.primacy.agent.replication.copy.CopySource;
+import dev.primacy.agent.replication.copy.CopySpace;
+import dev.primacy.agent.replication.copy.WalFetch;
+import dev.primacy.api.v1.Copying;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.os.ProgramRunner;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.config.EditedFiles;
+import dev.primacy.postgres.config.HostFileBackup;
+import dev.primacy.postgres.config.HostOwnedFiles;
+import dev.primacy.postgres.datadir.AgentFile;
+import dev.primacy.postgres.datadir.AgentFile.Fates;
+import dev.primacy.postgres.datadir.ControlData;
+import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.datadir.Tablespaces;
+import dev.primacy.postgres.disk.DataFiles;
+import dev.primacy.postgres.disk.DataMountCheck;
+import dev.primacy.postgres.disk.DataMover;
+import dev.primacy.postgres.disk.DiskSpace;
+import dev.primacy.postgres.disk.LostAndFound;
+import dev.primacy.postgres.disk.UnloggedHints;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.session.SessionOptions;
+import dev.primacy.postgres.wal.HistoryFiles.Fork;
+import dev.primacy.postgres.wal.WalFileNames;
+import dev.primacy.postgres.wal.WholeRecords;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Rewinds a data directory to the point where its history diverged from another node's, with {@code
+ * pg_rewind}. It copies only what differs, instead of all files.
+ *
+ * <p>Nothing is changed before a dry run has shown that a rewind is possible. Then the directory is
+ * moved aside until it is complete again. If the rewind is interrupted, the directory is never
+ * started, and the {@link RewindJournal} lets the next attempt begin again.
+ */
+final class DataDirectoryRewinder {
+
+  private static final Pattern DIVERGENCE =
+      Pattern.compile(".*servers diverged at WAL location ([0-9A-F/]+) on timeline (\\d+).*");
+
+  // pg_rewind prints this line when its analysis is complete. A dry run would then still fetch all
+  // data and discard them, so it is ended here.
+  private static final String NEED = "pg_rewind: need to copy ";
+
+  private static final Pattern COMMON =
+      Pattern.compile(".*rewinding from last common checkpoint at ([0-9A-F/]+) on .*");
+
+  private static final Pattern MISSING =
+      Pattern.compile("could not open file \".*/([0-9A-F]{24})\": No such file");
+
+  private static final String NO_HINTS =
+      "the server ran with neither data checksums nor wal_log_hints = on, so pg_rewind cannot find all changed pages, and the node is cloned";
+  private static final int FIRST_THAT_FINDS_ITS_TIMELINE = 16;
+
+  private final LocalInstance instance;
+  private final LocalServerSettings config;
+  private final CloneSlots slots;
+  private final Address source;
+  private final long token;
+  private final Consumer<Copying> progress;
+
+  // The half rewound data of an earlier attempt.
+  private Optional<DataDirectory> interrupted = Optional.empty();
+  private boolean impossible;
+  private String conninfo = "";
+
+  // The dry run finds where the histories part, and where recovery begins after the rewind.
+  private Lsn fork = Lsn.ZERO;
+  private Lsn redo = Lsn.ZERO;
+  private String segment = ""; // that the source wrote before the rewind
+
+  // Whether pg_rewind has begun to change files, and whether it has reported an error.
+  private volatile boolean changing;
+  private volatile boolean ended;
+
+  DataDirectoryRewinder(
+      LocalInstance instance,
+      CloneSlots slots,
+      Address source,
+      long token,
+      Consumer<Copying> progress) {
+    this.instance = instance;
+    this.config = instance.config();
+    this.slots = slots;
+    this.source = source;
+    this.token = token;
+    this.progress = progress;
+  }
+
+  private DataDirectory draftDirectory() throws IOException {
+    return interrupted.orElse(
+        new DataDirectory(instance.replacementPaths().rewindDirectory(token)));
+  }
+
+  private DataDirectory targetDirectory() {
+    return interrupted.orElse(config.directory());
+  }
+
+  boolean isRepeated() {
+    return interrupted.isPresent();
+  }
+
+  /** Whether this attempt has shown that no further one can succeed. */
+  boolean isImpossible() {
+    return impossible;
+  }
+
+  private EffectOutcome failPermanently(String reason) {
+    impossible = true;
+    return EffectOutcome.failed(reason);
+  }
+
+  /** Checks whether this data directory can be rewound at all, before any time is spent on it. */
+  EffectOutcome checkRewindable(Deadline deadline) throws IOException, SQLException {
+    if (config.directory().inspectContents() instanceof DataDirectory.Contents.Nothing) {
+      interrupted = instance.replacementPaths().journal().findInterruptedRewind();
+    }
+    if (isRepeated()) {
+      return EffectOutcome.DONE;
+    }
+    if (!(config.directory().inspectContents() instanceof DataDirectory.Contents.Data)
+        || config.directory().isBeingBootstrapped()) {
+      return failPermanently("the data directory contains no data");
+    }
+    Optional<String> obstacle = DataMountCheck.findObstacle(config);
+    if (obstacle.isPresent()) {
+      return EffectOutcome.failed(obstacle.get());
+    }
+    long systemId = new CopySource(config, source).identifySystem().systemId();
+    if (!targetDirectory().inspectContents().equals(new DataDirectory.Contents.Data(systemId))) {
+      return failPermanently(
+          "the data are of another database or major version than "
+              + source
+              + ", so the node is cloned");
+    }
+    if (!new CopySource(config, source).mayReadFiles()) {
+      return failPermanently(
+          "%s does not let the role %s read its files, so the node is cloned; for the rights of a rewind, see docs/reference/source.md"
+              .formatted(source, config.replication().user()));
+    }
+    LostAndFound.makeReadable(targetDirectory());
+    return ControlData.of(config, targetDirectory(), deadline).isRewindable()
+            && !new UnloggedHints(config).areStillUnlogged()
+        ? EffectOutcome.DONE
+        : failPermanently(NO_HINTS);
+  }
+
+  /**
+   * Checks with a dry run whether a rewind is possible, and saves the WAL that would be lost. The
+   * server must be stopped.
+   */
+  EffectOutcome prepare(Deadline deadline) throws SQLException, IOException {
+    // Not earlier, because the server's last restartpoint may have deleted WAL. A repeated
+    // attempt first deletes what the last one has copied.
+    Optional<String> full = DiskSpace.describeFull(DiskSpace.measure(config));
+    if (full.isPresent() && !isRepeated()) {
+      return EffectOutcome.failed(full.get());
+    }
+    HostOwnedFiles files = new HostOwnedFiles(config);
+    if (!isRepeated()) {
+      files.refresh();
+    }
+    files.refreshPassFile();
+    List<String> lines = new ArrayList<>();
+    CopySource from = new CopySource(config, source);
+    conninfo = from.conninfo();
+    Tablespaces own = new Tablespaces(targetDirectory());
+    if (!from.readTablespaces().keySet().equals(own.readLinks().keySet())) {
+      // pg_rewind would link a new one to the directory that it has on the source.
+      return failPermanently("the tablespaces of " + source + " are not the same as here");
+    }
+    for (Path place : own.readLinks().values()) {
+      if (own.isUsedByAnotherServer(place)) {
+        return failPermanently("another server on this host also uses the tablespace in " + place);
+      }
+    }
+    Optional<Path> foreign = from.findLargeForeignFile();
+    if (foreign.isPresent()) {
+      return failPermanently(
+          "%s has more than 1 GB beside its tablespaces, such as %s, which pg_rewind would copy too"
+              .formatted(source, foreign.get()));
+    }
+    return from.runCheckpoint(deadline)
+        .then(() -> isRepeated() ? undoInterruptedAttempt(deadline) : EffectOutcome.DONE)
+        .then(() -> dryRunWithArchive(lines, deadline))
+        .then(() -> saveDivergedWal(lines, deadline));
+  }
+
+  /** First ends the programs of the interrupted attempt, which may have outlived their agent. */
+  private EffectOutcome undoInterruptedAttempt(Deadline deadline) throws IOException, SQLException {
+    List<String> marks =
+        List.of(
+            "--target-pgdata=" + draftDirectory().path(),
+            "--directory=" + WalFetch.draftDirectory(draftDirectory()));
+    boolean alone =
+        deadline.await(
+            Duration.ofMillis(20),
+            () -> {
+              List<ProcessHandle> left =
+                  ProcessHandle.allProcesses()
+                      .filter(p ->
+                          p.info().arguments().stream()
+                              .flatMap(Arrays::stream)
+                              .anyMatch(marks::contains))
+                      .toList();
+              left.forEach(ProcessHandle::destroyForcibly);
+              return left.isEmpty();
+            });
+    return EffectOutcome.doneIf(alone, "the last pg_rewind still runs")
+        .then(() -> instance.replacementPaths().journal().restore(draftDirectory(), deadline));
+  }
+
+  private boolean hasArchive() {
+    return WalArchive.of(instance).isConfigured();
+  }
+
+  /**
+   * Repeats the dry run while it misses WAL of this node that the archive has. It reads backwards
+   * to the last common checkpoint, so each round fetches twice as many earlier segments.
+   */
+  private EffectOutcome dryRunWithArchive(List<String> lines, Deadline deadline)
+      throws IOException, SQLException {
+    for (long count = 1; ; count = Math.min(2 * count, 256)) {
+      lines.clear();
+      EffectOutcome tried = dryRun(lines::add, deadline);
+      Matcher missing = MISSING.matcher(String.join("\n", lines));
+      if (tried instanceof EffectOutcome.Done
+          || !hasArchive()
+          || !missing.find()
+          || !fetchOwnWal(missing.group(1), count, deadline)) {
+        return tried;
+      }
+    }
+  }
+
+  /** Fetches a segment, and some before it if that is easy. Returns whether it has got any. */
+  private boolean fetchOwnWal(String last, long count, Deadline deadline)
+      throws IOException, SQLException {
+    ControlData control = ControlData.of(config, targetDirectory(), deadline);
+    long bytes = control.segmentBytes();
+    ArchivedSegments archive = new ArchivedSegments(instance, targetDirectory(), bytes);
+    Duration patience = archive.computeWaitLimit(deadline);
+    Path wal = targetDirectory().walDirectory();
+    Path fetched = wal.resolve(AgentFile.REWIND_WAL.fileName());
+    CopySpace.require(wal, bytes);
+    for (long i = 0; i < count; i++) {
+      String name =
+          i == 0
+              ? last
+              : archive.computeFileName(
+                  Math.max(0, archive.computeStartPosition(last) - i * bytes), control.timeline());
+      Deadline limit = deadline.limitTo(i == 0 ? patience : Duration.ZERO);
+      if (Files.exists(wal.resolve(name))
+          || CopySpace.lacksSpace(wal, bytes)
+          || !limit.await(
+              Duration.ofMillis(200),
+              () ->
+                  archive.fetch(name, fetched, deadline.limitTo(patience))
+                      instanceof EffectOutcome.Done)) {
+        return i > 0;
+      }
+      DurableFiles.write(wal.resolve("archive_status").resolve(name + ".done"), "");
+      DurableFiles.copy(fetched, wal.resolve(name));
+      Files.delete(fetched);
+    }
+    return true;
+  }
+
+  /** Runs on a copy of the control file and a link to the WAL, so the data stay as they are. */
+  private EffectOutcome dryRun(Consumer<String> onLine, Deadline deadline) throws IOException {
+    DataDirectory trial = new DataDirectory(AgentFile.REWIND_TRIAL.pathIn(config));
+    DurableFiles.deleteTree(trial.path());
+    try {
+      Files.createDirectories(DurableFiles.parentOf(trial.controlFile()));
+      Files.copy(targetDirectory().controlFile(), trial.controlFile());
+      Files.copy(
+          targetDirectory().path().resolve("PG_VERSION"), trial.path().resolve("PG_VERSION"));
+      Files.createSymbolicLink(
+          trial.walDirectory(), targetDirectory().walDirectory().toAbsolutePath());
+      updateControlFileTimeline(trial, deadline);
+      return EffectOutcome.of(
+          buildRewindRunner(trial, List.of("--dry-run", "--progress"), onLine)
+              .runUntil(line -> line.startsWith(NEED), deadline));
+    } finally {
+      DurableFiles.deleteTree(trial.path());
+    }
+  }
+
+  /**
+   * Up to version 15, {@code pg_rewind} takes the timeline of the last checkpoint for that of the
+   * data. It then reads the wrong WAL if no checkpoint has ended since a promotion. This gives it
+   * the timeline that later versions use. The rewind replaces the control file at its end.
+   */
+  private void updateControlFileTimeline(DataDirectory data, Deadline deadline) throws IOException {
+    if (data.readMajorVersion() < FIRST_THAT_FINDS_ITS_TIMELINE) {
+      data.setCheckpointTimeline(ControlData.of(config, data, deadline).timeline());
+    }
+  }
+
+  private EffectOutcome saveDivergedWal(List<String> output, Deadline deadline)
+      throws IOException, SQLException {
+    Optional<Fork> divergence =
+        output.stream().flatMap(l -> parseDivergence(l).stream()).findFirst();
+    Optional<Lsn> common =
+        output.stream()
+            .map(COMMON::matcher)
+            .filter(Matcher::matches)
+            .map(match -> Lsn.parse(match.group(1)))
+            .findFirst();
+    if (divergence.isEmpty() || common.isEmpty()) {
+      return failPermanently("pg_rewind found nothing to rewind: " + output);
+    }
+    OptionalInt twin =
+        new CopySource(config, source)
+            .findTwinTimeline(targetDirectory().historyFiles(), divergence.get().timeline());
+    if (twin.isPresent()) {
+      return failPermanently(
+          "%s has another timeline %d than this node, and pg_rewind cannot tell them apart"
+              .formatted(source, twin.getAsInt()));
+    }
+    fork = divergence.get().lsn();
+    if (new UnloggedHints(config).mayFollow(fork)) {
+      return failPermanently(NO_HINTS);
+    }
+    segment = new CopySource(config, source).readCurrentSegmentName();
+    if (!hasArchive() && !new CopySource(config, source).hasWalFrom(fork)) {
+      return lacksWal();
+    }
+    ControlData control = ControlData.of(config, targetDirectory(), deadline);
+    redo =
+        new WholeRecords(targetDirectory().walDirectory(), control.segmentBytes())
+            .readRedoLsn(control.timeline(), common.get());
+    if (isRepeated()) {
+      return instance.replacementPaths().journal().beginsAt(common.get())
+          ? EffectOutcome.DONE
+          : failPermanently(
+              "the interrupted rewind began at another checkpoint than this one would");
+    }
+    instance.replacementPaths().journal().delete();
+    return new WalQuarantine(config, token)
+        .saveDivergedWal(
+            targetDirectory(), divergence.get(), WalQuarantine.TransferMode.COPY, deadline)
+        .then(() -> writeJournal(common.get(), control.segmentBytes(), deadline));
+  }
+
+  private EffectOutcome lacksWal() {
+    return failPermanently(
+        "WAL that a rewind needs was removed, so the node is cloned; a larger wal_keep_size prevents that");
+  }
+
+  /** No rewind begins without a journal: if it filled the disk, only a clone could follow. */
+  private EffectOutcome writeJournal(Lsn checkpoint, long segmentBytes, Deadline deadline)
+      throws IOException {
+    List<Path> files =
+        new ArrayList<>(
+            targetDirectory().segments().listFilesFrom(new Fork(1, redo), segmentBytes));
+    // The rewind needs room for the source's WAL as well.
+    boolean isOneDisk =
+        Files.getFileStore(targetDirectory().path())
+            .equals(Files.getFileStore(targetDirectory().walDirectory()));
+    CopySpace.require(targetDirectory().path(), (isOneDisk ? 2 : 1) * segmentBytes * files.size());
+    files.addAll(targetDirectory().historyFiles().listFiles());
+    return instance
+        .replacementPaths()
+        .journal()
+        .write(targetDirectory(), files, draftDirectory(), checkpoint, deadline);
+  }
+
+  static Optional<Fork> parseDivergence(String line) {
+    Matcher match = DIVERGENCE.matcher(line);
+    return match.matches()
+        ? Optional.of(new Fork(Integer.parseInt(match.group(2)), Lsn.parse(match.group(1))))
+        : Optional.empty();
+  }
+
+  /** Moves the data directory aside. The data are unusable from here until {@link #putBack}. */
+  EffectOutcome moveAside(Deadline deadline) throws IOException {
+    if (deadline.hasPassed()) {
+      return EffectOutcome.failed("the rewind was cancelled before it began");
+    }
+    if (isRepeated()) {
+      new HostFileBackup(config).removeFrom(draftDirectory().path());
+      return EffectOutcome.DONE;
+    }
+    if (!instance.hasEnded()) {
+      return EffectOutcome.failed(
+          "another program has started the server" + instance.describeSurvivingProcesses());
+    }
+    new HostFileBackup(config).save();
+    DataMover.of(config).moveOut(draftDirectory().path(), DataMover.Purpose.REWIND);
+    new HostFileBackup(config).removeFrom(draftDirectory().path());
+    return EffectOutcome.DONE;
+  }
+
+  /** Rewinds the directory that was moved aside, and makes it this host's own again. */
+  EffectOutcome rewind(Deadline deadline) throws SQLException, IOException {
+    CopySource from = new CopySource(config, source);
+    int timeline = draftDirectory().readCheckpointTimeline();
+    updateControlFileTimeline(draftDirectory(), deadline);
+    EffectOutcome rewound =
+        EffectOutcome.of(
+            buildRewindRunner(
+                    draftDirectory(), List.of("--progress", "--no-sync"), this::onOutputLine)
+                .run(deadline));
+    if (rewound instanceof EffectOutcome.Failed && ended && !changing && !isRepeated()) {
+      draftDirectory().setCheckpointTimeline(timeline);
+      EditedFiles _ = new HostFileBackup(config).restoreInto(draftDirectory().path());
+      DataFiles.keepGroupAccess(config.dataDir(), draftDirectory());
+      return putBack().then(() -> rewound);
+    }
+    return rewound
+        .then(() ->
+            EffectOutcome.doneIf(
+                Files.exists(draftDirectory().path().resolve("backup_label")),
+                "pg_rewind changed nothing"))
+        .then(() -> {
+          from.advanceWal();
+          ControlData control = ControlData.of(config, draftDirectory(), deadline);
+          return new WalFetch(config, source)
+              .fetchInto(draftDirectory(), segment, control.consistentFrom(), deadline)
+              .then(() -> complete(control, deadline));
+        });
+  }
+
+  private void onOutputLine(String line) {
+    if (line.startsWith(NEED)) {
+      changing = true;
+    } else if (line.startsWith("pg_rewind: error:") || line.startsWith("pg_rewind: fatal:")) {
+      ended = true;
+    }
+    CopyProgress.parse(line).ifPresent(progress);
+  }
+
+  /** With a gap in its WAL, the server would wait forever before it accepts a session. */
+  private EffectOutcome complete(ControlData control, Deadline deadline)
+      throws IOException, SQLException {
+    instance.replacementPaths().journal().restoreWalBefore(fork, draftDirectory());
+    Lsn oldest =
+        draftDirectory()
+            .segments()
+            .findOldestBefore(control.consistentFrom(), control.segmentBytes());
+    boolean hasGap = oldest.isAfter(redo) || lacksWalAfterFork(control);
+    if (hasGap && !hasArchive()) {
+      return lacksWal();
+    }
+    deleteSegmentsAbove(control.timeline());
+    AgentFile.deleteStale(Fates::atRewind, AgentFile.Place.STATE, config.stateDir());
+    AgentFile.deleteStale(Fates::atRewind, AgentFile.Place.DATA, draftDirectory().path());
+    new CopiedDataDirectory(draftDirectory()).adopt(config, Optional.of(source), token);
+    if (!hasGap) {
+      return EffectOutcome.DONE;
+    }
+    instance.replacementPaths().journal().delete(); // it cannot undo a replay
+    return DataDirectoryCloner.retryWhileSourceStalls(
+        () ->
+            new ArchiveReplay(instance, slots, source, draftDirectory(), progress, deadline).run(),
+        deadline);
+  }
+
+  /**
+   * {@code pg_rewind} may keep the diverged segment of the fork. A server would replay that one if
+   * the source's were missing.
+   */
+  private boolean lacksWalAfterFork(ControlData control) throws IOException {
+    long bytes = control.segmentBytes();
+    ArchivedSegments names = new ArchivedSegments(instance, draftDirectory(), bytes);
+    for (long at = fork.value() / bytes * bytes;
+        at < control.consistentFrom().value();
+        at += bytes) {
+      if (Files.notExists(
+          draftDirectory().walDirectory().resolve(names.computeFileName(at, control.timeline())))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /**
+   * Deletes what {@code pg_rewind} has kept of higher timelines, such as a drill's. PostgreSQL
+   * offers each old segment to the archive before it removes it. The quarantine has a copy.
+   */
+  private void deleteSegmentsAbove(int timeline) throws IOException {
+    Path wal = draftDirectory().walDirectory();
+    for (String name : DurableFiles.listNames(wal)) {
+      if (WalFileNames.isSegment(name) && WalFileNames.parseTimeline(name) > timeline) {
+        DurableFiles.delete(wal.resolve(name));
+      }
+    }
+  }
+
+  EffectOutcome putBack() throws IOException {
+    DataMover.of(config).moveIn(draftDirectory().path());
+    new HostFileBackup(config).delete();
+    DataMover.of(config).deleteRewinds();
+    return EffectOutcome.DONE;
+  }
+
+  private ProgramRunner buildRewindRunner(
+      DataDirectory target, List<String> options, Consumer<String> onLine) throws IOException {
+    List<String> command = new ArrayList<>();
+    command.add(config.programPath("pg_rewind").toString());
+    command.add("--target-pgdata=" + target.path());
+    command.add("--source-server=" + conninfo);
+    // Otherwise pg_rewind would start a server itself, perhaps with the wrong configuration file.
+    command.add("--no-ensure-shutdown");
+    command.addAll(options);
+    return new ProgramRunner(command)
+        .withEnvironment(SessionOptions.buildEnvironment(config, source))
+        .withEnglishOutput()
+        .onLine(onLine);
+  }
+}

@@ -1,0 +1,113 @@
+package dev.primacy.agent.rebuild;
+
+import dev.primacy.api.v1.Disk;
+import dev.primacy.os.Deadline;
+import dev.primacy.postgres.disk.DiskSpace;
+import dev.primacy.postgres.process.EffectOutcome;
+import java.sql.SQLException;
+import java.sql.SQLTransientException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * Decides whether a failed rewind is tried again, because a clone takes hours. A lost connection, a
+ * full disk or a time limit says nothing about the data, and never counts. Any other error must
+ * happen three times.
+ */
+final class RewindAttempts {
+
+  private static final int MOST_ERRORS = 3;
+
+  // Connection errors, a lack of resources, and a server that starts, stops or is in recovery.
+  private static final Pattern TRANSIENT_STATE = Pattern.compile("(08|53|57)...|55000|25006");
+
+  // PostgreSQL's programs have one exit status for all errors, so their words must tell.
+  private static final Pattern TRANSIENT_MESSAGE =
+      Pattern.compile(
+          "connection|could not connect|could not (send|receive) data|SSL SYSCALL|could not translate host|replication stream was terminated|canceling statement");
+
+  private static final Pattern NO_SPACE =
+      Pattern.compile("No space left on device|Disk quota exceeded|is nearly full");
+  // An attempt costs the primary a checkpoint. But a raised quota does not show as free space.
+  private static final Duration LONGEST_SPACE_WAIT = Duration.ofMinutes(5);
+  private static final long FREED_BYTES = 16L << 20;
+
+  private record SpaceWait(String message, List<Disk> disks, Deadline end) {
+    boolean isOver(List<Disk> now) {
+      return end.hasPassed()
+          || now.stream()
+              .anyMatch(disk ->
+                  disks.stream()
+                      .noneMatch(before ->
+                          before.getPath().equals(disk.getPath())
+                              && disk.getFreeBytes() < before.getFreeBytes() + FREED_BYTES));
+    }
+  }
+
+  private Optional<SpaceWait> spaceWait = Optional.empty();
+  private long currentToken;
+  private int errors;
+  private volatile boolean failed;
+  private volatile boolean givenUp;
+
+  /** Says why another attempt makes no sense before space is freed; empty if it does. */
+  Optional<String> findSpaceWait(long token, List<Disk> disks) {
+    return spaceWait
+        .filter(wait -> token == currentToken && !wait.isOver(disks))
+        .map(SpaceWait::message);
+  }
+
+  void begin(long token) {
+    spaceWait = Optional.empty();
+    errors = token == currentToken ? errors : 0;
+    currentToken = token;
+    failed = false;
+    givenUp = false;
+  }
+
+  /** Records a failed attempt, and returns it as operators should see it. */
+  EffectOutcome recordFailure(String reason, boolean isTransient, List<Disk> disks) {
+    failed = true;
+    Optional<String> shortage =
+        DiskSpace.describeFull(disks).or(() -> Optional.of(reason).filter(NO_SPACE.asPredicate()));
+    if (shortage.isPresent()) {
+      String message =
+          shortage.get()
+              + "; the rewind waits for space, and continues when you have freed some or enlarged the disk; to clone the node instead: primacy reinit NODE";
+      spaceWait = Optional.of(new SpaceWait(message, disks, Deadline.after(LONGEST_SPACE_WAIT)));
+      return EffectOutcome.failed(message);
+    }
+    errors += isTransient ? 0 : 1;
+    givenUp = givenUp || errors >= MOST_ERRORS;
+    return EffectOutcome.failed(reason);
+  }
+
+  boolean waitsForSpace() {
+    return spaceWait.isPresent();
+  }
+
+  void giveUp() {
+    givenUp = true;
+  }
+
+  /**
+   * Whether another attempt should follow.
+   *
+   * @param interrupted whether half rewound data wait, perhaps since before this process began
+   */
+  boolean isPending(boolean hasData, boolean interrupted) {
+    return !givenUp && (hasData ? failed : interrupted);
+  }
+
+  static boolean isTransient(SQLException e) {
+    return e instanceof SQLTransientException
+        || TRANSIENT_STATE.matcher(String.valueOf(e.getSQLState())).matches();
+  }
+
+  static boolean isTransient(String reason) {
+    return reason.matches("(?s)pg_(rewind|receivewal) failed.*")
+        && TRANSIENT_MESSAGE.matcher(reason).find();
+  }
+}

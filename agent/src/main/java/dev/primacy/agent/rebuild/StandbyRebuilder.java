@@ -1,0 +1,321 @@
+package dev.primacy.agent.rebuild;
+
+import dev.primacy.agent.archive.WalArchive;
+import dev.primacy.agent.replication.copy.CloneSlots;
+import dev.primacy.agent.replication.copy.LongStatement;
+import dev.primacy.agent.server.lifecycle.ReplayUnblocker;
+import dev.primacy.agent.server.lifecycle.ServerStarter;
+import dev.primacy.agent.server.lifecycle.ServerStopper;
+import dev.primacy.api.v1.Copying;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.node.LocalEffect.Clone;
+import dev.primacy.core.node.LocalEffect.Rewind;
+import dev.primacy.core.node.LocalFacts;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.monitor.IncarnationObservations;
+import dev.primacy.os.BackgroundTask;
+import dev.primacy.os.Deadline;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.datadir.DrillNote;
+import dev.primacy.postgres.datadir.StandbyNote;
+import dev.primacy.postgres.disk.DataMover;
+import dev.primacy.postgres.disk.DiskSpace;
+import dev.primacy.postgres.gate.ChangeKind;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.session.ReplayBlockReason;
+import dev.primacy.postgres.session.ServerState;
+import dev.primacy.postgres.session.SuperuserSession;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.sql.SQLTransientException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Replaces this node's data by a rewind or a clone from another node. This may take hours. The
+ * steps that do not touch the present data let observations run meanwhile.
+ */
+public final class StandbyRebuilder {
+  private static final Logger LOGGER = LoggerFactory.getLogger(StandbyRebuilder.class);
+  private static final Duration CLEANUP_INTERVAL = Duration.ofMinutes(1);
+
+  private static final Duration INTERVAL = Duration.ofMillis(20);
+  private static final Duration STALL = Duration.ofSeconds(10);
+  private static final Duration CLEAN_STOP = Duration.ofMinutes(10);
+
+  private final LocalInstance instance;
+  private final IncarnationObservations observations;
+  private final CloneSlots slots;
+  private final Consumer<Copying> progress;
+  private final CloneMethods methods;
+  private final RewindAttempts attempts = new RewindAttempts();
+  private final BackgroundTask cleanup = BackgroundTask.create("clone-remains");
+
+  public StandbyRebuilder(
+      LocalInstance instance,
+      IncarnationObservations observations,
+      CloneSlots slots,
+      Consumer<Copying> progress) {
+    this.instance = instance;
+    this.observations = observations;
+    this.slots = slots;
+    this.progress = progress;
+    this.methods = new CloneMethods(instance, progress);
+  }
+
+  /** Takes the options of the next clone from the goal. May be called from any thread. */
+  public void recordGoal(Goal goal) {
+    methods.recordGoal(goal);
+  }
+
+  public EffectOutcome clone(Clone effect, Deadline deadline) throws IOException, SQLException {
+    Optional<Address> source = Address.parse(effect.source());
+    if (source.isEmpty() && !effect.source().isEmpty()) {
+      return failForInvalidAddress(effect.source());
+    }
+    awaitCleanup(deadline);
+    if (isDone(effect.token())) {
+      return EffectOutcome.DONE;
+    }
+    DataDirectoryCloner cloner =
+        new DataDirectoryCloner(instance, slots, source, effect.token(), progress);
+    return prepareClone(cloner)
+        .then(() ->
+            instance.lock().runWithoutLock(() -> methods.catchUpFromArchive(cloner, deadline))
+                ? EffectOutcome.DONE
+                : replaceData(cloner, deadline));
+  }
+
+  /**
+   * Frees the space of abandoned copies. Call it only while the node streams and no effect runs.
+   */
+  public void deleteRemainsIfDue() {
+    CloneRemains remains = new CloneRemains(instance);
+    cleanup.start(
+        CLEANUP_INTERVAL,
+        () -> {
+          if (remains.exist() && instance.gate().run(ChangeKind.ROLE, remains::delete)) {
+            LOGGER.info("the files that an unfinished clone or rewind had left were deleted");
+          }
+        });
+  }
+
+  /** The cleanup would delete the new copy too. */
+  private void awaitCleanup(Deadline deadline) throws IOException, SQLException {
+    if (!instance.lock().await(deadline, INTERVAL, () -> cleanup.awaitIdle(Duration.ZERO))) {
+      throw new IOException("the files of an earlier copy are still being deleted");
+    }
+  }
+
+  private EffectOutcome replaceData(DataDirectoryCloner cloner, Deadline deadline)
+      throws IOException, SQLException {
+    return runWithoutLock(() -> cloner.deleteOldDataIfRequested(deadline))
+        .then(() -> runWithoutLock(() -> methods.copy(cloner, deadline)))
+        .then(() -> runWithoutLock(() -> cloner.prepareSwap(deadline)))
+        .then(() -> cloner.swapCopyIntoPlace(deadline))
+        .then(() -> runWithoutLock(cloner::deleteReplacedData));
+  }
+
+  private static EffectOutcome failForInvalidAddress(String source) {
+    return EffectOutcome.failed("'" + source + "' is not an address of the form host:port");
+  }
+
+  private EffectOutcome runWithoutLock(EffectOutcome.Attempt part)
+      throws IOException, SQLException {
+    return instance.lock().runWithoutLock(part::run);
+  }
+
+  private boolean isDone(long token) throws IOException {
+    DataMover.of(instance.config()).recover();
+    return instance.directory().inspectContents() instanceof DataDirectory.Contents.Data
+        && instance.directory().readToken().equals(OptionalLong.of(token))
+        && !new StandbyNote(instance.directory()).hasDiverged();
+  }
+
+  private EffectOutcome prepareClone(DataDirectoryCloner cloner) throws IOException, SQLException {
+    if (instance.directory().isBeingBootstrapped()) {
+      // An unfinished bootstrap contains no acknowledged commit, so it may be replaced.
+      EffectOutcome _ =
+          new ServerStopper(instance).stop(Deadline.after(instance.config().times().effect()));
+    }
+    return cloner.checkReplaceable();
+  }
+
+  public EffectOutcome rewind(Rewind effect, Deadline deadline) throws IOException, SQLException {
+    Optional<Address> source = Address.parse(effect.source());
+    if (source.isEmpty()) {
+      return failForInvalidAddress(effect.source());
+    }
+    awaitCleanup(deadline);
+    if (isDone(effect.token())) {
+      return EffectOutcome.DONE;
+    }
+    DrillNote drill = new DrillNote(instance.directory());
+    if (drill.isUnused()) { // pg_rewind would find nothing to do, and a clone would follow
+      new StandbyNote(instance.directory()).write();
+      drill.delete();
+      instance.directory().writeToken(effect.token());
+      return EffectOutcome.DONE;
+    }
+    DataDirectoryRewinder rewinder =
+        new DataDirectoryRewinder(instance, slots, source.get(), effect.token(), progress);
+    Optional<String> wait =
+        attempts.findSpaceWait(effect.token(), DiskSpace.measure(instance.config()));
+    if (wait.isPresent()) {
+      return EffectOutcome.failed(wait.get());
+    }
+    attempts.begin(effect.token());
+    try {
+      EffectOutcome outcome = attemptRewind(rewinder, source.get(), deadline);
+      if (rewinder.isImpossible()) {
+        attempts.giveUp();
+      } else if (outcome instanceof EffectOutcome.Failed failed) {
+        return recordFailure(
+            failed.reason(), deadline.hasPassed() || RewindAttempts.isTransient(failed.reason()));
+      }
+      return outcome;
+    } catch (SQLException e) {
+      return recordFailure(String.valueOf(e.getMessage()), RewindAttempts.isTransient(e));
+    } catch (IOException e) {
+      return recordFailure(String.valueOf(e.getMessage()), deadline.hasPassed());
+    } finally {
+      if (instance.directory().inspectContents() instanceof DataDirectory.Contents.Data) {
+        instance.replacementPaths().journal().delete();
+        instance.replacementPaths().deleteWorkIfEmpty();
+      }
+    }
+  }
+
+  private EffectOutcome recordFailure(String reason, boolean isTransient)
+      throws IOException, SQLException {
+    EffectOutcome failure =
+        attempts.recordFailure(reason, isTransient, DiskSpace.measure(instance.config()));
+    return runWithoutLock(() -> {
+      // The slot would fill the primary's pg_wal, which the rewind copies.
+      if (attempts.waitsForSpace() && WalArchive.of(instance).isConfigured()) {
+        slots.releaseAll();
+      }
+      return failure;
+    });
+  }
+
+  /** Adds to the facts whether a rewind has failed or was interrupted, and can be tried again. */
+  public LocalFacts addRewindState(LocalFacts facts) {
+    if (methods.isCatchingUp()) {
+      // Its WAL still grows, so it must not look like a detached standby.
+      return facts.withServer(ObservedServer.Unresponsive.replayingArchive());
+    }
+    boolean hasData = facts.systemId().isPresent();
+    try {
+      return facts.withRewindPending(
+          attempts.isPending(
+              hasData,
+              !hasData
+                  && instance.replacementPaths().journal().findInterruptedRewind().isPresent()));
+    } catch (IOException e) {
+      return facts.withTrouble("cannot read the journal of the last rewind: " + e.getMessage());
+    }
+  }
+
+  private EffectOutcome attemptRewind(
+      DataDirectoryRewinder rewinder, Address source, Deadline deadline)
+      throws IOException, SQLException {
+    return runWithoutLock(() -> rewinder.checkRewindable(deadline))
+        .then(() ->
+            runWithoutLock(() -> {
+              slots.reserve(source);
+              return EffectOutcome.DONE;
+            }))
+        .then(() -> rewinder.isRepeated() ? EffectOutcome.DONE : replayAndStopCleanly(deadline))
+        .then(() -> runWithoutLock(() -> rewinder.prepare(deadline)))
+        .then(() -> rewinder.moveAside(deadline))
+        .then(() -> runWithoutLock(() -> rewinder.rewind(deadline)))
+        .then(rewinder::putBack);
+  }
+
+  /**
+   * Replays the server's own WAL to its end and stops the server cleanly. {@code pg_rewind} reads
+   * the WAL end from the control file, which after a crash shows only the last checkpoint.
+   */
+  private EffectOutcome replayAndStopCleanly(Deadline deadline) throws IOException, SQLException {
+    EffectOutcome started = new ServerStarter(instance, observations).startDetached(deadline);
+    if (instance.findPostmaster().flatMap(observations::findClosedStandbyWalEnd).isPresent()) {
+      return stopAndWait(deadline); // it lets nobody in, but has replayed all its WAL
+    }
+    return started
+        .then(() -> awaitReplayed(deadline))
+        .then(() -> runWithoutLock(() -> forceRestartpoint(deadline)))
+        .then(() -> stopAndWait(deadline));
+  }
+
+  private EffectOutcome awaitReplayed(Deadline deadline) throws IOException, SQLException {
+    Lsn before = Lsn.ZERO;
+    while (!instance.lock().await(deadline.limitTo(STALL), INTERVAL, this::hasReplayEnded)) {
+      ServerState state = instance.readState();
+      if (deadline.hasPassed() || state.replayed().equals(before)) {
+        throw buildNotYetFailure(
+            "replayed its own WAL"
+                + state.heldUp().map(why -> " (" + why.words() + ")").orElse(""));
+      }
+      before = state.replayed();
+    }
+    return EffectOutcome.doneIf(
+        instance.findPostmaster().isPresent(),
+        "the server exited while it replayed its own WAL; see " + instance.config().serverLog());
+  }
+
+  private boolean hasReplayEnded() throws IOException {
+    try {
+      ServerState state = instance.readState();
+      if (state.heldUp().filter(ReplayBlockReason.PAUSED::equals).isPresent()) {
+        ReplayUnblocker.resume(instance.session());
+      } else if (state.heldUp().filter(ReplayBlockReason.IN_CONFLICT::equals).isPresent()) {
+        ReplayUnblocker.terminateBlockingSessions(instance.session());
+      }
+      return state.parkedAt().isPresent();
+    } catch (SQLException e) {
+      return instance.findPostmaster().isEmpty(); // otherwise it is only slow
+    }
+  }
+
+  /**
+   * Makes the restartpoint that the stop would make, while a slot keeps the WAL that the rewind
+   * reads. Only a stop without a restartpoint writes the true WAL end into the control file.
+   */
+  private EffectOutcome forceRestartpoint(Deadline deadline) throws IOException, SQLException {
+    try (SuperuserSession session = SuperuserSession.open(instance.config(), STALL)) {
+      session.execute(
+          """
+          select pg_create_physical_replication_slot('primacy_rewind_' || pg_backend_pid(), true, true)
+          where (select count(*) from pg_replication_slots) < current_setting('max_replication_slots')::int
+          """);
+      session.disableTimeout();
+      return EffectOutcome.doneIf(
+          LongStatement.run(() -> session.execute("checkpoint"), deadline),
+          "the rewind was cancelled before it began");
+    }
+  }
+
+  private EffectOutcome stopAndWait(Deadline deadline) throws IOException, SQLException {
+    EffectOutcome _ =
+        new ServerStopper(instance).beginCleanStop(); // it may just have ended by itself
+
+    if (!instance.lock().await(deadline.limitTo(CLEAN_STOP), INTERVAL, instance::hasEnded)) {
+      throw buildNotYetFailure("stopped");
+    }
+    return EffectOutcome.DONE;
+  }
+
+  private SQLException buildNotYetFailure(String what) {
+    return new SQLTransientException(
+        "the server has not yet %s; the agent tries again; see %s"
+            .formatted(what, instance.config().serverLog()));
+  }
+}

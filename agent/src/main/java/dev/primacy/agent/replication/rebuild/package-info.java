@@ -1,5 +1,0 @@
-/** Makes a standby of a node that cannot follow the primary, by rewind or clone. */
-@NullMarked
-package dev.primacy.agent.replication.rebuild;
-
-import org.jspecify.annotations.NullMarked;

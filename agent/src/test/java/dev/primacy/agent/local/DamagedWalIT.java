@@ -1,0 +1,99 @@
+package dev.primacy.agent.local;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.node.LocalEffect.Detach;
+import dev.primacy.core.node.LocalEffect.Promote;
+import dev.primacy.core.node.LocalEffect.StartDetached;
+import dev.primacy.core.node.LocalEffect.Stop;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Timeline;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Tests a standby whose WAL is damaged after it was received, and before it is replayed. */
+@ExtendWith(OrdinaryUser.class)
+class DamagedWalIT {
+
+  private static final Promote PROMOTION =
+      new Promote(new Timeline(2, 4711), 13, DurabilityRule.NONE_REQUIRED);
+
+  private TestCluster cluster;
+  private TestServer a;
+  private TestServer b;
+
+  @BeforeEach
+  void begin() throws IOException {
+    cluster = new TestCluster();
+    a = cluster.primary("a");
+    b = cluster.standby("b", a, 11);
+  }
+
+  @AfterEach
+  void end() throws IOException {
+    cluster.close();
+  }
+
+  @Test
+  void aStandbyWithADamagedRecordIsNotPromoted() throws Exception {
+    Lsn damaged = receiveWithoutReplay();
+    try (RandomAccessFile file = new RandomAccessFile(segmentOf(damaged).toFile(), "rw")) {
+      long place = (damaged.value() + 20_000) % (16 << 20) | 4096; // in no page header
+      for (long at = place; at < place + 16; at++) { // more than the gap between two records
+        file.seek(at);
+        int was = file.read();
+        file.seek(at);
+        file.write(~was);
+      }
+    }
+    refusesAndThenTellsItsTrueEnd();
+  }
+
+  @Test
+  void aStandbyThatLacksAFileIsNotPromoted() throws Exception {
+    Files.delete(segmentOf(receiveWithoutReplay()));
+    refusesAndThenTellsItsTrueEnd();
+  }
+
+  /** Returns a position in a file that lies between the replayed and the newest one. */
+  private Lsn receiveWithoutReplay() throws SQLException {
+    b.sql("select pg_wal_replay_pause()");
+    a.execute("create table public.t (i int)", "select pg_switch_wal()");
+    a.execute("insert into public.t values (0)");
+    Lsn between = a.primary().flushed();
+    a.execute(
+        "insert into public.t select generate_series(1, 2000)",
+        "select pg_switch_wal()",
+        "insert into public.t values (0)");
+    TestCluster.await().until(() -> b.standby().end().equals(a.primary().walEnd()));
+    b.does(new Detach());
+    return between;
+  }
+
+  private Path segmentOf(Lsn lsn) throws SQLException {
+    return b.config
+        .directory()
+        .walDirectory()
+        .resolve(a.sql("select pg_walfile_name('" + lsn + "')"));
+  }
+
+  private void refusesAndThenTellsItsTrueEnd() {
+    Lsn received = b.standby().end().lsn();
+    b.refuses(PROMOTION);
+    assertThat(b.facts().trouble().orElseThrow()).contains("damaged or missing", "primacy explain");
+    assertThat(b.isPrimary()).isFalse();
+
+    b.does(new Stop());
+    b.does(new StartDetached());
+    TestCluster.await().until(() -> b.standby().settled());
+    assertThat(b.standby().end().lsn()).isLessThan(received);
+  }
+}

@@ -1,0 +1,257 @@
+package dev.primacy.agent.local;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.agent.config.shell.ShellCommand;
+import dev.primacy.api.v1.PlanAdoption;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.node.LocalEffect.Clone;
+import dev.primacy.core.node.LocalEffect.CreateDatabaseCluster;
+import dev.primacy.core.node.LocalEffect.LoadRule;
+import dev.primacy.core.node.LocalEffect.Rewind;
+import dev.primacy.core.node.LocalEffect.Stop;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.order.Goal;
+import dev.primacy.os.Deadline;
+import dev.primacy.postgres.Findings;
+import dev.primacy.postgres.datadir.ReplacementPaths;
+import dev.primacy.postgres.datadir.Tablespaces;
+import dev.primacy.postgres.disk.LostAndFound;
+import dev.primacy.postgres.process.Libc;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.AfterAllCallback;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.extension.ExtensionContext;
+
+/** Makes and replaces data on real mount points, whose parents belong to root. Needs root. */
+@ExtendWith({MountPointsIT.Disks.class, OrdinaryUser.class})
+class MountPointsIT {
+
+  // The tests run in a child of root's process.
+  private static final Path ROOT =
+      Path.of(
+          "/dev/shm",
+          "primacy-disks-"
+              + (Libc.isRoot()
+                      ? ProcessHandle.current()
+                      : ProcessHandle.current().parent().orElseThrow())
+                  .pid());
+
+  /** {@code a} has mount points, {@code b} a link to a bind mount, and {@code c} a small disk. */
+  static final class Disks implements BeforeAllCallback, AfterAllCallback {
+
+    @Override
+    public void beforeAll(ExtensionContext context) {
+      asRoot(
+          """
+          umask 022
+          disk() { mkdir -p $1; mount -t tmpfs -o size=$2,mode=755 none $1; chown postgres: $1; mkdir -m 700 $1/lost+found; }
+          disk $ROOT 900m; cd $ROOT
+          disk a/data 400m; disk a/data/pg_wal 600m; disk space 100m; disk c/data 200m; disk d 300m; disk e 300m
+          mkdir -p a/state b/state b/bound c/state other; chown postgres: */state other
+          mount --bind other b/bound; ln -s bound b/data; chmod 750 other
+          touch c/data/lost+found/rescued
+          """);
+    }
+
+    @Override
+    public void afterAll(ExtensionContext context) {
+      asRoot("umount --lazy $ROOT; rmdir $ROOT");
+    }
+
+    private static void asRoot(String script) {
+      if (Libc.isRoot()) {
+        run("ROOT=" + ROOT + "\n" + script);
+      }
+    }
+  }
+
+  @Test
+  void ownSlotsAndCopiesAreNamedAndThenGivenUpBeforeTheDiskIsFull() throws Exception {
+    try (TestServer d = new TestServer(ROOT, "d", false);
+        TestServer e = new TestServer(ROOT, "e", false)) {
+      d.does(new CreateDatabaseCluster(1));
+      d.does(new LoadRule(2, DurabilityRule.NONE_REQUIRED));
+      e.does(new Clone(d.address(), 10));
+      TestCluster.attach(TablespacesIT.startedDetached(e), d, 11);
+      d.execute(
+          "select pg_create_physical_replication_slot(s, true) from unnest('{primacy_gone,barman}'::name[]) s");
+      List<TestServer> both = List.of(d, e);
+      for (TestServer server : both) {
+        server.execute(
+            "alter system set max_slot_wal_keep_size = " + (server.equals(d) ? "-1" : "'1TB'"),
+            "alter system set wal_keep_size = 0",
+            "select pg_reload_conf()");
+        server.local.setNodes(Map.of("d", d.address(), "e", e.address(), "gone", d.address()));
+      }
+      awaitObserving(both, () -> oldSlots(e).equals("barman primacy_gone"));
+      for (int i = 0; i < 8; i++) {
+        d.execute("select pg_switch_wal()", "checkpoint");
+      }
+      awaitObserving(both, () -> reports(d, "slot primacy_gone keeps"));
+
+      // Another program takes most of the remaining space, first on the standby.
+      e.local.setGoal(new Goal.Paused(Goal.Paused.Serving.READS));
+      String replayed =
+          "select pg_last_wal_replay_lsn() >= '%s'"
+              .formatted(d.sql("select pg_current_wal_flush_lsn()"));
+      awaitObserving(both, () -> e.sql(replayed).equals("t"));
+      e.execute("checkpoint");
+      leaveLittleSpace("e");
+      awaitObserving(
+          both,
+          () -> oldSlots(e).isEmpty() && reports(e, "slot barman needs more WAL than the disk"));
+      assertThat(oldSlots(d)).isEqualTo("barman primacy_gone");
+      leaveLittleSpace("d");
+      awaitObserving(both, () -> oldSlots(d).equals("barman"));
+      assertThat(d.sql("show max_slot_wal_keep_size")).isEqualTo("-1");
+    }
+  }
+
+  /** The WAL disk is full before the rewind, and then again in the middle of it. */
+  private static void aRewindWaitsForSpace(TestServer a, TestServer source) throws Exception {
+    for (int i = 0; i < 5; i++) {
+      source.execute("select pg_logical_emit_message(false, '', '')", "select pg_switch_wal()");
+    }
+    // Otherwise pg_rewind would make room by deleting them.
+    String oldest = DivergedServers.names(source.config.directory().walDirectory()).getFirst();
+    for (String name : DivergedServers.names(a.config.directory().walDirectory())) {
+      if (name.compareTo(oldest) < 0) {
+        Files.delete(a.config.directory().walDirectory().resolve(name));
+      }
+    }
+    leaveLittleSpace("a/data/pg_wal");
+    Path filler = ROOT.resolve("a/data/pg_wal/other");
+    for (Class<?> left : List.of(ObservedServer.Down.class, ObservedServer.Absent.class)) {
+      for (int attempt = 0; attempt < 4; attempt++) {
+        a.refuses(new Rewind(source.address(), 20));
+      }
+      assertThat(a.facts().rewindPending()).isTrue();
+      assertThat(a.facts().trouble().orElseThrow()).contains("the WAL disk", "waits for space");
+      assertThat(a.facts().server()).isInstanceOf(left);
+      run("truncate -s -40M " + filler);
+    }
+    Files.delete(filler);
+  }
+
+  private static void leaveLittleSpace(String disk) throws Exception {
+    long free = Files.getFileStore(ROOT.resolve(disk)).getUsableSpace();
+    run("fallocate -l %d %s/other".formatted(free - (2 << 20), ROOT.resolve(disk)));
+  }
+
+  private static String oldSlots(TestServer server) throws Exception {
+    return server.sql(
+        "select coalesce(string_agg(slot_name, ' ' order by slot_name), '') from pg_replication_slots where slot_name ~ 'gone|barman' and restart_lsn is not null");
+  }
+
+  private static boolean reports(TestServer server, String words) {
+    return server.details().getFindingsList().stream()
+        .anyMatch(f -> Findings.describe(f).contains(words));
+  }
+
+  private static void awaitObserving(List<TestServer> servers, Callable<Boolean> condition) {
+    TestCluster.await()
+        .until(() -> {
+          servers.forEach(TestServer::facts);
+          return condition.call();
+        });
+  }
+
+  @Test
+  void dataAreMadeClonedAndRewoundOnTheirDisks() throws Exception {
+    assertThat(ROOT).as("the disks, which only root can mount").exists();
+    try (TestServer a = new TestServer(ROOT, "a", false);
+        TestServer b = new TestServer(ROOT, "b", false);
+        TestServer c = new TestServer(ROOT, "c", false)) {
+      a.does(new CreateDatabaseCluster(1));
+      a.does(new LoadRule(2, DurabilityRule.NONE_REQUIRED));
+      aSmallDiskIsEmptiedOnlyOnRequest(c, a);
+      Path space = ROOT.resolve("space");
+      a.execute(
+          "create tablespace space location '" + space + "'",
+          "create table public.t tablespace space as select 1 as n");
+      b.does(new Clone(a.address(), 10));
+      TestCluster.attach(TablespacesIT.startedDetached(b), a, 11);
+      List<Path> ofHost = new ArrayList<>();
+      for (Path place : a.config.directory().listStorageDirectories()) {
+        ofHost.add(Files.writeString(place.resolve("notes"), "of a"));
+      }
+      Files.writeString(b.config.dataDir().resolve("notes"), "of b");
+
+      TablespacesIT.diverge(a, b);
+      aRewindWaitsForSpace(a, b);
+      Path unused = Files.createFile(a.config.deleteOldDataSignalFile());
+      a.does(new Rewind(b.address(), 20));
+      assertThat(unused).as("a permission that a much later clone would use").doesNotExist();
+      TestCluster.attach(TablespacesIT.startedDetached(a), b, 21);
+      assertThat(a.config.volumeNoteFile())
+          .content()
+          .contains("/a/data\n", "/pg_wal\n", "/space\n");
+      Path precious =
+          Files.createFile(ReplacementPaths.of(a.config).quarantineDirectory().resolve("precious"));
+      TablespacesIT.diverge(b, a);
+      b.does(new Rewind(a.address(), 30));
+      TestCluster.attach(TablespacesIT.startedDetached(b), a, 31);
+      run(
+          "cd %s; ! find . -name 'pgsql_tmp.*' -prune -o ! -perm -g=r -print | grep -v pg_wal/"
+              .formatted(b.config.dataDir()));
+      TablespacesIT.diverge(a, b);
+      a.does(new Stop());
+      a.does(new Clone(b.address(), 40));
+
+      assertThat(DivergedServers.rows(TablespacesIT.startedDetached(a))).isEqualTo("1 3 3 3");
+      assertThat(new Tablespaces(a.config.directory()).readLinks().values()).containsExactly(space);
+      assertThat(ofHost)
+          .allSatisfy(file -> {
+            assertThat(file).hasContent("of a");
+            assertThat(file.resolveSibling("lost+found")).isEmptyDirectory();
+          });
+      assertThat(precious).exists();
+      assertThat(DivergedServers.names(ReplacementPaths.of(a.config).workDirectory()))
+          .containsExactly("data.primacy-quarantine");
+    }
+  }
+
+  private static void aSmallDiskIsEmptiedOnlyOnRequest(TestServer c, TestServer source)
+      throws IOException {
+    Files.writeString(c.config.volumeNoteFile(), ROOT + "/c\n");
+    c.refuses(new Clone(source.address(), 3));
+    assertThat(DivergedServers.names(c.config.dataDir())).containsExactly("lost+found");
+    Files.delete(c.config.volumeNoteFile());
+
+    c.does(new Clone(source.address(), 3));
+    assertThat(LostAndFound.review(c.config.directory()))
+        .singleElement()
+        .asString()
+        .contains("chown -R");
+    c.parameter("work_mem", "9MB");
+    Path large = c.config.dataDir().resolve("base/large");
+    run(
+        "fallocate -l %d %s"
+            .formatted(c.config.dataDir().toFile().getUsableSpace() - (20 << 20), large));
+    assertThat(c.local.planAdoption(PlanAdoption.newBuilder().setDiscard(true).build()).toString())
+        .contains("no room for a second copy", "lost+found");
+    c.refuses(new Clone(source.address(), 4));
+    assertThat(c.facts().trouble().orElseThrow())
+        .contains("touch " + c.config.deleteOldDataSignalFile());
+    assertThat(c.facts().token()).hasValue(3);
+    Files.createFile(c.config.deleteOldDataSignalFile());
+    c.does(new Clone(source.address(), 4));
+    assertThat(c.config.deleteOldDataSignalFile()).doesNotExist();
+    assertThat(c.config.configFile()).content().contains("work_mem = '9MB'");
+  }
+
+  private static void run(String script) {
+    ShellCommand.Ended ended =
+        new ShellCommand("set -e\n" + script).run(Deadline.after(TestServer.PATIENCE));
+    assertThat(ended.failure()).as(ended.output()).isEmpty();
+  }
+}

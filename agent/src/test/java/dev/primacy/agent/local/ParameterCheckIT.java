@@ -1,0 +1,46 @@
+package dev.primacy.agent.local;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.core.TestPostgres;
+import dev.primacy.postgres.config.ParameterCheck;
+import dev.primacy.postgres.config.ParameterCheck.Refusal;
+import java.io.IOException;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** PostgreSQL's own program finds mistakes in settings before any server gets them. */
+class ParameterCheckIT {
+
+  @Test
+  void saysAllThatIsWrongAtOnce() throws IOException {
+    Map<String, String> parameters =
+        Map.of(
+            "wrok_mem", "64MB",
+            "work_mem", "64Mb",
+            "log_statement", "everything",
+            "max_connections", "0",
+            "shared_buffers", "4GB",
+            "pg_stat_statements.max", "1000");
+    assertThat(ParameterCheck.findRefusals(TestPostgres.selected(), parameters))
+        .extracting(Refusal::parameter)
+        .containsExactlyInAnyOrder("wrok_mem", "work_mem", "log_statement", "max_connections");
+  }
+
+  @Test
+  void keepsReasonAndHint() throws IOException {
+    assertThat(ParameterCheck.findRefusals(TestPostgres.selected(), Map.of("work_mem", "64Mb")))
+        .singleElement()
+        .satisfies(refusal -> {
+          assertThat(refusal.reason())
+              .isEqualTo("invalid value for parameter \"work_mem\": \"64Mb\"");
+          assertThat(refusal.hint()).contains("\"MB\"");
+        });
+    assertThat(ParameterCheck.findRefusals(TestPostgres.selected(), Map.of("wrok_mem", "1")))
+        .containsExactly(
+            new Refusal(
+                "wrok_mem",
+                "unrecognized configuration parameter \"wrok_mem\"",
+                "did you mean work_mem?"));
+  }
+}

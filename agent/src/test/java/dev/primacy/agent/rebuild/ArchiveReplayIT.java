@@ -1,0 +1,179 @@
+package dev.primacy.agent.rebuild;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.agent.config.shell.ShellCommand;
+import dev.primacy.agent.local.DivergedServers;
+import dev.primacy.agent.local.TestCluster;
+import dev.primacy.agent.local.TestServer;
+import dev.primacy.core.cluster.CloneSettings;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.node.LocalEffect;
+import dev.primacy.core.node.LocalEffect.Detach;
+import dev.primacy.core.node.LocalEffect.Promote;
+import dev.primacy.core.node.LocalEffect.Rewind;
+import dev.primacy.core.node.LocalEffect.StartDetached;
+import dev.primacy.core.node.LocalEffect.Stop;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.order.CloneOptions;
+import dev.primacy.core.wal.Timeline;
+import dev.primacy.os.Deadline;
+import dev.primacy.postgres.session.SuperuserSession;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** Standbys get the WAL that their primary has removed from the archive. */
+class ArchiveReplayIT extends ArchivingFixture {
+
+  @Test
+  void aCatchUpAndARewindLeaveOutWhatTheFencedPrimaryHasArchived() throws Exception {
+    TestServer behind = stopped("c");
+    TestServer b = stopped("b");
+    b.parameter("archive_mode", "on");
+    b.parameter("archive_command", a.sql("show archive_command"));
+    b.parameter("wal_keep_size", "0");
+    b.parameter("max_slot_wal_keep_size", "0");
+    follows(b, a, "1");
+    a.execute("insert into public.t values (2)");
+    TestCluster.await().until(() -> DivergedServers.rows(b).equals("1 2"));
+    b.does(new Detach());
+    TestCluster.await().until(() -> b.standby().settled());
+    assertThat(archive.resolve(writeAndRemove(a, 666))).exists();
+    a.does(new Stop());
+    b.does(new Promote(new Timeline(2, 4711), cluster.number(), DurabilityRule.NONE_REQUIRED));
+    writeAndRemove(b, 3);
+    b.execute("insert into public.t values (4)");
+
+    behind.does(order(behind, b, CloneSettings.DEFAULT, LACKS_WAL));
+    assertThat(fallbacks(behind)).isEmpty();
+    follows(behind, b, "1 2 3 4");
+
+    a.does(new Rewind(b.address(), order(a, b, CloneSettings.DEFAULT, CloneOptions.NONE).token()));
+    follows(a, b, "1 2 3 4");
+
+    // The same number and the same fork, but another promotion.
+    Path history = archive.resolve("00000002.history");
+    behind.does(new Stop());
+    writeAndRemove(b, 5);
+    Files.writeString(
+        history,
+        Files.readString(history)
+            .replace("4711", "4712")
+            .replace(Long.toHexString(4711), Long.toHexString(4712)));
+    behind.does(order(behind, b, CloneSettings.DEFAULT, LACKS_WAL));
+    assertThat(fallbacks(behind)).singleElement().asString().contains("another timeline 2");
+  }
+
+  @Test
+  void waitsForAnArchiveThatIsDownButNotWhenAnotherOrderComes() throws Exception {
+    TestServer b = stopped("b");
+    writeAndRemove(a, 2);
+    Path last = archive.resolve(writeAndRemove(a, 3));
+    Path away = Files.move(last, archive.resolve("away"));
+
+    CompletableFuture<Boolean> cancelled = untilItWaits(b);
+    assertThat(b.facts().server()).isInstanceOf(ObservedServer.Unresponsive.class);
+    b.local.cancelEffect();
+    assertThat(cancelled.join()).isFalse();
+    assertThat(b.facts().server()).isInstanceOf(ObservedServer.Down.class);
+    b.does(new Stop());
+
+    CompletableFuture<Boolean> again = untilItWaits(b);
+    Files.move(away, last);
+    assertThat(again.join()).isTrue();
+    assertThat(mark(b)).exists();
+    follows(b, a, "1 2 3");
+  }
+
+  @Test
+  void fetchesSeveralSegmentsAtOnce() throws Exception {
+    TestServer b = stopped("b");
+    writeAndRemove(a, 2);
+    String slow = writeAndRemove(a, 3);
+    String next = writeAndRemove(a, 4);
+    // The archive answers for one segment only after it was asked for the next.
+    restoreCommand =
+        "touch %1$s/%%f; until [ %%f != %2$s ] || [ -e %1$s/%3$s ]; do sleep 0.05; done; %4$s"
+            .formatted(cluster.root(), slow, next, restoreCommand);
+
+    b.does(order(b, a, CloneSettings.DEFAULT, LACKS_WAL));
+
+    assertThat(fallbacks(b)).isEmpty();
+    assertThat(ReplayServer.inboxDirectory(b.config.directory())).doesNotExist();
+    follows(b, a, "1 2 3 4");
+  }
+
+  private CompletableFuture<Boolean> untilItWaits(TestServer server) {
+    LocalEffect effect = order(server, a, CloneSettings.DEFAULT, LACKS_WAL);
+    CompletableFuture<Boolean> done =
+        CompletableFuture.supplyAsync(() -> server.local.perform(effect));
+    TestCluster.await()
+        .until(() -> server.details().getCopying().getMethod().contains("does not find"));
+    return done;
+  }
+
+  @Test
+  void isClonedIfASegmentIsDamagedOrMissing() throws Exception {
+    TestServer b = stopped("b");
+    try (RandomAccessFile segment =
+        new RandomAccessFile(archive.resolve(writeAndRemove(a, 2)).toFile(), "rw")) {
+      segment.seek(64);
+      segment.writeLong(-1);
+    }
+    b.does(order(b, a, CloneSettings.DEFAULT, LACKS_WAL));
+    assertThat(fallbacks(b)).singleElement().asString().contains("does not get past");
+
+    String missing = writeAndRemove(a, 3);
+    Files.delete(archive.resolve(missing));
+    patience = Duration.ofMillis(200);
+    b.does(order(b, a, CloneSettings.DEFAULT, LACKS_WAL));
+    assertThat(fallbacks(b)).singleElement().asString().contains(missing);
+    follows(b, a, "1 2 3");
+  }
+
+  @Test
+  void aBackupOfADiscardedHistoryIsNotBroughtBack() throws Exception {
+    TestServer restored = stopped("b");
+    restored.does(new StartDetached());
+    TestCluster.await().until(() -> restored.standby().settled());
+    restored.does(
+        new Promote(new Timeline(2, 4711), cluster.number(), DurabilityRule.NONE_REQUIRED));
+    a.execute("insert into public.t values (2)");
+    a.stopCleanly();
+    TestServer c = cluster.server("c");
+    c.does(order(c, restored, by("cp -a " + a.config.dataDir() + "/. \"%d\""), CloneOptions.NONE));
+    assertThat(fallbacks(c)).singleElement().asString().contains("not in the primary's history");
+    follows(c, restored, "1");
+  }
+
+  @Test
+  void anOldBackupWithoutWalBecomesAStandby() throws Exception {
+    Path backup = cluster.root().resolve("backup");
+    String copy = "cp -a %s %s; rm %2$s/pg_wal/0*".formatted(a.config.dataDir(), backup);
+    try (SuperuserSession session = a.session()) {
+      session.execute("select pg_backup_start('test', true)");
+      assertThat(new ShellCommand(copy).run(Deadline.after(patience)).failure()).isEmpty();
+      Files.writeString(
+          backup.resolve("backup_label"),
+          session.<String>queryOne(
+              "select labelfile from pg_backup_stop(false)", row -> row.getString(1)));
+    }
+    Files.writeString(
+        backup.resolve("postgresql.auto.conf"),
+        "recovery_target = immediate\nrecovery_target_action = promote\nrestore_command = false\n");
+    Files.createFile(backup.resolve("recovery.signal"));
+    writeAndRemove(a, 2);
+    TestServer b = cluster.server("b", true);
+    var effect = order(b, a, by("cp -a " + backup + "/. \"%d\""), CloneOptions.NONE);
+    b.does(effect);
+    assertThat(fallbacks(b)).isEmpty();
+    assertThat(b.facts().token()).hasValue(effect.token());
+    assertThat(b.config.directory().walDirectory().toRealPath())
+        .startsWith(b.config.dataDir().resolveSibling("wal"));
+    follows(b, a, "1 2");
+  }
+}

@@ -1,0 +1,271 @@
+package dev.primacy.agent.rebuild;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.agent.local.DivergedServers;
+import dev.primacy.agent.local.OrdinaryUser;
+import dev.primacy.agent.local.RejoinFixture;
+import dev.primacy.agent.local.TestCluster;
+import dev.primacy.agent.local.TestServer;
+import dev.primacy.agent.replication.copy.CloneSlots;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.node.LocalEffect.Clone;
+import dev.primacy.core.node.LocalEffect.CreateDatabaseCluster;
+import dev.primacy.core.node.LocalEffect.Detach;
+import dev.primacy.core.node.LocalEffect.Promote;
+import dev.primacy.core.node.LocalEffect.Rewind;
+import dev.primacy.core.node.LocalEffect.StartDetached;
+import dev.primacy.core.node.LocalEffect.Stop;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Position;
+import dev.primacy.core.wal.Timeline;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.ProgramRunner;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.datadir.ReplacementPaths;
+import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.process.Libc;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Tests which data are not rewound, and what follows an interrupted rewind. */
+@ExtendWith(OrdinaryUser.class)
+@Tag("nightly")
+class RewindFailuresIT extends RejoinFixture {
+
+  @Test
+  void dataWithoutChecksumsAreLeftToAClone() throws Exception {
+    a.does(new StartDetached());
+    a.stopCleanly();
+    String program = a.config.programPath("pg_checksums").toString();
+    List<String> disable = List.of(program, "--disable", "-D", a.config.dataDir().toString());
+    assertThat(
+            EffectOutcome.of(new ProgramRunner(disable).run(Deadline.after(TestServer.PATIENCE))))
+        .isEqualTo(EffectOutcome.DONE);
+    long logged = Files.size(a.config.serverLog());
+    a.refuses(new Rewind(b.address(), 41));
+    assertThat(a.facts().trouble().orElseThrow()).contains("wal_log_hints");
+    assertThat(a.facts().rewindPending()).isFalse();
+    assertThat(Files.size(a.config.serverLog())).as("nothing was started").isEqualTo(logged);
+    a.does(new Clone(b.address(), 41));
+    parted.follows();
+  }
+
+  @Test
+  void hintsMustHaveBeenLoggedSinceTheFork() throws Exception {
+    try (TestCluster other = new TestCluster()) {
+      TestServer primary = other.primary("p");
+      TestServer chosen = other.standby("q", primary, 21);
+      TestServer early = withoutHints(other.detached("r"));
+      TestServer late = withoutHints(other.detached("s"));
+      restartWithHints(early);
+      TestCluster.attach(early, primary, 22);
+      TestCluster.attach(late, primary, 23);
+      awaitReplayed(chosen, primary);
+      chosen.does(new Detach());
+      primary.execute("create table public.t ()");
+      awaitReplayed(early, primary);
+      awaitReplayed(late, primary);
+      primary.kill();
+      restartWithHints(late);
+      chosen.does(new Promote(new Timeline(2, 4711), 24, DurabilityRule.NONE_REQUIRED));
+      late.refuses(new Rewind(chosen.address(), 41));
+      assertThat(late.facts().trouble().orElseThrow()).contains("wal_log_hints");
+      assertThat(late.facts().rewindPending()).isFalse();
+      early.does(new Rewind(chosen.address(), 41));
+    }
+  }
+
+  private static void awaitReplayed(TestServer standby, TestServer primary) {
+    Lsn written = primary.primary().flushed();
+    TestCluster.await().until(() -> !standby.standby().replayed().isBefore(written));
+  }
+
+  private static TestServer withoutHints(TestServer server) throws Exception {
+    restartWithChecksums(server, "--disable");
+    return server;
+  }
+
+  private static void restartWithHints(TestServer server) throws Exception {
+    restartWithChecksums(server, "--enable");
+  }
+
+  private static void restartWithChecksums(TestServer server, String option) throws Exception {
+    server.stopCleanly();
+    List<String> command =
+        List.of(
+            server.config.programPath("pg_checksums").toString(),
+            option,
+            server.config.dataDir().toString());
+    assertThat(
+            EffectOutcome.of(new ProgramRunner(command).run(Deadline.after(TestServer.PATIENCE))))
+        .isEqualTo(EffectOutcome.DONE);
+    server.does(new StartDetached());
+    TestCluster.await().until(() -> server.standby().settled());
+  }
+
+  @Test
+  void anotherDatabaseOfAnotherVersionIsStoppedAndCloned() throws Exception {
+    TestServer c = parted.cluster.server("c", true);
+    c.does(new CreateDatabaseCluster(7));
+    Files.writeString(c.config.dataDir().resolve("PG_VERSION"), "13\n");
+    c.refuses(new Rewind(b.address(), 41));
+    assertThat(c.facts().trouble().orElseThrow()).contains("another database");
+    assertThat(c.facts().rewindPending()).isFalse();
+    c.does(new Stop());
+    c.does(new Clone(b.address(), 41));
+    c.does(new StartDetached());
+    TestCluster.attach(c, b, 42);
+  }
+
+  @Test
+  void dataThatDidNotDivergeAreLeftAlone() throws Exception {
+    TestServer c = parted.cluster.detached("c");
+    c.refuses(new Rewind(b.address(), 41));
+    assertThat(c.facts().trouble().orElseThrow()).contains("nothing to rewind");
+    c.does(new StartDetached());
+    TestCluster.attach(c, b, 43);
+  }
+
+  @Test
+  void aPrimaryIsNotRewound() throws Exception {
+    b.refuses(new Rewind(b.address(), 41));
+    assertThat(b.isPrimary()).isTrue();
+  }
+
+  /** Another process may start the server after it was stopped for the rewind. */
+  @Test
+  void dataThatAreInUseAreNotMovedAway() throws Exception {
+    LocalInstance instance = new LocalInstance(a.config);
+    Address source = Address.parse(b.address()).orElseThrow();
+    DataDirectoryRewinder rewinding =
+        new DataDirectoryRewinder(instance, new CloneSlots(instance::config), source, 41, _ -> {});
+    Deadline inTime = Deadline.after(TestServer.PATIENCE);
+    a.does(new StartDetached());
+    assertThat(rewinding.moveAside(inTime)).isInstanceOf(EffectOutcome.Failed.class);
+    a.signalAll(Libc.SIGSTOP);
+    Libc.kill(a.postmaster(), Libc.SIGKILL);
+    TestCluster.await().until(() -> instance.findPostmaster().isEmpty());
+    assertThat(rewinding.moveAside(inTime))
+        .as("left behind")
+        .isInstanceOf(EffectOutcome.Failed.class);
+    a.does(new Stop());
+    assertThat(rewinding.moveAside(inTime)).isEqualTo(EffectOutcome.DONE);
+    instance.close();
+  }
+
+  @Test
+  void nothingIsTouchedWhereTheSourceDoesNotAnswer() throws Exception {
+    b.does(new Stop());
+    for (int attempt = 0; attempt < 4; attempt++) {
+      a.refuses(new Rewind(b.address(), 41));
+    }
+    assertThat(a.facts().rewindPending()).isTrue();
+    a.does(new StartDetached());
+    assertThat(DivergedServers.rows(a)).isEqualTo("1 2 3 " + DivergedServers.LOST);
+  }
+
+  @Test
+  void saysHowFarItIsAndIsNotFoundMeanwhile() throws Exception {
+    Path enough = parted.cluster.root().resolve("enough");
+    String script = "\"$REAL\" \"$@\" || exit; until [ -e " + enough + " ]; do sleep 0.02; done";
+    a.restartAgent(parted.withRewind(script));
+    Thread rewind = Thread.ofVirtual().start(() -> a.does(new Rewind(b.address(), 41)));
+    TestCluster.await().until(() -> a.details().getCopying().getDoneBytes() > 0);
+    assertThat(a.facts().server()).isEqualTo(new ObservedServer.Absent());
+    Files.createFile(enough);
+    rewind.join();
+    assertThat(a.details().hasCopying()).isFalse();
+    parted.follows();
+  }
+
+  /** pg_rewind is killed and leaves a directory that looks complete. */
+  @Test
+  void aDirectoryWhoseRewindIsAlwaysCutOffIsNeverStartedAndMakesWayForAClone() throws Exception {
+    TestServer cut = a;
+    LocalServerSettings failing = parted.withRewind("\"$REAL\" \"$@\" && kill -9 $$");
+    cut.restartAgent(failing);
+    cut.refuses(new Rewind(b.address(), 41));
+    assertThat(cut.facts().server()).isEqualTo(new ObservedServer.Absent());
+    assertThat(cut.facts().token()).isEmpty();
+    cut.restartAgent();
+    assertThat(cut.facts().server()).isEqualTo(new ObservedServer.Absent());
+    cut.refuses(new StartDetached());
+    cut.restartAgent(failing);
+    for (int attempt = 0; attempt < 3; attempt++) {
+      assertThat(cut.facts().rewindPending()).isTrue();
+      cut.refuses(new Rewind(b.address(), 41));
+    }
+    assertThat(cut.facts().rewindPending()).isFalse();
+    cut.does(new Clone(b.address(), 41));
+    parted.follows();
+    assertThat(a.config.dataDir().resolve(ReplacementPaths.WORK)).doesNotExist();
+  }
+
+  @Test
+  void theDataAreBackInPlaceIfTheConnectionFailsBeforeAnyChange() throws Exception {
+    a.restartAgent(
+        parted.withRewind("exec \"$REAL\" \"$@\" --source-server='host=127.0.0.1 port=1'"));
+    for (int attempt = 0; attempt < 3; attempt++) {
+      a.refuses(new Rewind(b.address(), 41));
+    }
+    assertThat(a.facts().rewindPending()).isTrue();
+    a.does(new StartDetached());
+    TestCluster.await()
+        .until(() -> DivergedServers.rows(a).equals("1 2 3 " + DivergedServers.LOST));
+  }
+
+  @Test
+  void anInterruptedRewindIsRepeatedFromTheNextPrimary() throws Exception {
+    TestServer c = parted.cluster.standby("c", b, 21);
+    b.execute("create table public.big as select generate_series(1, 20000) as n");
+    Lsn written = b.primary().flushed();
+    TestCluster.await().until(() -> !c.standby().replayed().isBefore(written));
+    c.does(new Detach());
+    TestCluster.await().until(() -> c.standby().settled());
+    // The first attempt copies these changes, which the next primary never gets.
+    b.execute(
+        "update public.big set n = 0",
+        "insert into public.t select generate_series(10, 9000)",
+        "checkpoint");
+    a.parameter("work_mem", "9MB");
+    a.restartAgent(parted.withRewind("\"$REAL\" \"$@\" && kill -9 $$"));
+    a.refuses(new Rewind(b.address(), 41));
+    b.kill();
+    c.does(new Promote(new Timeline(3, 4712), 22, DurabilityRule.NONE_REQUIRED));
+
+    a.restartAgent();
+    assertThat(a.facts().rewindPending()).isTrue();
+    a.does(new Rewind(c.address(), 42));
+
+    a.does(new StartDetached());
+    TestCluster.attach(a, c, 43);
+    assertThat(DivergedServers.rows(a)).isEqualTo("1 2 3 4");
+    assertThat(a.sql("select sum(n) from public.big")).isEqualTo("200010000");
+    assertThat(a.sql("show work_mem")).isEqualTo("9MB");
+    assertThat(a.config.dataDir().resolve(ReplacementPaths.WORK)).doesNotExist();
+  }
+
+  @Test
+  void theDataStayIfTheSourceHasRemovedTheWalSinceTheFork() throws Exception {
+    b.execute("select pg_switch_wal()", "checkpoint");
+    Position fork = b.primary().lineage().branches().getFirst();
+    for (int timeline = 1; timeline <= 2; timeline++) {
+      Files.delete(
+          b.config
+              .directory()
+              .walDirectory()
+              .resolve("%08X%016X".formatted(timeline, fork.lsn().value() >> 24)));
+    }
+    a.refuses(new Rewind(b.address(), 41));
+    assertThat(a.facts().rewindPending()).isFalse();
+    assertThat(a.facts().server()).isInstanceOf(ObservedServer.Down.class);
+  }
+}
