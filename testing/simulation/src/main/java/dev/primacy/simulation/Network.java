@@ -18,7 +18,7 @@ import java.util.TreeSet;
  * The simulated network. Each direction between two processes can be cut separately, and by several
  * faults at once.
  */
-final class Network implements SimulatedServerNetwork {
+public final class Network implements SimulatedServerNetwork {
 
   private record Way(String from, String to) {}
 
@@ -39,7 +39,7 @@ final class Network implements SimulatedServerNetwork {
     this.loss = loss;
   }
 
-  static String address(String node) {
+  public static String address(String node) {
     return node + ":5432";
   }
 
@@ -47,17 +47,17 @@ final class Network implements SimulatedServerNetwork {
     hosts.put(address(host.id().name()), host);
   }
 
-  void cut(String from, String to) {
+  public void cut(String from, String to) {
     cuts.merge(new Way(from, to), 1, Integer::sum);
   }
 
-  void heal(String from, String to) {
+  public void heal(String from, String to) {
     healedAt.put(new Way(from, to), clock.micros());
     cuts.computeIfPresent(new Way(from, to), (_, n) -> n == 1 ? null : n - 1);
   }
 
   /** Makes a firewall refuse new connections to the PostgreSQL of a node, or admit them again. */
-  void shutPort(String node, boolean shut) {
+  public void shutPort(String node, boolean shut) {
     if (shut) {
       shutPorts.add(node);
     } else {
@@ -69,11 +69,11 @@ final class Network implements SimulatedServerNetwork {
   /**
    * Time since which a firewall has admitted new connections; far in the future while it refuses.
    */
-  long portOpenSince(String node) {
+  public long portOpenSince(String node) {
     return isPortOpen(node) ? portsOpenedAt.getOrDefault(node, 0L) : Long.MAX_VALUE;
   }
 
-  boolean isPortOpen(String node) {
+  public boolean isPortOpen(String node) {
     return !shutPorts.contains(node);
   }
 
@@ -82,16 +82,16 @@ final class Network implements SimulatedServerNetwork {
     return isPortOpen(host.id().name());
   }
 
-  boolean isOpen(String from, String to) {
+  public boolean isOpen(String from, String to) {
     return cuts.isEmpty() || !cuts.containsKey(new Way(from, to));
   }
 
-  boolean isOpenBothWays(String one, String other) {
+  public boolean isOpenBothWays(String one, String other) {
     return isOpen(one, other) && isOpen(other, one);
   }
 
   /** Time since which both directions have been open; far in the future while one is cut. */
-  long openSince(String one, String other) {
+  public long openSince(String one, String other) {
     return isOpenBothWays(one, other)
         ? Math.max(
             healedAt.getOrDefault(new Way(one, other), 0L),
@@ -100,7 +100,7 @@ final class Network implements SimulatedServerNetwork {
   }
 
   /** Sends a message that may be lost, late or out of order. */
-  void send(String from, String to, Runnable arrival) {
+  public void send(String from, String to, Runnable arrival) {
     if (isOpen(from, to) && !random.chance(loss)) {
       clock.after(latency(), arrival);
     }
@@ -122,14 +122,14 @@ final class Network implements SimulatedServerNetwork {
   }
 
   /** Time until the result of a connection attempt is known, in microseconds. */
-  long answerDelay(ProbeResult.Answer answer, long tick) {
+  public long answerDelay(ProbeResult.Answer answer, long tick) {
     return switch (answer) {
       case TIMED_OUT, MUTE -> tick * 4;
       case ANSWERED, REJECTED, REFUSED, RESET, UNVERIFIED -> latency() * 2;
     };
   }
 
-  List<SimulatedHost> hosts() {
+  public List<SimulatedHost> hosts() {
     return List.copyOf(hosts.values());
   }
 }

@@ -9,7 +9,7 @@ import java.util.function.BooleanSupplier;
  * Simulated clients that write without end, each commit with a unique number. They use every server
  * that accepts writes: the primary, or a former one.
  */
-final class SimulatedClients {
+public final class SimulatedClients {
 
   private static final double BULK = 0.1;
 
@@ -51,12 +51,12 @@ final class SimulatedClients {
   }
 
   /** Returns a condition that holds once a commit is acknowledged that begins after this call. */
-  BooleanSupplier nextCommit() {
+  public BooleanSupplier nextCommit() {
     long sent = numbers;
     return () -> newestAcknowledged > sent;
   }
 
-  long acknowledged() {
+  public long acknowledged() {
     return acknowledged;
   }
 }

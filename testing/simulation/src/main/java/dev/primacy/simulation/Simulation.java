@@ -6,6 +6,13 @@ import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;
+import dev.primacy.simulation.invariant.InvariantViolation;
+import dev.primacy.simulation.invariant.Invariants;
+import dev.primacy.simulation.manager.SimulatedManager;
+import dev.primacy.simulation.operator.Drill;
+import dev.primacy.simulation.operator.SimulatedOperator;
+import dev.primacy.simulation.operator.SimulatedPauses;
+import dev.primacy.simulation.operator.UnavoidableOutageCheck;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.scenario.HostSettings;
 import dev.primacy.simulation.scenario.Scenario;
@@ -69,7 +76,7 @@ public final class Simulation {
     return scenario.liveness() == 0 ? new SimulationResult.Passed(numbers()) : comeToRest();
   }
 
-  static SimulationResult catchFailure(World world, Supplier<SimulationResult> run) {
+  public static SimulationResult catchFailure(World world, Supplier<SimulationResult> run) {
     try {
       return run.get();
     } catch (InvariantViolation broken) {

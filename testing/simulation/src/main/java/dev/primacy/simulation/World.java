@@ -16,9 +16,21 @@ import dev.primacy.core.observation.NodeHighWaterMark;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.view.ClusterView;
+import dev.primacy.simulation.agent.SimulatedAgent;
+import dev.primacy.simulation.agent.SimulatedCascades;
+import dev.primacy.simulation.agent.SimulatedHistoryArchive;
 import dev.primacy.simulation.engine.EventScheduler;
 import dev.primacy.simulation.engine.SeededRandom;
 import dev.primacy.simulation.engine.Trace;
+import dev.primacy.simulation.fault.FaultScheduler;
+import dev.primacy.simulation.invariant.CommitsAcknowledgedByForeignStandbys;
+import dev.primacy.simulation.invariant.Invariant;
+import dev.primacy.simulation.invariant.Invariants;
+import dev.primacy.simulation.invariant.SimulationHistory;
+import dev.primacy.simulation.manager.SimulatedFenceCommands;
+import dev.primacy.simulation.manager.SimulatedManager;
+import dev.primacy.simulation.manager.SimulatedRaftLog;
+import dev.primacy.simulation.manager.SimulatedRecordCopies;
 import dev.primacy.simulation.postgres.GlobalObserver;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.postgres.SimulatedWalRecord;
@@ -36,7 +48,7 @@ import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 
 /** Contains all parts of one simulated run, and passes each event to the invariants. */
-final class World implements GlobalObserver {
+public final class World implements GlobalObserver {
 
   private static final int PAST_ORDERS = 40;
   private static final long COMMITS_PER_SITE = 100_000;
@@ -64,7 +76,7 @@ final class World implements GlobalObserver {
       new CommitsAcknowledgedByForeignStandbys(this);
   private final RunStatistics tally = new RunStatistics();
 
-  World(Scenario scenario, int traced) {
+  public World(Scenario scenario, int traced) {
     this(scenario, traced, Optional.empty());
   }
 
@@ -116,29 +128,29 @@ final class World implements GlobalObserver {
   /**
    * Adds a site with its own log, the nodes s1, s2 and so on, and the managers k1, k2 and so on.
    */
-  World addSecondSite() {
+  public World addSecondSite() {
     otherSite = Optional.of(new World(scenario, 0, Optional.of(this)));
     return otherSite.get();
   }
 
-  Optional<World> otherSite() {
+  public Optional<World> otherSite() {
     return otherSite;
   }
 
-  List<SimulatedHost> hosts() {
+  public List<SimulatedHost> hosts() {
     return agents.values().stream().map(SimulatedAgent::host).toList();
   }
 
   /** Returns what an agent that starts now reads from its host's file. */
-  NodeSettings settingsAtStart(NodeId node) {
+  public NodeSettings settingsAtStart(NodeId node) {
     return settingsOf(node).withUpstream(cascades.flatMap(tags -> tags.tagAtStart(node)));
   }
 
-  void alsoCheck(Invariant invariant) {
+  public void alsoCheck(Invariant invariant) {
     invariants.add(invariant);
   }
 
-  void start() {
+  public void start() {
     if (scenario.archive()) {
       new SimulatedHistoryArchive(this).start();
     }
@@ -161,12 +173,12 @@ final class World implements GlobalObserver {
   }
 
   /** While this is on, no apply delay ends. It stands for an hour, for which no commit may wait. */
-  void makeDelaysLong(boolean on) {
+  public void makeDelaysLong(boolean on) {
     hasLongDelays = on;
   }
 
   /** Runs until the condition holds, and returns false if that takes longer than {@code micros}. */
-  boolean runUntil(long micros, BooleanSupplier condition) {
+  public boolean runUntil(long micros, BooleanSupplier condition) {
     long deadline = clock.micros() + micros;
     while (!condition.getAsBoolean()) {
       if (!clock.hasEventUntil(deadline)) {
@@ -178,24 +190,24 @@ final class World implements GlobalObserver {
   }
 
   /** Returns what the leader knows, if it has applied the whole log. */
-  Optional<ClusterView> leaderView() {
+  public Optional<ClusterView> leaderView() {
     return raft.leader()
         .filter(SimulatedManager::runs)
         .map(leader -> leader.controller().buildView(leader.now()))
         .filter(view -> view.state().revision() == raft.state().revision());
   }
 
-  Controller newController(int applied, SortedMap<NodeId, NodeHighWaterMark> remembered) {
+  public Controller newController(int applied, SortedMap<NodeId, NodeHighWaterMark> remembered) {
     Safeguards safeguards = scenario.safeguards();
     return new Controller(raft.stateAt(applied), scenario.managers(), remembered, safeguards);
   }
 
-  SimulatedFenceCommands fenceCommands() {
+  public SimulatedFenceCommands fenceCommands() {
     return fenceCommands;
   }
 
   /** Lets a new group of managers take the cluster over. */
-  void recover(RecoverCluster change) {
+  public void recover(RecoverCluster change) {
     raft = new SimulatedRaftLog(this, change);
     trace.say(() -> "recovered: " + raft.state());
     history.recovered(raft.state());
@@ -207,7 +219,7 @@ final class World implements GlobalObserver {
 
   // --- events ---
 
-  void appended(ClusterState before, InCluster change, ClusterState after) {
+  public void appended(ClusterState before, InCluster change, ClusterState after) {
     boolean applied = !after.equals(before);
     trace.say(() -> "log: %s%s".formatted(change.command(), applied ? "" : " (stale)"));
     if (!applied) {
@@ -220,7 +232,7 @@ final class World implements GlobalObserver {
     faultScheduler.appended();
   }
 
-  void ordered(NodeId node, Order order) {
+  public void ordered(NodeId node, Order order) {
     trace.say(() -> "%s is told %s".formatted(node, order));
     List<Order> past = pastOrders(node);
     if (past.size() == PAST_ORDERS) {
@@ -230,20 +242,20 @@ final class World implements GlobalObserver {
     invariants.forEach(i -> i.ordered(node, order));
   }
 
-  void remembered(SimulatedAgent agent, AgentMemory before, AgentMemory after) {
+  public void remembered(SimulatedAgent agent, AgentMemory before, AgentMemory after) {
     records.kept(after.record());
     invariants.forEach(i -> i.remembered(agent.node(), before, after));
   }
 
-  void reported(SimulatedAgent agent, AgentReport report) {
+  public void reported(SimulatedAgent agent, AgentReport report) {
     invariants.forEach(i -> i.reported(agent, report));
   }
 
-  void performs(SimulatedAgent agent, LocalEffect effect, LocalFacts before) {
+  public void performs(SimulatedAgent agent, LocalEffect effect, LocalFacts before) {
     invariants.forEach(i -> i.performs(this, agent, effect, before));
   }
 
-  void decided(SimulatedManager manager) {
+  public void decided(SimulatedManager manager) {
     invariants.forEach(i -> i.decided(manager));
   }
 
@@ -261,7 +273,7 @@ final class World implements GlobalObserver {
     foreignStandbys.add(host, record);
   }
 
-  void received(SimulatedManager manager, AgentReport report) {
+  public void received(SimulatedManager manager, AgentReport report) {
     foreignStandbys.seenBy(manager, report);
     invariants.forEach(i -> i.received(this, manager, report));
   }
@@ -293,11 +305,11 @@ final class World implements GlobalObserver {
 
   // --- parts ---
 
-  Scenario scenario() {
+  public Scenario scenario() {
     return scenario;
   }
 
-  NodeSettings settingsOf(NodeId node) {
+  public NodeSettings settingsOf(NodeId node) {
     HostSettings host = scenario.host(node.name());
     String address = Network.address(node.name());
     return new NodeSettings(
@@ -311,56 +323,56 @@ final class World implements GlobalObserver {
         host.zone());
   }
 
-  EventScheduler clock() {
+  public EventScheduler clock() {
     return clock;
   }
 
-  SeededRandom random() {
+  public SeededRandom random() {
     return random;
   }
 
-  Trace trace() {
+  public Trace trace() {
     return trace;
   }
 
-  Network network() {
+  public Network network() {
     return network;
   }
 
-  SimulatedRecordCopies records() {
+  public SimulatedRecordCopies records() {
     return records;
   }
 
-  SimulatedRaftLog raft() {
+  public SimulatedRaftLog raft() {
     return raft;
   }
 
-  SimulationHistory history() {
+  public SimulationHistory history() {
     return history;
   }
 
-  SimulatedClients clients() {
+  public SimulatedClients clients() {
     return clients;
   }
 
-  FaultScheduler faultScheduler() {
+  public FaultScheduler faultScheduler() {
     return faultScheduler;
   }
 
-  RunStatistics tally() {
+  public RunStatistics tally() {
     return tally;
   }
 
-  List<SimulatedManager> managers() {
+  public List<SimulatedManager> managers() {
     return managers;
   }
 
-  SortedMap<NodeId, SimulatedAgent> agents() {
+  public SortedMap<NodeId, SimulatedAgent> agents() {
     return agents;
   }
 
   /** The nodes whose hosts have power. */
-  SortedSet<NodeId> present() {
+  public SortedSet<NodeId> present() {
     SortedSet<NodeId> present = new TreeSet<>();
     agents.forEach((node, agent) -> {
       if (agent.isPowered()) {
@@ -370,11 +382,11 @@ final class World implements GlobalObserver {
     return present;
   }
 
-  List<Order> pastOrders(NodeId node) {
+  public List<Order> pastOrders(NodeId node) {
     return pastOrders.computeIfAbsent(node, _ -> new ArrayList<>());
   }
 
-  SimulatedAgent agent(NodeId node) {
+  public SimulatedAgent agent(NodeId node) {
     SimulatedAgent agent = agents.get(node);
     if (agent == null) {
       throw new IllegalArgumentException("no agent " + node);
@@ -382,7 +394,7 @@ final class World implements GlobalObserver {
     return agent;
   }
 
-  SimulatedHost host(NodeId node) {
+  public SimulatedHost host(NodeId node) {
     return agent(node).host();
   }
 }

@@ -11,6 +11,8 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.safeguard.Safeguard;
 import dev.primacy.core.safeguard.Safeguards;
+import dev.primacy.simulation.agent.SimulatedAgent;
+import dev.primacy.simulation.manager.SimulatedManager;
 import dev.primacy.simulation.scenario.ScenarioDraft;
 import java.time.Duration;
 import java.util.function.Consumer;

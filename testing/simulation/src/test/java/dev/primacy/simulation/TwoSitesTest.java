@@ -7,6 +7,7 @@ import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.simulation.scenario.ScenarioDraft;
 import dev.primacy.simulation.search.Search;
 import dev.primacy.simulation.search.SimulationResult;
+import dev.primacy.simulation.site.TwoSiteSimulation;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.safeguard.Safeguard;
 import dev.primacy.core.safeguard.Safeguards;
-import dev.primacy.simulation.Invariants;
 import dev.primacy.simulation.LowestPriority;
 import dev.primacy.simulation.ScriptedCanaryTest;
 import dev.primacy.simulation.Simulation;
+import dev.primacy.simulation.invariant.Invariants;
 import dev.primacy.simulation.scenario.CanaryWorlds;
 import dev.primacy.simulation.scenario.Scenario;
 import java.io.IOException;

@@ -1,0 +1,350 @@
+package dev.primacy.simulation.agent;
+
+import dev.primacy.core.control.ControllerInput;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.AgentEvent;
+import dev.primacy.core.node.AgentMemory;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.observation.ProbeResult;
+import dev.primacy.core.order.Lease;
+import dev.primacy.core.order.NodeToAsk;
+import dev.primacy.core.order.Order;
+import dev.primacy.core.order.OrderStamp;
+import dev.primacy.core.safeguard.Safeguard;
+import dev.primacy.simulation.World;
+import dev.primacy.simulation.manager.SimulatedManager;
+import dev.primacy.simulation.postgres.SimulatedHost;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/**
+ * The simulated agent of one host. It consists of its process, if one is running, that process's
+ * connections to all managers, and the files that survive it.
+ */
+public final class SimulatedAgent {
+
+  private final World world;
+  private final NodeId node;
+  private final SimulatedHost host;
+  private final SimulatedAgentClock clock;
+  private final SortedMap<String, SimulatedAgentConnection> streams = new TreeMap<>();
+  private final StateDisk stateDisk = new StateDisk();
+
+  private AgentMemory stateFile = AgentMemory.UNENROLLED;
+  private Optional<Lease> leaseFile = Optional.empty();
+  private Optional<SimulatedAgentProcess> process = Optional.empty();
+  private long incarnations;
+  private long wellSince;
+  private boolean powered = true;
+  private boolean hostFrozen;
+  private long hostThawedAt;
+  private boolean slowLooks;
+  private long reportedAt;
+  private long reportsSince;
+
+  public SimulatedAgent(World world, SimulatedHost host) {
+    this.world = world;
+    this.node = host.id();
+    this.host = host;
+    this.clock = new SimulatedAgentClock(world, node);
+    host.onEnd(() ->
+        process.ifPresent(p ->
+            p.later(
+                world.random().between(500, 3000), () -> p.post(new AgentEvent.ServerChanged()))));
+  }
+
+  // --- its process ---
+
+  public void start() {
+    if (process.isPresent() || !powered) {
+      return;
+    }
+    wellSince = world.clock().micros();
+    SimulatedAgentProcess next = new SimulatedAgentProcess(world, this, clock, ++incarnations);
+    process = Optional.of(next);
+    streams.clear();
+    for (SimulatedManager m : world.managers()) {
+      streams.put(m.name(), new SimulatedAgentConnection(world, this, next.incarnation(), m));
+    }
+    streams.values().forEach(SimulatedAgentConnection::keep);
+    next.start();
+  }
+
+  public void crash() {
+    process.ifPresent(p -> {
+      world.trace().say(() -> "agent " + node + " ends");
+      p.end();
+      process = Optional.empty();
+      streams.values().forEach(SimulatedAgentConnection::end);
+    });
+  }
+
+  public void freeze() {
+    process.ifPresent(SimulatedAgentProcess::freeze);
+  }
+
+  public void thaw() {
+    process.ifPresent(SimulatedAgentProcess::thaw);
+    wellSince = world.clock().micros();
+  }
+
+  public boolean isAlive() {
+    return process.isPresent();
+  }
+
+  boolean isIncarnation(long of) {
+    return process.filter(p -> p.incarnation() == of).isPresent();
+  }
+
+  /** Whether the agent is performing an effect or writing its state file. */
+  public boolean isAtWork() {
+    return process.filter(SimulatedAgentProcess::isAtWork).isPresent();
+  }
+
+  /** Whether the same process, with the same memory, has worked since then. */
+  public boolean isWellSince(long micros) {
+    return process.filter(p -> !p.isFrozen()).isPresent()
+        && stateFile.enrolled()
+        && wellSince <= micros;
+  }
+
+  public boolean hasOutlivedLease() {
+    return process.filter(SimulatedAgentProcess::hasOutlivedLease).isPresent();
+  }
+
+  /** The start of a process lasts until its first observation. */
+  void noteStarted() {
+    wellSince = world.clock().micros();
+  }
+
+  /** Whether the node would now confirm that it follows this one. */
+  boolean isFollowedBy(NodeToAsk other) {
+    SimulatedAgent asked = world.agent(other.node());
+    return SimulatedConnectionResults.of(world, asked, node.name()).isFromServer()
+        && asked
+            .host()
+            .upstreamOfStandby()
+            .filter(u -> other.followsAs(u.applicationName()))
+            .isPresent();
+  }
+
+  /** Whether the node's agent would now confirm this primary, in a session on this server. */
+  boolean isConfirmedByAgentOf(NodeToAsk other, OrderStamp accepted) {
+    SimulatedAgent asked = world.agent(other.node());
+    return world.scenario().safeguards().isOn(Safeguard.AGENT_CONFIRMS_PRIMARY)
+        && asked.process.filter(p -> !p.isFrozen()).isPresent()
+        && SimulatedConnectionResults.of(world, this, other.node().name()).isFromServer()
+        && asked.memory().toPromise(other.node()).equals(other.toExpectedPromise(accepted));
+  }
+
+  public boolean lacksLease() {
+    return process.filter(SimulatedAgentProcess::lacksLease).isPresent();
+  }
+
+  // --- its host ---
+
+  public void power(boolean on) {
+    powered = on;
+    if (on) {
+      start();
+    } else {
+      crash();
+      host.killServer();
+      leaseFile = Optional.empty();
+    }
+  }
+
+  public boolean isPowered() {
+    return powered;
+  }
+
+  public boolean isHostFrozen() {
+    return hostFrozen;
+  }
+
+  /** Time since which the host has not been frozen; far in the future while it is. */
+  public long hostRunsSince() {
+    return hostFrozen ? Long.MAX_VALUE : hostThawedAt;
+  }
+
+  public void freezeHost(boolean on) {
+    hostFrozen = on;
+    if (on) {
+      freeze();
+      host.freeze();
+    } else {
+      hostThawedAt = world.clock().micros();
+      thaw();
+      host.thaw();
+    }
+  }
+
+  public void slowLooks(boolean on) {
+    slowLooks = on;
+  }
+
+  boolean looksSlowly() {
+    return slowLooks;
+  }
+
+  // --- its files ---
+
+  public StateDisk stateDisk() {
+    return stateDisk;
+  }
+
+  public AgentMemory stateFile() {
+    return stateFile;
+  }
+
+  /** The memory of the running process, or the state file from which the next one will start. */
+  public AgentMemory memory() {
+    return process.map(SimulatedAgentProcess::memory).orElse(stateFile);
+  }
+
+  /** Replaces the state file on disk. The agent's process must not be running. */
+  public void stateFile(AgentMemory other) {
+    stateFile = other;
+    leaseFile = Optional.empty();
+  }
+
+  /** Stores the state file that the agent's process has written. */
+  void write(AgentMemory memory) {
+    AgentMemory before = stateFile;
+    stateFile = memory;
+    if (before.enrolmentIndex() != memory.enrolmentIndex()) {
+      wellSince = world.clock().micros();
+    }
+    world.remembered(this, before, memory);
+  }
+
+  Optional<Lease> leaseFile() {
+    return leaseFile;
+  }
+
+  void leaseFile(Optional<Lease> lease) {
+    leaseFile = lease;
+  }
+
+  // --- its messages ---
+
+  /** A manager asks whether another node can be reached from this host. */
+  public void ask(SimulatedManager asking, NodeId about) {
+    process.ifPresent(p -> p.post(new AgentEvent.ServerChanged()));
+    process.ifPresent(p ->
+        p.later(
+            1,
+            () -> {
+              ProbeResult.Answer answer =
+                  SimulatedConnectionResults.of(world, world.agent(about), node.name());
+              p.later(
+                  world.network().answerDelay(answer, world.scenario().tick()),
+                  () ->
+                      world
+                          .network()
+                          .send(
+                              node.name(),
+                              asking.name(),
+                              () -> asking.arrive(new ControllerInput.Asked(about, node, answer))));
+            }));
+  }
+
+  public void order(SimulatedManager from, Order order) {
+    SimulatedAgentConnection stream = streams.get(from.name());
+    if (stream != null) {
+      stream.order(order);
+    }
+  }
+
+  /** Delivers an order, if the process that opened the connection still runs. */
+  void receive(Order order, long connection) {
+    process
+        .filter(p -> p.incarnation() == connection)
+        .ifPresent(p -> p.post(new AgentEvent.OrderReceived(order)));
+  }
+
+  /** A manager that knows a leader has answered a report. */
+  void managerHeard(long connection) {
+    process
+        .filter(p -> p.incarnation() == connection)
+        .ifPresent(p -> p.post(new AgentEvent.ManagerHeard()));
+  }
+
+  /** Delivers an old order once more, as if the network had delayed it. */
+  public void receiveAgain(Order order) {
+    process.ifPresent(p -> p.post(new AgentEvent.OrderReceived(order)));
+  }
+
+  void publish(AgentReport report) {
+    world.reported(this, report);
+    if (!reportsInTime()) {
+      reportsSince = world.clock().micros();
+    }
+    reportedAt = world.clock().micros();
+    streams.values().forEach(s -> s.report(report));
+  }
+
+  // An idle standby reports at every second heartbeat.
+  private boolean reportsInTime() {
+    return world.clock().micros() - reportedAt < world.scenario().heartbeat() * 5 / 2;
+  }
+
+  /**
+   * Time since which this manager has received reports without a gap; far in the future while it
+   * does not, or while the agent is frozen and so answers no question.
+   */
+  public long heardSince(SimulatedManager manager) {
+    SimulatedAgentConnection stream = streams.get(manager.name());
+    return stream != null
+            && reportsInTime()
+            && process.filter(SimulatedAgentProcess::isFrozen).isEmpty()
+        ? Math.max(reportsSince, stream.standsSince())
+        : Long.MAX_VALUE;
+  }
+
+  public NodeId node() {
+    return node;
+  }
+
+  public SimulatedHost host() {
+    return host;
+  }
+
+  /** The simulated disk that holds an agent's state file. Its writes can hang or fail. */
+  public static final class StateDisk {
+
+    private final List<Runnable> waiting = new ArrayList<>();
+    private boolean hangs;
+    private boolean fails;
+
+    public void hang(boolean on) {
+      hangs = on;
+      if (!on) {
+        List<Runnable> writes = List.copyOf(waiting);
+        waiting.clear();
+        writes.forEach(Runnable::run);
+      }
+    }
+
+    public void fail(boolean on) {
+      fails = on;
+    }
+
+    /**
+     * Writes and syncs a file.
+     *
+     * @param end receives whether the write succeeded, as soon as that is known
+     */
+    void write(Consumer<Boolean> end) {
+      if (hangs) {
+        waiting.add(() -> write(end));
+      } else {
+        end.accept(!fails);
+      }
+    }
+  }
+}

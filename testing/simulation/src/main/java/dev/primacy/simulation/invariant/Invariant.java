@@ -1,0 +1,66 @@
+package dev.primacy.simulation.invariant;
+
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.AgentMemory;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.LocalEffect;
+import dev.primacy.core.node.LocalFacts;
+import dev.primacy.core.order.Order;
+import dev.primacy.simulation.World;
+import dev.primacy.simulation.agent.SimulatedAgent;
+import dev.primacy.simulation.manager.SimulatedManager;
+import dev.primacy.simulation.postgres.SimulatedHost;
+import dev.primacy.simulation.postgres.SimulatedWalRecord;
+
+/**
+ * A condition that must hold after each event of a simulated run. Each method receives one kind of
+ * event and checks it.
+ */
+public interface Invariant {
+
+  default void appended(
+      World world, ClusterState before, ReplicatedCommand command, ClusterState after) {}
+
+  /**
+   * @param basis revision of the cluster's record that the proposer of this change had seen
+   */
+  default void changed(long basis, ClusterState before, ClusterState after) {}
+
+  default void ordered(NodeId node, Order order) {}
+
+  default void remembered(NodeId node, AgentMemory before, AgentMemory after) {}
+
+  default void reported(SimulatedAgent agent, AgentReport report) {}
+
+  default void received(World world, SimulatedManager manager, AgentReport report) {}
+
+  default void performs(World world, SimulatedAgent agent, LocalEffect effect, LocalFacts before) {}
+
+  /**
+   * @param promised whether the log guarantees that standbys had to confirm the commit
+   */
+  default void acknowledged(
+      World world, SimulatedHost host, SimulatedWalRecord record, long number, boolean promised) {}
+
+  default void claimed(
+      SimulatedHost primary,
+      SimulatedWalRecord wal,
+      SimulatedHost standby,
+      SimulatedWalRecord held,
+      long claimed) {}
+
+  default void promoted(SimulatedHost host, SimulatedWalRecord first) {}
+
+  /** A server has become primary, by order or by hand. */
+  default void opened(SimulatedWalRecord wal) {}
+
+  /** New managers have taken the cluster over. */
+  default void recovered(ClusterState state) {}
+
+  default void decided(SimulatedManager manager) {}
+
+  /** The run has ended, after all faults had ended. */
+  default void ended(World world) {}
+}

@@ -1,0 +1,315 @@
+package dev.primacy.simulation.site;
+
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.PostgresConfiguration;
+import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.cluster.SourceSettings;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.simulation.Network;
+import dev.primacy.simulation.Simulation;
+import dev.primacy.simulation.World;
+import dev.primacy.simulation.invariant.Invariant;
+import dev.primacy.simulation.invariant.InvariantViolation;
+import dev.primacy.simulation.manager.SimulatedManager;
+import dev.primacy.simulation.operator.SimulatedOperator;
+import dev.primacy.simulation.operator.SimulatedPauses;
+import dev.primacy.simulation.operator.UnavoidableOutageCheck;
+import dev.primacy.simulation.postgres.SimulatedHost;
+import dev.primacy.simulation.postgres.SimulatedWalRecord;
+import dev.primacy.simulation.scenario.Scenario;
+import dev.primacy.simulation.search.RunStatistics;
+import dev.primacy.simulation.search.SimulationResult;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
+
+/**
+ * One run with two sites. An operator moves the writes while faults occur at both. After the
+ * faults, both must become whole. A last move must then succeed without a rewind or a clone. At the
+ * end, the writable site is lost, is replaced, and returns.
+ */
+public final class TwoSiteSimulation implements Invariant {
+  // In microseconds.
+  private static final long STEP = 40_000;
+
+  private final Scenario scenario;
+  private final World first;
+  private final World second;
+  private final List<World> sites;
+  private final SiteInvariants invariants;
+  private final SimulatedSiteOperator operator;
+  private boolean isLastMove;
+  private Optional<World> returned = Optional.empty();
+  private int returns;
+  private int moves;
+  private int promotions;
+
+  public TwoSiteSimulation(Scenario scenario, int traced) {
+    this.scenario = scenario;
+    first = new World(scenario, traced);
+    second = first.addSecondSite();
+    sites = List.of(first, second);
+    invariants = new SiteInvariants(sites);
+    operator = new SimulatedSiteOperator(sites, invariants);
+  }
+
+  public int moves() {
+    return moves;
+  }
+
+  public int returns() {
+    return returns;
+  }
+
+  public int promotions() {
+    return promotions;
+  }
+
+  public SimulationResult run() {
+    return Simulation.catchFailure(
+        first,
+        () -> {
+          setUp();
+          injectFaults();
+          boolean isWhole = comeToRest();
+          if (isWhole
+              && !isOutageUnavoidable()
+              && sites.stream().allMatch(site -> site.present().size() == scenario.nodes())) {
+            moveOnceMore();
+            replaceWritableSite();
+          }
+          RunStatistics.Numbers numbers =
+              first.tally().numbers(first.clock().events(), first.clients().acknowledged());
+          return new SimulationResult.Passed(isWhole ? numbers : numbers.asExcused());
+        });
+  }
+
+  private void setUp() {
+    sites.forEach(site -> site.alsoCheck(this));
+    configureSource(second, first);
+    sites.forEach(World::start);
+    repeatUntil("SitesBegin", () -> {}, () -> isWholeWith(first));
+    configureSource(first, second);
+    pass(scenario.heartbeat() * 5); // so that a recovered record has it
+  }
+
+  private void configureSource(World site, World source) {
+    List<String> hosts =
+        source.agents().keySet().stream().map(node -> Network.address(node.name())).toList();
+    new SimulatedOperator(site)
+        .inject(
+            new ReplicatedCommand.ChangeConfiguration(
+                scenario.policy(),
+                PostgresConfiguration.NONE.withSource(new SourceSettings(hosts, false, "slot"))));
+  }
+
+  private void injectFaults() {
+    List<SimulatedPauses> pauses =
+        sites.stream().filter(_ -> scenario.pauses()).map(SimulatedPauses::new).toList();
+    pauses.forEach(SimulatedPauses::start);
+    sites.forEach(site -> site.faultScheduler().startFaults());
+    for (long time = 0; time < scenario.safety(); time += STEP) {
+      operator.actAtRandom();
+      if (first.random().chance(0.01)) {
+        cutSitesApart();
+      }
+      pass(STEP);
+    }
+    sites.forEach(site -> site.faultScheduler().calm());
+    pauses.forEach(SimulatedPauses::end);
+    first.trace().say(() -> "calm");
+  }
+
+  /** Cuts all links between the sites for a while, or some of them. */
+  private void cutSitesApart() {
+    double share = first.random().oneOf(List.of(0.3, 1.0));
+    long length = first.random().between(1, scenario.longestFault());
+    first.trace().say(() -> "!! the sites are cut apart for %d ms".formatted(length / 1000));
+    for (World site : sites) {
+      for (NodeId from : site.agents().keySet()) {
+        for (NodeId to : site.otherSite().orElseThrow().agents().keySet()) {
+          if (first.random().chance(share)) {
+            first.network().cut(from.name(), to.name());
+            first.clock().after(length, () -> first.network().heal(from.name(), to.name()));
+          }
+        }
+      }
+    }
+  }
+
+  /** Returns false if a site has lost so much that it is right to stay down. */
+  private boolean comeToRest() {
+    long settled = first.clock().micros() + scenario.longestFault();
+    BooleanSupplier isWhole = () -> sites.stream().anyMatch(this::isWholeWith);
+    repeatUntil(
+        "SitesBecomeWhole",
+        operator::repair,
+        () ->
+            first.clock().micros() > settled && (isWhole.getAsBoolean() || isOutageUnavoidable()));
+    return isWhole.getAsBoolean();
+  }
+
+  private boolean isOutageUnavoidable() {
+    return sites.stream()
+            .allMatch(site -> new UnavoidableOutageCheck(site).listWalEnds().findAny().isEmpty())
+        || sites.stream()
+            .filter(site -> site.raft().isLost() || !site.raft().state().isStandbyCluster())
+            .anyMatch(site -> new UnavoidableOutageCheck(site).holds());
+  }
+
+  private void moveOnceMore() {
+    World from = isWholeWith(first) ? first : second;
+    World to = from.otherSite().orElseThrow();
+    isLastMove = true;
+    first.trace().say(() -> "the last move");
+    repeatUntil(
+        "MovesEnd",
+        () -> {
+          operator.beginMove(from, 0);
+          operator.carryHandover(from);
+        },
+        () -> isWholeWith(to));
+    repeatUntil("MovesEnd", () -> {}, to.clients().nextCommit());
+  }
+
+  /** Checks I23 by the servers' real roles, after a power cut or a cut of the network. */
+  private void replaceWritableSite() {
+    World old = first.raft().state().hasHadPrimary() ? first : second;
+    World successor = old.otherSite().orElseThrow();
+    boolean losesPower = first.random().chance(0.5);
+    boolean losesManagers = first.random().chance(0.5);
+    isLastMove = false;
+    first.trace().say(() -> losesPower ? "!! a site loses power" : "!! a site is cut off");
+    setLost(old, losesPower, true);
+    repeatUntil(
+        "LostSitesAreReplaced",
+        () -> operator.promote(successor, false),
+        () -> isSteady(successor));
+    if (losesManagers) {
+      old.managers().forEach(SimulatedManager::crash);
+    }
+    returned = Optional.of(old).filter(_ -> losesPower);
+    setLost(old, losesPower, false);
+    repeatUntil("ReplacedSitesStop", () -> {}, () -> !hasPrimary(old));
+    if (losesManagers) {
+      old.managers().forEach(SimulatedManager::restart);
+    }
+    repeatUntil("ReplacedSitesStop", () -> {}, () -> old.raft().state().isReplaced());
+    repeatUntil("SuccessorsGoOn", () -> {}, successor.clients().nextCommit());
+    returned = Optional.empty();
+    repeatUntil(
+        "WritesAreTakenBack",
+        () -> operator.promote(old, true),
+        () -> isSteady(old) && !hasPrimary(successor));
+    returns++;
+  }
+
+  private void setLost(World site, boolean losesPower, boolean isLost) {
+    for (NodeId node : site.agents().keySet()) {
+      if (losesPower) {
+        site.agent(node).power(!isLost);
+        continue;
+      }
+      BiConsumer<String, String> change = isLost ? first.network()::cut : first.network()::heal;
+      for (NodeId other : site.otherSite().orElseThrow().agents().keySet()) {
+        change.accept(node.name(), other.name());
+        change.accept(other.name(), node.name());
+      }
+    }
+  }
+
+  private static boolean isSteady(World site) {
+    return site.raft().state().operation() instanceof Operation.Steady && hasPrimary(site);
+  }
+
+  private static boolean hasPrimary(World site) {
+    return site.present().stream().map(site::host).anyMatch(SimulatedHost::isPrimary);
+  }
+
+  /** Whether this site has the only primary, and all other nodes of both sites keep up with it. */
+  private boolean isWholeWith(World writable) {
+    ClusterState state = writable.raft().state();
+    if (!(state.operation() instanceof Operation.Steady)
+        || writable.otherSite().orElseThrow().raft().state().standbyLeader().isEmpty()) {
+      return false;
+    }
+    SimulatedHost primary = writable.host(state.primary().orElseThrow());
+    return primary.isPrimary()
+        && sites.stream()
+            .allMatch(site ->
+                !site.raft().isLost()
+                    && site.present().stream().allMatch(node -> keepsUp(site, node, primary)));
+  }
+
+  private static boolean keepsUp(World site, NodeId node, SimulatedHost primary) {
+    SimulatedHost host = site.host(node);
+    return site.agent(node).stateFile().accepted().index() == site.raft().state().revision()
+        && !site.agent(node).stateFile().isPassive()
+        && (host == primary
+            || (host.upstreamOfStandby().isPresent()
+                && host.wal()
+                    .filter(wal -> wal.isIn(primary.wal().orElseThrow()) && isRecent(wal, primary))
+                    .isPresent()));
+  }
+
+  /** Allows for the records that are on their way through a slow cascade. */
+  private static boolean isRecent(SimulatedWalRecord wal, SimulatedHost primary) {
+    SimulatedWalRecord newest = primary.wal().orElseThrow();
+    return wal.timeline().equals(newest.timeline())
+        && newest.end() - wal.end() <= 2 * SimulatedWalRecord.BYTES;
+  }
+
+  private void repeatUntil(String property, Runnable step, BooleanSupplier condition) {
+    for (long time = 0; !condition.getAsBoolean(); time += STEP) {
+      if (time > scenario.liveness()) {
+        throw new InvariantViolation(property, describe(first) + describe(second));
+      }
+      step.run();
+      pass(STEP);
+    }
+  }
+
+  private void pass(long micros) {
+    first.clock().runUntil(first.clock().micros() + micros);
+    if (invariants.isSplit() && sites.stream().anyMatch(this::isWholeWith)) {
+      invariants.endSplit();
+    }
+  }
+
+  private static String describe(World site) {
+    StringBuilder text =
+        new StringBuilder(
+            "%s, %s%n"
+                .formatted(
+                    site.raft().leader().map(SimulatedManager::waiting),
+                    site.raft().state().operation()));
+    for (NodeId node : site.present()) {
+      SimulatedHost host = site.host(node);
+      text.append(
+          "  %s has %s of %s, from %s, under %s%n"
+              .formatted(
+                  node,
+                  host.wal(),
+                  host.wal().map(SimulatedWalRecord::lineage),
+                  host.upstreamOfStandby().map(ObservedServer.Upstream::address),
+                  site.agent(node).stateFile().goal()));
+    }
+    return text.toString();
+  }
+
+  @Override
+  public void appended(
+      World world, ClusterState before, ReplicatedCommand command, ClusterState after) {
+    if (command instanceof ReplicatedCommand.PromoteSite promotion) {
+      moves += promotion.handedOver() ? 1 : 0;
+      promotions += promotion.handedOver() ? 0 : 1;
+    } else if (command instanceof ReplicatedCommand.Choose && returned.equals(Optional.of(world))) {
+      throw new InvariantViolation("ReplacedSitesPromoteNobody", command.toString());
+    } else if (isLastMove && command instanceof ReplicatedCommand.OrderRebuild) {
+      throw new InvariantViolation("MovesRebuildNothing", command.toString());
+    }
+  }
+}
