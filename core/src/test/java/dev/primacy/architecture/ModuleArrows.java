@@ -106,6 +106,7 @@ public final class ModuleArrows {
               "JDBC",
               List.of("java.sql..", "javax.sql..", "org.postgresql.."),
               List.of(
+                  "core.upkeep", // only SQLException: see CoreArchitectureTest
                   "os",
                   "postgres",
                   "monitor",

@@ -67,7 +67,9 @@ final class CoreArchitectureTest {
                       "java.util.regex",
                       "java.util.stream")
                   .or(resideInAPackage("").and(primitive()))
-                  .or(oneOf("java.time.Duration", "java.io.Serializable")));
+                  .or(oneOf("java.time.Duration", "java.io.Serializable"))
+                  // The upkeep's runner passes on the failures of a real server.
+                  .or(oneOf("java.io.IOException", "java.sql.SQLException")));
 
   private static final ArchRule HAS_NO_THREAD_AND_NO_HOST =
       noClasses()

@@ -1,10 +1,10 @@
 package dev.primacy.monitor;
 
+import dev.primacy.core.upkeep.ChangeKind;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.gate.ChangeGate;
-import dev.primacy.postgres.gate.ChangeKind;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.sql.SQLException;
 import java.time.Duration;

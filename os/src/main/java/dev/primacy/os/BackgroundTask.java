@@ -91,10 +91,19 @@ public final class BackgroundTask {
 
   /** Starts a run if the task is due and not in progress. It is due again after the interval. */
   public synchronized void start(Duration interval, Work work) {
-    if (isDue() && queue.isEmpty()) {
-      postpone(interval);
-      enqueue(work);
+    if (isDue()) {
+      tryStart(interval, work);
     }
+  }
+
+  /** Like {@link #start}, for a caller that keeps the time itself. Returns whether a run begins. */
+  public synchronized boolean tryStart(Duration interval, Work work) {
+    if (!queue.isEmpty()) {
+      return false;
+    }
+    postpone(interval);
+    enqueue(work);
+    return true;
   }
 
   /** Runs the work after the delay, and again one interval after the end of each run. */

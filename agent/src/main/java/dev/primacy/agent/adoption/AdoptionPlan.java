@@ -2,8 +2,8 @@ package dev.primacy.agent.adoption;
 
 import dev.primacy.api.v1.AdoptionObstacle;
 import dev.primacy.api.v1.NodeAdoptionPlan;
+import dev.primacy.core.upkeep.Gate;
 import dev.primacy.os.Deadline;
-import dev.primacy.postgres.gate.ChangeGate;
 import dev.primacy.postgres.process.EffectOutcome;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -16,13 +16,13 @@ import java.util.List;
  */
 public final class AdoptionPlan {
   private final NodeAdoptionPlan.Builder words = NodeAdoptionPlan.newBuilder();
-  private final List<ChangeGate.Change> actions = new ArrayList<>();
+  private final List<Gate.Action> actions = new ArrayList<>();
 
   /**
    * Adds a change. Changes are made in this order, and only if there is no obstacle. One may be
    * interrupted anywhere, and is then planned and run again.
    */
-  public void addChange(String description, ChangeGate.Change action) {
+  public void addChange(String description, Gate.Action action) {
     words.addChanges(description);
     actions.add(action);
   }
@@ -57,7 +57,7 @@ public final class AdoptionPlan {
       AdoptionObstacle first = words.getObstacles(0);
       return EffectOutcome.failed(first.getProblem() + "; " + first.getRemedy());
     }
-    for (ChangeGate.Change action : actions) {
+    for (Gate.Action action : actions) {
       if (deadline.isCancelled()) {
         return EffectOutcome.failed("the adoption was cancelled");
       }

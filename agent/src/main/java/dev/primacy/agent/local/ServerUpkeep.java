@@ -1,10 +1,10 @@
 package dev.primacy.agent.local;
 
-import static dev.primacy.postgres.gate.ChangeKind.PAUSE;
-import static dev.primacy.postgres.gate.ChangeKind.REPLICATION;
-import static dev.primacy.postgres.gate.ChangeKind.ROLE;
-import static dev.primacy.postgres.gate.ChangeKind.SETTINGS;
-import static dev.primacy.postgres.gate.ChangeKind.UNLOGGED_TABLES;
+import static dev.primacy.core.upkeep.ChangeKind.PAUSE;
+import static dev.primacy.core.upkeep.ChangeKind.REPLICATION;
+import static dev.primacy.core.upkeep.ChangeKind.ROLE;
+import static dev.primacy.core.upkeep.ChangeKind.SETTINGS;
+import static dev.primacy.core.upkeep.ChangeKind.UNLOGGED_TABLES;
 
 import dev.primacy.agent.server.lifecycle.IncompleteWalRecordRemover;
 import dev.primacy.agent.server.lifecycle.ReplayUnblocker;

@@ -1,5 +1,8 @@
 package dev.primacy.postgres.gate;
 
+import dev.primacy.core.upkeep.AgentMode;
+import dev.primacy.core.upkeep.ChangeKind;
+import dev.primacy.core.upkeep.Gate;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -13,24 +16,18 @@ import java.util.Optional;
  * <p>It is no lock: neither a change nor a new mode ever waits for another change. So a hung change
  * cannot delay a fence. It only delays the confirmation of a pause or release.
  */
-public final class ChangeGate {
+public final class ChangeGate implements Gate {
   private final List<ChangeKind> running = new ArrayList<>();
   private volatile AgentMode mode = AgentMode.OBSERVED;
 
-  /** A change. Work that it hands to another thread must pass the gate again. */
-  @FunctionalInterface
-  public interface Change {
-    void run() throws IOException, SQLException;
-  }
-
-  /** A {@link Change} that returns something. */
+  /** An {@link Action} that returns something. */
   @FunctionalInterface
   public interface ChangeWithResult<T> {
     T run() throws IOException, SQLException;
   }
 
-  /** Runs the change in the caller's thread. Returns false if the mode refuses it. */
-  public boolean run(ChangeKind kind, Change change) throws IOException, SQLException {
+  @Override
+  public boolean run(ChangeKind kind, Action change) throws IOException, SQLException {
     return call(
             kind,
             () -> {
@@ -59,7 +56,7 @@ public final class ChangeGate {
   }
 
   /** Like {@link #run}, for a change that handles its own failures. */
-  public void runUnchecked(ChangeKind kind, Change change) {
+  public void runUnchecked(ChangeKind kind, Action change) {
     var _ =
         callUnchecked(
             kind,

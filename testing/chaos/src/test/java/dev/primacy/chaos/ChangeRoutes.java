@@ -2,6 +2,9 @@ package dev.primacy.chaos;
 
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
+import dev.primacy.core.upkeep.Gate;
+import dev.primacy.core.upkeep.UpkeepRunner;
+import dev.primacy.core.upkeep.Worker;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.TaskSupervisor;
 import dev.primacy.postgres.gate.ChangeGate;
@@ -43,7 +46,7 @@ final class ChangeRoutes {
           | java.io.(File.(delete|renameTo|mkdirs?) | FileOutputStream.* | RandomAccessFile.write.*)
           | java.sql.(Prepared)?Statement.execute(Update|Batch)?
           | java.lang.ProcessHandle.destroy.*
-          | .*(Libc.kill.* | Postmaster.signal | SuperuserSession.execute | ChangeGate.Change.*run)
+          | .*(Libc.kill.* | Postmaster.signal | SuperuserSession.execute | Gate.(Action|ChangeWithResult).run)
           | .*DurableFiles.(write|copy|move|delete|create).*
           """,
           Pattern.COMMENTS);
@@ -57,9 +60,13 @@ final class ChangeRoutes {
           Pattern.COMMENTS | Pattern.DOTALL | Pattern.CASE_INSENSITIVE);
   private static final Pattern HARMLESS_SQL = Pattern.compile("set .*|checkpoint", Pattern.DOTALL);
   private static final Set<String> GATED =
-      Set.of(ChangeGate.Change.class.getName(), ChangeGate.ChangeWithResult.class.getName());
+      Set.of(Gate.Action.class.getName(), ChangeGate.ChangeWithResult.class.getName());
   private static final Set<String> BACKGROUND =
-      Set.of(BackgroundTask.Work.class.getName(), BackgroundSession.Work.class.getName());
+      Set.of(
+          Worker.Round.class.getName(),
+          UpkeepRunner.Check.class.getName(),
+          BackgroundTask.Work.class.getName(),
+          BackgroundSession.Work.class.getName());
 
   private final JavaClasses classes;
   private final Set<String> exempt;

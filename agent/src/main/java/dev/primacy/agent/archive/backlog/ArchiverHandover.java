@@ -2,11 +2,11 @@ package dev.primacy.agent.archive.backlog;
 
 import dev.primacy.agent.archive.WalArchive;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.upkeep.ChangeKind;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.FailureText;
 import dev.primacy.postgres.LocalInstance;
-import dev.primacy.postgres.gate.ChangeKind;
 import dev.primacy.postgres.process.Libc;
 import dev.primacy.postgres.process.Postmaster;
 import java.io.IOException;

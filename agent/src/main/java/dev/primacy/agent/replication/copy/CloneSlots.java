@@ -1,13 +1,13 @@
 package dev.primacy.agent.replication.copy;
 
 import dev.primacy.core.id.Address;
+import dev.primacy.core.upkeep.ChangeKind;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.gate.ChangeGate;
-import dev.primacy.postgres.gate.ChangeKind;
 import dev.primacy.postgres.session.Queries;
 import java.io.IOException;
 import java.nio.file.Files;

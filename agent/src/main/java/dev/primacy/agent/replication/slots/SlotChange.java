@@ -1,7 +1,7 @@
 package dev.primacy.agent.replication.slots;
 
+import dev.primacy.core.upkeep.ChangeKind;
 import dev.primacy.core.wal.Lsn;
-import dev.primacy.postgres.gate.ChangeKind;
 import java.util.Optional;
 
 /** One change that {@link SlotPlan} asks for, and {@link SlotEditor} carries out. */

@@ -1,11 +1,11 @@
 package dev.primacy.agent.replication.slots;
 
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.upkeep.ChangeKind;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.SettingsWriter;
-import dev.primacy.postgres.gate.ChangeKind;
 import dev.primacy.postgres.process.EffectOutcome;
 import java.io.IOException;
 import java.sql.SQLException;

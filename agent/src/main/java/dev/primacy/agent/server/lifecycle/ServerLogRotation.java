@@ -4,11 +4,11 @@ import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import dev.primacy.agent.replication.copy.CopySpace;
+import dev.primacy.core.upkeep.ChangeKind;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.gate.ChangeGate;
-import dev.primacy.postgres.gate.ChangeKind;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileAlreadyExistsException;

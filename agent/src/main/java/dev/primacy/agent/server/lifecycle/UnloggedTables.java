@@ -3,6 +3,7 @@ package dev.primacy.agent.server.lifecycle;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNLOGGED_TABLES;
 
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.upkeep.ChangeKind;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
 import dev.primacy.os.BackgroundTask;
@@ -11,7 +12,6 @@ import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.SettingsWriter;
 import dev.primacy.postgres.disk.UnloggedFiles;
-import dev.primacy.postgres.gate.ChangeKind;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.sql.SQLException;

@@ -2,13 +2,13 @@ package dev.primacy.agent.server.settings;
 
 import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.core.id.Epoch;
+import dev.primacy.core.upkeep.ChangeKind;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.postgres.EpochMarkerTable;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.gate.ChangeGate;
-import dev.primacy.postgres.gate.ChangeKind;
 import dev.primacy.postgres.session.OwnDatabase;
 import dev.primacy.postgres.session.SqlText;
 import dev.primacy.postgres.session.SuperuserSession;

@@ -7,6 +7,7 @@ import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNVERIFIE
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.upkeep.ChangeKind;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
@@ -19,7 +20,6 @@ import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.PostgresTls;
 import dev.primacy.postgres.datadir.TlsDirectory;
-import dev.primacy.postgres.gate.ChangeKind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;

@@ -1,4 +1,4 @@
-package dev.primacy.postgres.gate;
+package dev.primacy.core.upkeep;
 
 import dev.primacy.core.order.Goal;
 

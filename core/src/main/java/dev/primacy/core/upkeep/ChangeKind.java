@@ -1,11 +1,11 @@
-package dev.primacy.postgres.gate;
+package dev.primacy.core.upkeep;
 
-import static dev.primacy.postgres.gate.AgentMode.MANAGED;
-import static dev.primacy.postgres.gate.AgentMode.OBSERVED;
-import static dev.primacy.postgres.gate.AgentMode.PAUSED;
+import static dev.primacy.core.upkeep.AgentMode.MANAGED;
+import static dev.primacy.core.upkeep.AgentMode.OBSERVED;
+import static dev.primacy.core.upkeep.AgentMode.PAUSED;
 
 import dev.primacy.core.node.LocalEffect;
-import java.util.Set;
+import java.util.List;
 
 /**
  * The table of what an agent changes, and in which modes. A mode that is not listed refuses. The
@@ -40,12 +40,12 @@ public enum ChangeKind {
 
   private final String description;
 
-  @SuppressWarnings("ImmutableEnumChecker") // Set.of is immutable
-  private final Set<AgentMode> modes;
+  @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable
+  private final List<AgentMode> modes;
 
   ChangeKind(String description, AgentMode... modes) {
     this.description = description;
-    this.modes = Set.of(modes);
+    this.modes = List.of(modes);
   }
 
   public static ChangeKind of(LocalEffect effect) {
@@ -53,7 +53,18 @@ public enum ChangeKind {
       case LocalEffect.Stop _ -> FENCE;
       case LocalEffect.StopCleanly _ -> SHUTDOWN;
       case LocalEffect.TakeOver _, LocalEffect.LetGo _ -> OWNERSHIP;
-      default -> ROLE;
+      case LocalEffect.CreateDatabaseCluster _,
+          LocalEffect.StartDetached _,
+          LocalEffect.Checkpoint _,
+          LocalEffect.Detach _,
+          LocalEffect.Attach _,
+          LocalEffect.Promote _,
+          LocalEffect.LoadRule _,
+          LocalEffect.WriteMarker _,
+          LocalEffect.Rewind _,
+          LocalEffect.Clone _,
+          LocalEffect.OpenDrill _ ->
+          ROLE;
     };
   }
 

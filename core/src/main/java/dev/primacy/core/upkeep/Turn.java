@@ -1,0 +1,37 @@
+package dev.primacy.core.upkeep;
+
+import dev.primacy.core.node.LocalFacts;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.time.MonoTime;
+import java.util.Optional;
+
+/**
+ * What the agent knows in one turn of its loop, after it has observed the server.
+ *
+ * @param closed whether the server is a standby that lets nobody in
+ */
+public record Turn(LocalFacts facts, Goal goal, MonoTime now, boolean closed) {
+  public ObservedServer server() {
+    return facts.server();
+  }
+
+  /** Returns the server if it is a standby that answers queries. */
+  public Optional<ObservedServer.Standby> standby() {
+    return !closed && server() instanceof ObservedServer.Standby standby
+        ? Optional.of(standby)
+        : Optional.empty();
+  }
+
+  /** Returns the server if it is a primary. */
+  public Optional<ObservedServer.Primary> primary() {
+    return server() instanceof ObservedServer.Primary primary
+        ? Optional.of(primary)
+        : Optional.empty();
+  }
+
+  /** Whether the server answers queries. */
+  public boolean answers() {
+    return primary().isPresent() || standby().isPresent();
+  }
+}

@@ -1,0 +1,120 @@
+package dev.primacy.core.upkeep;
+
+import dev.primacy.core.time.MonoTime;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the plans and checks that are due, in the order in which they were added. It keeps their
+ * timers, and passes each change of a plan through the gate. Only the agent's loop may call it,
+ * except for {@link #runRound}.
+ */
+public final class UpkeepRunner {
+  /**
+   * Work without a plan, which the simulator does not run. If it changes anything, it asks the gate
+   * itself.
+   */
+  @FunctionalInterface
+  public interface Check {
+    void run(Turn turn) throws IOException, SQLException;
+  }
+
+  private final Gate gate;
+  private final List<Job> jobs = new ArrayList<>();
+
+  public UpkeepRunner(Gate gate) {
+    this.gate = gate;
+  }
+
+  /** Adds a plan whose rounds end within the turn. */
+  public <F, C extends Change> void add(Plan<F, C> plan, Subject<F, C> subject) {
+    addCheck(plan::schedule, turn -> runRound(plan, subject, turn));
+  }
+
+  /** Adds a plan for whose rounds no turn waits. */
+  public <F, C extends Change> void add(Plan<F, C> plan, Subject<F, C> subject, Worker worker) {
+    addCheck(plan::schedule, turn -> runRound(plan, subject, turn), worker);
+  }
+
+  /** Adds a check whose rounds end within the turn. */
+  public void addCheck(Function<Turn, Schedule> schedule, Check check) {
+    jobs.add(new Job(schedule, check, null));
+  }
+
+  /** Adds a check for whose rounds no turn waits. */
+  public void addCheck(Function<Turn, Schedule> schedule, Check check, Worker worker) {
+    jobs.add(new Job(schedule, check, worker));
+  }
+
+  /**
+   * Runs or begins what is due. A failure ends the turn, and its cause is returned: on a server
+   * that hangs, each further round would delay the agent's report by another timeout.
+   */
+  public Optional<String> run(Turn turn) {
+    try {
+      for (Job job : jobs) {
+        job.advance(turn);
+      }
+      return Optional.empty();
+    } catch (IOException | SQLException e) {
+      return Optional.of(String.valueOf(e.getMessage()));
+    }
+  }
+
+  /**
+   * Reads, decides and acts once, in the caller's thread. Returns the changes that the gate has
+   * allowed.
+   */
+  public <F, C extends Change> List<C> runRound(Plan<F, C> plan, Subject<F, C> subject, Turn turn)
+      throws IOException, SQLException {
+    List<C> made = new ArrayList<>();
+    for (C change : plan.decide(subject.read(turn), turn)) {
+      if (gate.run(change.kind(), () -> subject.apply(change))) {
+        made.add(change);
+      }
+    }
+    return made;
+  }
+
+  /** A plan or check with its timer. */
+  private static final class Job {
+    private final Function<Turn, Schedule> schedules;
+    private final Check check;
+    private final @Nullable Worker worker;
+    private @Nullable Object situation;
+    private boolean hasRun; // in this situation
+    private MonoTime since = new MonoTime(0); // the last round, or else the situation, began then
+
+    Job(Function<Turn, Schedule> schedules, Check check, @Nullable Worker worker) {
+      this.schedules = schedules;
+      this.check = check;
+      this.worker = worker;
+    }
+
+    void advance(Turn turn) throws IOException, SQLException {
+      Schedule schedule = schedules.apply(turn);
+      if (!schedule.situation().equals(situation)) {
+        situation = schedule.situation();
+        hasRun = false;
+        since = turn.now();
+      }
+      MonoTime due = since.plus(hasRun ? schedule.interval() : schedule.delay());
+      if (!schedule.wanted() || turn.now().isBefore(due)) {
+        return;
+      }
+      if (worker != null && !worker.tryStart(schedule.interval(), () -> check.run(turn))) {
+        return;
+      }
+      hasRun = true; // also if it fails, so that the later jobs get the next turn
+      since = turn.now();
+      if (worker == null) {
+        check.run(turn);
+      }
+    }
+  }
+}

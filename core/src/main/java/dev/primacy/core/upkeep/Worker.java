@@ -1,0 +1,21 @@
+package dev.primacy.core.upkeep;
+
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+
+/** The thread in which the rounds of a plan or check run. */
+public interface Worker {
+  /** One run of a plan or check. */
+  @FunctionalInterface
+  interface Round {
+    void run() throws IOException, SQLException;
+  }
+
+  /**
+   * Begins the round, unless an earlier one still runs. Returns whether it has.
+   *
+   * @param interval when the next one is expected
+   */
+  boolean tryStart(Duration interval, Round round);
+}
