@@ -59,6 +59,13 @@ public final class Simulation {
     return new Simulation(scenario, 0).run();
   }
 
+  /** Runs a canary's scenario, and goes on for as long as it can if another invariant breaks. */
+  public static SimulationResult tryToBreak(String invariant, Scenario scenario) {
+    Simulation simulation = new Simulation(scenario, 0);
+    simulation.world.checkOnly(invariant);
+    return simulation.run();
+  }
+
   private SimulationResult run() {
     return catchFailure(world, this::runPhases);
   }

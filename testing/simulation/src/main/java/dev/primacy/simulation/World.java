@@ -25,6 +25,7 @@ import dev.primacy.simulation.engine.Trace;
 import dev.primacy.simulation.fault.FaultScheduler;
 import dev.primacy.simulation.invariant.CommitsAcknowledgedByForeignStandbys;
 import dev.primacy.simulation.invariant.Invariant;
+import dev.primacy.simulation.invariant.InvariantViolation;
 import dev.primacy.simulation.invariant.Invariants;
 import dev.primacy.simulation.invariant.SimulationHistory;
 import dev.primacy.simulation.manager.SimulatedFenceCommands;
@@ -46,6 +47,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 
 /** Contains all parts of one simulated run, and passes each event to the invariants. */
 public final class World implements GlobalObserver {
@@ -68,6 +70,7 @@ public final class World implements GlobalObserver {
   private final SimulatedRecordCopies records = new SimulatedRecordCopies();
   private SimulatedRaftLog raft;
   private boolean hasLongDelays;
+  private Optional<String> onlyChecked = Optional.empty();
   private Optional<World> otherSite;
   private final Optional<SimulatedCascades> cascades;
   private final SimulatedClients clients;
@@ -150,6 +153,23 @@ public final class World implements GlobalObserver {
     invariants.add(invariant);
   }
 
+  /** Lets the run go on when another invariant breaks, which would hide the damage that follows. */
+  void checkOnly(String invariant) {
+    onlyChecked = Optional.of(invariant);
+  }
+
+  private void check(Consumer<Invariant> event) {
+    for (Invariant invariant : invariants) {
+      try {
+        event.accept(invariant);
+      } catch (InvariantViolation broken) {
+        if (onlyChecked.map(broken.invariant()::equals).orElse(true)) {
+          throw broken;
+        }
+      }
+    }
+  }
+
   public void start() {
     if (scenario.archive()) {
       new SimulatedHistoryArchive(this).start();
@@ -211,7 +231,7 @@ public final class World implements GlobalObserver {
     raft = new SimulatedRaftLog(this, change);
     trace.say(() -> "recovered: " + raft.state());
     history.recovered(raft.state());
-    invariants.forEach(i -> i.recovered(raft.state()));
+    check(i -> i.recovered(raft.state()));
     tally.recovered();
     raft.watch();
     managers.forEach(SimulatedManager::restart);
@@ -227,8 +247,8 @@ public final class World implements GlobalObserver {
     }
     history.appended(this, change.command(), after);
     tally.appended(change.command(), after);
-    invariants.forEach(i -> i.changed(change.basis(), before, after));
-    invariants.forEach(i -> i.appended(this, before, change.command(), after));
+    check(i -> i.changed(change.basis(), before, after));
+    check(i -> i.appended(this, before, change.command(), after));
     faultScheduler.appended();
   }
 
@@ -239,24 +259,24 @@ public final class World implements GlobalObserver {
       past.removeFirst();
     }
     past.add(order);
-    invariants.forEach(i -> i.ordered(node, order));
+    check(i -> i.ordered(node, order));
   }
 
   public void remembered(SimulatedAgent agent, AgentMemory before, AgentMemory after) {
     records.kept(after.record());
-    invariants.forEach(i -> i.remembered(agent.node(), before, after));
+    check(i -> i.remembered(agent.node(), before, after));
   }
 
   public void reported(SimulatedAgent agent, AgentReport report) {
-    invariants.forEach(i -> i.reported(agent, report));
+    check(i -> i.reported(agent, report));
   }
 
   public void performs(SimulatedAgent agent, LocalEffect effect, LocalFacts before) {
-    invariants.forEach(i -> i.performs(this, agent, effect, before));
+    check(i -> i.performs(this, agent, effect, before));
   }
 
   public void decided(SimulatedManager manager) {
-    invariants.forEach(i -> i.decided(manager));
+    check(i -> i.decided(manager));
   }
 
   @Override
@@ -264,7 +284,7 @@ public final class World implements GlobalObserver {
     if (record.content() instanceof SimulatedWalRecord.Payload.Commit(long number)) {
       boolean promised = history.acknowledged(host, record, number, asked, clock.micros());
       trace.say(() -> "%s acknowledges %d at %s".formatted(host, number, record.position()));
-      invariants.forEach(i -> i.acknowledged(this, host, record, number, promised));
+      check(i -> i.acknowledged(this, host, record, number, promised));
     }
   }
 
@@ -275,7 +295,7 @@ public final class World implements GlobalObserver {
 
   public void received(SimulatedManager manager, AgentReport report) {
     foreignStandbys.seenBy(manager, report);
-    invariants.forEach(i -> i.received(this, manager, report));
+    check(i -> i.received(this, manager, report));
   }
 
   @Override
@@ -285,22 +305,22 @@ public final class World implements GlobalObserver {
       SimulatedHost standby,
       SimulatedWalRecord held,
       long claimed) {
-    invariants.forEach(i -> i.claimed(primary, wal, standby, held, claimed));
+    check(i -> i.claimed(primary, wal, standby, held, claimed));
   }
 
   @Override
   public void promoted(SimulatedHost host, SimulatedWalRecord first) {
-    invariants.forEach(i -> i.promoted(host, first));
+    check(i -> i.promoted(host, first));
   }
 
   @Override
   public void opened(SimulatedHost host, SimulatedWalRecord visible) {
     history.opened(host, visible, raft.state());
-    invariants.forEach(i -> i.opened(visible));
+    check(i -> i.opened(visible));
   }
 
   void ended() {
-    invariants.forEach(i -> i.ended(this));
+    check(i -> i.ended(this));
   }
 
   // --- parts ---

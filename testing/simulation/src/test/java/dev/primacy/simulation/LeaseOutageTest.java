@@ -1,7 +1,6 @@
 package dev.primacy.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.durability.LeaseTerms;
@@ -10,8 +9,8 @@ import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.safeguard.Safeguard;
-import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.simulation.agent.SimulatedAgent;
+import dev.primacy.simulation.invariant.InvariantViolation;
 import dev.primacy.simulation.manager.SimulatedManager;
 import dev.primacy.simulation.scenario.ScenarioDraft;
 import java.time.Duration;
@@ -25,7 +24,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests that a lease stops no healthy primary (I7), and still fences one that is replaced (I9). */
 final class LeaseOutageTest {
   private static final long LEASE = 1000;
-  private static final String STOPPED = "the lease has stopped a healthy server";
 
   private static ScenarioDraft leased() {
     return ScenarioDraft.tight(1).managers(3).required(0).lossBound(1 << 30).leaseMillis(LEASE);
@@ -37,18 +35,24 @@ final class LeaseOutageTest {
     return stage;
   }
 
-  private static void assertNeeds(
-      Safeguard safeguard, String damage, Consumer<ScenarioDraft> script) {
+  private static void assertNeeds(Safeguard safeguard, Consumer<ScenarioDraft> script) {
     script.accept(leased());
-    assertThatThrownBy(() -> script.accept(leased().safeguards(Safeguards.allBut(safeguard))))
-        .hasMessageContaining(damage);
+    Canary.of(safeguard).assertBreaks(without -> script.accept(leased().safeguards(without)));
+  }
+
+  /** Only a script knows that its server is healthy, so the random runs cannot check this. */
+  private static void requireNotStoppedByLease(SimulatedAgent agent) {
+    if (!agent.host().isRunning()) {
+      throw new InvariantViolation("LeasesStopNoHealthyServer", agent.node() + " is stopped");
+    }
   }
 
   private static void assertKeepsPrimary(Stage stage, Runnable faults) {
     Epoch epoch = stage.state().epoch();
     SimulatedAgent primary = stage.agent(stage.primary());
     faults.run();
-    assertThat(primary.host().takesWrites()).as(STOPPED).isTrue();
+    requireNotStoppedByLease(primary);
+    assertThat(primary.host().takesWrites()).isTrue();
     stage.pass(2 * LEASE);
     stage.commits(5);
     assertThat(stage.state().epoch()).isEqualTo(epoch);
@@ -59,7 +63,6 @@ final class LeaseOutageTest {
   void aStandbyMayFailWhileTheManagersAreAway(String fault) {
     assertNeeds(
         Safeguard.AGENT_CONFIRMS_PRIMARY,
-        STOPPED,
         draft -> {
           Stage stage = start(draft);
           SimulatedAgent standby = stage.agent(stage.standbys().getLast());
@@ -105,7 +108,6 @@ final class LeaseOutageTest {
   void itOutlastsAnElection(long timeout) {
     assertNeeds(
         Safeguard.LEASE_OUTLASTS_ELECTION,
-        STOPPED,
         draft -> {
           Stage stage = start(draft.commitsEveryMillis(100).reportsEveryMillis(100));
           setElectionTimeout(stage, timeout);
@@ -156,7 +158,6 @@ final class LeaseOutageTest {
   void noPromotionBeginsUnderALeaseThatIsAlmostOver() {
     assertNeeds(
         Safeguard.FIRST_LEASE_IS_FRESH,
-        STOPPED,
         draft -> {
           Stage stage = start(draft);
           stage.agent(stage.primary()).power(false);
@@ -168,7 +169,7 @@ final class LeaseOutageTest {
           stage.pass(LEASE * 6 / 10);
           chosen.thaw();
           stage.pass(LEASE);
-          assertThat(chosen.host().isRunning()).as(STOPPED).isTrue();
+          requireNotStoppedByLease(chosen);
           stage.restartManagers();
           stage.commits(5);
         });
@@ -178,7 +179,6 @@ final class LeaseOutageTest {
   void aFenceCommandStopsThePrimaryOfAnAgentThatHangs() {
     assertNeeds(
         Safeguard.FENCE_COMMAND_BEFORE_LEASE,
-        "though its lease was over",
         draft -> {
           Stage stage = start(draft.withFenceCommands());
           stage.world().fenceCommands().switchOffForGood();

@@ -1,7 +1,6 @@
 package dev.primacy.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
@@ -104,10 +103,8 @@ final class LeaseWithoutManagersTest {
     loseManagersAndThenStandbys(holds);
     assertThat(holds.primary()).isNotEqualTo(old);
 
-    Stage breaks = leased(1, 3, Safeguards.allBut(Safeguard.LEASE_COUNTS_FROM_DETACH));
-    assertThatThrownBy(() -> loseManagersAndThenStandbys(breaks))
-        .isInstanceOf(InvariantViolation.class)
-        .hasMessageContaining("though its lease was over");
+    Canary.of(Safeguard.LEASE_COUNTS_FROM_DETACH)
+        .assertBreaks(without -> loseManagersAndThenStandbys(leased(1, 3, without)));
   }
 
   private static void loseManagersAndThenStandbys(Stage stage) {
@@ -125,10 +122,8 @@ final class LeaseWithoutManagersTest {
     addNodeUnheard(holds);
     assertThat(holds.state().primary()).contains(old);
 
-    Stage breaks = leased(1, 2, Safeguards.allBut(Safeguard.DETACHED_NODE_KNOWN_TO_PRIMARY));
-    assertThatThrownBy(() -> addNodeUnheard(breaks))
-        .isInstanceOf(InvariantViolation.class)
-        .hasMessageContaining("though its lease was over");
+    Canary.of(Safeguard.DETACHED_NODE_KNOWN_TO_PRIMARY)
+        .assertBreaks(without -> addNodeUnheard(leased(1, 2, without)));
   }
 
   /** The only standby is removed. It joins again while the primary takes itself for alone. */
@@ -151,11 +146,11 @@ final class LeaseWithoutManagersTest {
       names = {"NEW_LEADER_ASSUMES_LEASE", "LEASE_NEEDS_PROVEN_LEADER", "COMMAND_BOUND_TO_TERM"})
   void aChangeOfLeaderEndsNoLongLeaseEarly(Safeguard safeguard) {
     // Only with some seeds does the old leader not notice that it was replaced.
-    for (long seed = 1; seed <= 12; seed++) {
+    for (long seed = 1; seed <= 50; seed++) {
       try {
         changeLeaderAndCutOff(safeguard, seed, Safeguards.allBut(safeguard));
       } catch (InvariantViolation e) {
-        assertThat(e).hasMessageContaining("though its lease was over");
+        assertThat(e.invariant()).isEqualTo(Canary.of(safeguard).invariant());
         changeLeaderAndCutOff(safeguard, seed, Safeguards.ALL);
         return;
       }

@@ -1,7 +1,7 @@
 package dev.primacy.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
@@ -9,22 +9,24 @@ import dev.primacy.core.operation.Operation;
 import dev.primacy.core.safeguard.Safeguard;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.simulation.agent.SimulatedAgent;
-import dev.primacy.simulation.invariant.InvariantViolation;
 import dev.primacy.simulation.manager.SimulatedManager;
 import dev.primacy.simulation.scenario.Scenario;
 import dev.primacy.simulation.scenario.ScenarioDraft;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Tests safeguards that matter only after two others have failed. Their schedules are too long for
- * random scenarios, so each is scripted. It must pass with all safeguards and break an invariant
- * without the tested one.
+ * random scenarios, so each is scripted. It must pass with all safeguards and break the invariant
+ * of its {@link Canary} without the tested one.
  */
 public final class ScriptedCanaryTest {
 
-  public static final List<Safeguard> SAFEGUARDS =
+  private static final List<Safeguard> SAFEGUARDS =
       List.of(
           Safeguard.REBUILD_VOIDS_GRANTS,
           Safeguard.CHECK_HISTORY_BEFORE_ATTACH,
@@ -45,6 +47,34 @@ public final class ScriptedCanaryTest {
           Safeguard.ADOPTION_BEGINS_IN_DOUBT,
           Safeguard.DISCARD_VOIDS_DATA);
 
+  /** Returns the safeguards that have a test of their own, and those of {@link CanaryScripts}. */
+  public static List<Safeguard> listSafeguards() {
+    return Stream.concat(SAFEGUARDS.stream(), scripts()).toList();
+  }
+
+  static Stream<Safeguard> scripts() {
+    return CanaryScripts.ALL.keySet().stream();
+  }
+
+  /** Some scripts leave a race to the seed. With all safeguards, no seed may do damage. */
+  @ParameterizedTest
+  @MethodSource("scripts")
+  void isMissedWhenItIsTakenOut(Safeguard safeguard) {
+    CanaryScripts.Script script = Objects.requireNonNull(CanaryScripts.ALL.get(safeguard));
+    Canary canary = Canary.of(safeguard);
+    canary.assertBreaks(without -> {
+      for (long seed = 1; seed <= 100; seed++) {
+        Stage holds = script.start(seed, Safeguards.ALL);
+        assertThatCode(() -> script.play(holds))
+            .as("with all safeguards, seed %d", seed)
+            .doesNotThrowAnyException();
+        Stage breaks = script.start(seed, without);
+        breaks.world().checkOnly(canary.invariant());
+        script.play(breaks);
+      }
+    });
+  }
+
   private static Stage three(Safeguards safeguards) {
     return new Stage(safeguards, 3, 2);
   }
@@ -55,10 +85,8 @@ public final class ScriptedCanaryTest {
     Stage holds = three(Safeguards.ALL);
     copiedFromASourceThatWasSetBack(holds);
     assertThat(holds.state().epoch()).as("it waits for an operator").isEqualTo(new Epoch(2));
-    Stage breaks = three(Safeguards.allBut(Safeguard.REBUILD_VOIDS_GRANTS));
-    assertThatThrownBy(() -> copiedFromASourceThatWasSetBack(breaks))
-        .isInstanceOf(InvariantViolation.class)
-        .hasMessageContaining("lacks the acknowledged commits");
+    Canary.of(Safeguard.REBUILD_VOIDS_GRANTS)
+        .assertBreaks(without -> copiedFromASourceThatWasSetBack(three(without)));
   }
 
   /**
@@ -72,10 +100,8 @@ public final class ScriptedCanaryTest {
     assertThat(holds.state().operation())
         .as("it waits for an operator")
         .isInstanceOf(Operation.ChoosingPrimary.class);
-    Stage breaks = new Stage(Safeguards.allBut(Safeguard.STANDBY_HOLDS_ACKNOWLEDGED), 3, 1);
-    assertThatThrownBy(() -> acknowledgedByAStranger(breaks))
-        .isInstanceOf(InvariantViolation.class)
-        .hasMessageContaining("lacks the acknowledged commits");
+    Canary.of(Safeguard.STANDBY_HOLDS_ACKNOWLEDGED)
+        .assertBreaks(without -> acknowledgedByAStranger(new Stage(without, 3, 1)));
   }
 
   /**
@@ -135,10 +161,8 @@ public final class ScriptedCanaryTest {
   @Test
   void aDivergedStandbyWithAGrantDoesNotAttach() {
     restoredToDivergedWal(Safeguards.ALL);
-    assertThatThrownBy(
-            () -> restoredToDivergedWal(Safeguards.allBut(Safeguard.CHECK_HISTORY_BEFORE_ATTACH)))
-        .isInstanceOf(InvariantViolation.class)
-        .hasMessageContaining("that it has");
+    Canary.of(Safeguard.CHECK_HISTORY_BEFORE_ATTACH)
+        .assertBreaks(ScriptedCanaryTest::restoredToDivergedWal);
   }
 
   /**
@@ -174,9 +198,7 @@ public final class ScriptedCanaryTest {
   @Test
   void theOwnZoneAcknowledgesNothing() {
     otherZonesFreeze(Safeguards.ALL);
-    assertThatThrownBy(() -> otherZonesFreeze(Safeguards.allBut(Safeguard.RULE_NAMES_OTHER_ZONES)))
-        .isInstanceOf(InvariantViolation.class)
-        .hasMessageContaining("which only z");
+    Canary.of(Safeguard.RULE_NAMES_OTHER_ZONES).assertBreaks(ScriptedCanaryTest::otherZonesFreeze);
   }
 
   private static void otherZonesFreeze(Safeguards safeguards) {
@@ -195,10 +217,8 @@ public final class ScriptedCanaryTest {
     Stage holds = new Stage(Safeguards.ALL, 3, 1);
     lostBeforeItsFirstRule(holds);
     assertThat(holds.state().epoch()).as("it waits for an operator").isEqualTo(new Epoch(2));
-    Stage breaks = new Stage(Safeguards.allBut(Safeguard.ADOPTION_BEGINS_IN_DOUBT), 3, 1);
-    assertThatThrownBy(() -> lostBeforeItsFirstRule(breaks))
-        .isInstanceOf(InvariantViolation.class)
-        .hasMessageContaining("lacks the acknowledged commits");
+    Canary.of(Safeguard.ADOPTION_BEGINS_IN_DOUBT)
+        .assertBreaks(without -> lostBeforeItsFirstRule(new Stage(without, 3, 1)));
   }
 
   /** The primary's agent never hears of the adoption, and another tool lets it commit alone. */
@@ -220,10 +240,8 @@ public final class ScriptedCanaryTest {
     Stage holds = new Stage(Safeguards.ALL, 3, 1);
     discardedNodesReturnInAFailover(holds);
     holds.until("they are cloned", holds::isWell);
-    Stage breaks = new Stage(Safeguards.allBut(Safeguard.DISCARD_VOIDS_DATA), 3, 1);
-    assertThatThrownBy(() -> discardedNodesReturnInAFailover(breaks))
-        .isInstanceOf(InvariantViolation.class)
-        .hasMessageContaining("brings discarded commits back");
+    Canary.of(Safeguard.DISCARD_VOIDS_DATA)
+        .assertBreaks(without -> discardedNodesReturnInAFailover(new Stage(without, 3, 1)));
   }
 
   /** The standbys miss a restore that keeps the timeline, so they seem to hold more of it. */
@@ -256,10 +274,8 @@ public final class ScriptedCanaryTest {
     holds.world().fenceCommands().alwaysFail(false);
     holds.until("a standby is chosen", () -> holds.state().primary().isPresent());
 
-    assertThatThrownBy(() ->
-            cutOffWithAFenceCommandThatFails(Safeguards.allBut(Safeguard.HOST_OFF_IS_CONFIRMED)))
-        .isInstanceOf(InvariantViolation.class)
-        .hasMessageContaining("its host counts as off");
+    Canary.of(Safeguard.HOST_OFF_IS_CONFIRMED)
+        .assertBreaks(ScriptedCanaryTest::cutOffWithAFenceCommandThatFails);
   }
 
   private static Stage cutOffWithAFenceCommandThatFails(Safeguards safeguards) {

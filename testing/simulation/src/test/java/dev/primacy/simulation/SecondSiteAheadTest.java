@@ -1,7 +1,6 @@
 package dev.primacy.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.primacy.core.cluster.PostgresConfiguration;
 import dev.primacy.core.cluster.RebuildGround;
@@ -15,7 +14,6 @@ import dev.primacy.core.operation.ForcedFailover;
 import dev.primacy.core.preflight.SitePreflight;
 import dev.primacy.core.safeguard.Safeguard;
 import dev.primacy.core.safeguard.Safeguards;
-import dev.primacy.simulation.invariant.InvariantViolation;
 import dev.primacy.simulation.operator.SimulatedOperator;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.scenario.ScenarioDraft;
@@ -59,9 +57,7 @@ final class SecondSiteAheadTest {
     assertThat(isOnTimeline(second, 2)).isTrue();
     assertThat(second.raft().state().following().orElseThrow().acceptedForks()).isEmpty();
 
-    assertThatThrownBy(() -> play(event, Safeguards.allBut(Safeguard.REBUILD_NEEDS_GROUND)))
-        .isInstanceOf(InvariantViolation.class)
-        .hasMessageContaining("gives up the acknowledged commits");
+    Canary.of(Safeguard.REBUILD_NEEDS_GROUND).assertBreaks(without -> play(event, without));
   }
 
   /** A second restore to the same point would otherwise count as accepted. */

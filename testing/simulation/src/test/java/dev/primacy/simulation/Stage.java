@@ -9,10 +9,12 @@ import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.simulation.agent.SimulatedAgent;
+import dev.primacy.simulation.fault.FaultInjector;
 import dev.primacy.simulation.manager.SimulatedManager;
 import dev.primacy.simulation.operator.SimulatedOperator;
 import dev.primacy.simulation.scenario.Scenario;
 import dev.primacy.simulation.scenario.ScenarioDraft;
+import dev.primacy.simulation.scenario.SimulatedFault;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -188,6 +190,11 @@ public final class Stage {
   /** Makes a firewall refuse new connections to the node's PostgreSQL, or admit them again. */
   void shutPort(NodeId node, boolean shut) {
     world.network().shutPort(node.name(), shut);
+  }
+
+  /** Begins a fault that never ends. */
+  void inject(SimulatedFault fault, NodeId node) {
+    new FaultInjector(world).injectForGood(fault, node);
   }
 
   public void commits(int more) {

@@ -13,7 +13,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Searches with two sites. It takes the options of {@link SimulationTest}, and a tenth of its
@@ -48,20 +48,14 @@ final class TwoSitesTest {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "REPLACED_SITE_STEPS_DOWN, ReplacedSitesPromoteNobody",
-    "REPLACED_SITE_STEPS_DOWN, ReplacedSitesStop",
-    "ASK_OTHER_SITE_FIRST, ReplacedSitesPromoteNobody"
-  })
-  void aSafeguardIsMissedWhenItIsTakenOut(Safeguard safeguard, String invariant) {
+  @EnumSource(names = {"REPLACED_SITE_STEPS_DOWN", "ASK_OTHER_SITE_FIRST"})
+  void aSafeguardIsMissedWhenItIsTakenOut(Safeguard safeguard) {
     boolean breaks =
         LongStream.rangeClosed(1, 200)
             .mapToObj(seed ->
                 ScenarioDraft.forTwoSites(seed).safeguards(Safeguards.allBut(safeguard)).build())
             .map(scenario -> new TwoSiteSimulation(scenario, 0).run())
-            .anyMatch(result ->
-                result instanceof SimulationResult.Failed failed
-                    && failed.invariant().equals(invariant));
+            .anyMatch(Canary.of(safeguard)::isShownBy);
     assertThat(breaks).isTrue();
   }
 

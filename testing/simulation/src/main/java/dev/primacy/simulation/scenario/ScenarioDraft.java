@@ -388,7 +388,12 @@ public final class ScenarioDraft {
     return this;
   }
 
-  ScenarioDraft reloadsInMillis(long millis) {
+  public ScenarioDraft replaysInMillis(long millis) {
+    replay = millis * MILLI;
+    return this;
+  }
+
+  public ScenarioDraft reloadsInMillis(long millis) {
     reload = millis * MILLI;
     return this;
   }
@@ -413,7 +418,7 @@ public final class ScenarioDraft {
     return this;
   }
 
-  ScenarioDraft senderTimeoutMillis(long millis) {
+  public ScenarioDraft senderTimeoutMillis(long millis) {
     senderTimeout = millis * MILLI;
     return this;
   }
@@ -429,7 +434,7 @@ public final class ScenarioDraft {
   }
 
   /** Lets a manager forget with each restart how far the nodes had come. */
-  ScenarioDraft forgetfulManagers() {
+  public ScenarioDraft forgetfulManagers() {
     savesEvery = Long.MAX_VALUE;
     return this;
   }

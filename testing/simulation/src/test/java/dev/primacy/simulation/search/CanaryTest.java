@@ -1,13 +1,15 @@
 package dev.primacy.simulation.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.primacy.core.safeguard.Safeguard;
 import dev.primacy.core.safeguard.Safeguards;
+import dev.primacy.simulation.Canary;
 import dev.primacy.simulation.LowestPriority;
 import dev.primacy.simulation.ScriptedCanaryTest;
 import dev.primacy.simulation.Simulation;
-import dev.primacy.simulation.invariant.Invariants;
+import dev.primacy.simulation.invariant.InvariantViolation;
 import dev.primacy.simulation.scenario.CanaryWorlds;
 import dev.primacy.simulation.scenario.Scenario;
 import java.io.IOException;
@@ -19,7 +21,6 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -29,8 +30,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Switches off one safeguard of the production code at a time. A seed that passes with all
- * safeguards must then break an invariant. Without such a seed, nothing shows that the safeguard is
- * necessary.
+ * safeguards must then break the invariant that its {@link Canary} names. Without such a seed,
+ * nothing shows that the safeguard is necessary.
  *
  * <p>Random scenarios ({@link CanaryWorlds}) find most missing safeguards. The others need a
  * scripted schedule ({@link ScriptedCanaryTest}).
@@ -62,13 +63,6 @@ final class CanaryTest {
   private static final List<Safeguard> UNIT_TESTED =
       List.of(Safeguard.PROMOTE_NEEDS_CHOSEN_POSITION, Safeguard.RULE_BEFORE_MARKER);
 
-  private static final List<Safeguard> OF_THE_DETECTOR =
-      List.of(
-          Safeguard.ALIVE_IF_ONE_MANAGER_CONNECTS,
-          Safeguard.ALIVE_IF_STANDBY_RECEIVES,
-          Safeguard.ALIVE_IF_STANDBY_CONNECTS,
-          Safeguard.UNREACHABLE_NEEDS_MAJORITY);
-
   @BeforeAll
   static void readSeeds() throws IOException {
     for (String line : Files.readAllLines(SEED_FILE)) {
@@ -89,15 +83,15 @@ final class CanaryTest {
   @ParameterizedTest
   @MethodSource("worlds")
   void isMissedWhenItIsTakenOut(Safeguard safeguard) throws InterruptedException {
-    Safeguards safeguards = Safeguards.allBut(safeguard);
-    Search search = new Search(seed -> missing(safeguard, safeguards, seed), true);
+    Canary canary = Canary.of(safeguard);
+    Search search = new Search(seed -> missing(canary, seed), true);
     long known = KNOWN_SEEDS.getOrDefault(safeguard.name(), 1L);
     // The known seed runs alone, or the other processors would try further seeds in vain.
     Search.Findings found = search.over(known, 1);
     if (found.failed().isEmpty()) {
       found = search.over(known + 1, SEEDS);
     }
-    assertThat(found.failed()).as("nothing broke without " + safeguard).isNotEmpty();
+    assertThat(found.failed()).as("%s held without %s", canary.invariant(), safeguard).isNotEmpty();
     SimulationResult.Failed first = found.failed().getFirst();
     KNOWN_SEEDS.put(safeguard.name(), first.seed());
     System.out.printf(
@@ -106,22 +100,16 @@ final class CanaryTest {
   }
 
   /** Fails if this safeguard alone makes the difference. */
-  private static SimulationResult missing(Safeguard safeguard, Safeguards safeguards, long seed) {
+  private static SimulationResult missing(Canary canary, long seed) {
+    Safeguard safeguard = canary.safeguard();
     SimulationResult without =
-        Simulation.tryOut(CanaryWorlds.of(safeguard, seed).safeguards(safeguards).build());
+        Simulation.tryToBreak(
+            canary.invariant(),
+            CanaryWorlds.of(safeguard, seed).safeguards(Safeguards.allBut(safeguard)).build());
     boolean found =
-        without instanceof SimulationResult.Failed
-            && !isByChance(safeguard, without)
-            && !(Simulation.tryOut(allSafeguards(safeguard, seed))
-                instanceof SimulationResult.Failed);
+        canary.isShownBy(without)
+            && runOnce(allSafeguards(safeguard, seed)) instanceof SimulationResult.Passed;
     return found ? without : new SimulationResult.Passed(RunStatistics.Numbers.NONE);
-  }
-
-  /** Only the detector's safeguards protect against a needless failover. */
-  private static boolean isByChance(Safeguard safeguard, SimulationResult result) {
-    return !OF_THE_DETECTOR.contains(safeguard)
-        && result instanceof SimulationResult.Failed failed
-        && failed.invariant().equals(Invariants.ServingPrimariesStay.class.getSimpleName());
   }
 
   private static Scenario allSafeguards(Safeguard safeguard, long seed) {
@@ -149,26 +137,38 @@ final class CanaryTest {
   @Test
   void everySafeguardHasACanary() {
     List<Safeguard> canaries = new ArrayList<>(CanaryWorlds.safeguards());
-    canaries.addAll(ScriptedCanaryTest.SAFEGUARDS);
+    canaries.addAll(ScriptedCanaryTest.listSafeguards());
     canaries.addAll(UNIT_TESTED);
     assertThat(canaries).containsExactlyInAnyOrder(Safeguard.values());
   }
 
   /** The document names each safeguard, and says whether random scenarios find its absence. */
   @Test
-  void everySafeguardIsInTheDocument() throws IOException {
-    try (Stream<String> lines = Files.lines(Path.of("../../docs/design/safety-rules.md"))) {
-      List<String> told =
-          lines
-              .filter(line -> line.startsWith("| `"))
-              .map(line -> line.split(" *\\| *", -1))
-              .map(cells -> cells[1].replace("`", "") + " " + cells[cells.length - 2])
-              .toList();
-      List<String> kept = new ArrayList<>();
-      CanaryWorlds.safeguards().forEach(safeguard -> kept.add(safeguard + " drawn"));
-      ScriptedCanaryTest.SAFEGUARDS.forEach(safeguard -> kept.add(safeguard + " written"));
-      UNIT_TESTED.forEach(safeguard -> kept.add(safeguard + " unit"));
-      assertThat(told).containsExactlyInAnyOrderElementsOf(kept);
+  void everySafeguardIsInTheDocument() {
+    List<String> kept = new ArrayList<>();
+    CanaryWorlds.safeguards().forEach(safeguard -> kept.add(safeguard + " drawn"));
+    ScriptedCanaryTest.listSafeguards().forEach(safeguard -> kept.add(safeguard + " written"));
+    UNIT_TESTED.forEach(safeguard -> kept.add(safeguard + " unit"));
+    assertThat(Canary.ALL)
+        .map(canary -> canary.safeguard() + " " + canary.schedule())
+        .containsExactlyInAnyOrderElementsOf(kept);
+  }
+
+  @Test
+  void anotherFailureShowsNothing() {
+    Canary right = Canary.of(Safeguard.SAVE_BEFORE_ACTING);
+    Canary wrong = new Canary(right.safeguard(), "LeasesEndInTime", right.schedule());
+    assertThat(missing(right, 1)).isInstanceOf(SimulationResult.Failed.class);
+    assertThat(missing(wrong, 1)).isInstanceOf(SimulationResult.Passed.class);
+    assertThat(right.isShownBy(new SimulationResult.Failed(1, 1, "NoBugs", "", List.of())))
+        .isFalse();
+    for (RuntimeException other :
+        List.of(new InvariantViolation(wrong.invariant(), ""), new IllegalStateException())) {
+      assertThatThrownBy(() ->
+              right.assertBreaks(_ -> {
+                throw other;
+              }))
+          .isInstanceOf(AssertionError.class);
     }
   }
 }

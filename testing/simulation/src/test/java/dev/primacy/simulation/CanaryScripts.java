@@ -1,0 +1,316 @@
+package dev.primacy.simulation;
+
+import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.evidence.PrimaryChoice;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.safeguard.Safeguard;
+import dev.primacy.core.safeguard.Safeguards;
+import dev.primacy.simulation.invariant.InvariantViolation;
+import dev.primacy.simulation.operator.SimulatedOperator;
+import dev.primacy.simulation.postgres.SimulatedHost;
+import dev.primacy.simulation.postgres.SimulatedReplayBlockReason;
+import dev.primacy.simulation.scenario.ScenarioDraft;
+import dev.primacy.simulation.scenario.SimulatedFault;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+
+/**
+ * Schedules that steer a cluster into the fault against which a safeguard protects. Most play the
+ * example from that safeguard's argument. Node a is the first primary; b and c are its standbys.
+ */
+final class CanaryScripts {
+
+  /** The settings of a cluster, and what happens to it. */
+  record Script(UnaryOperator<ScenarioDraft> settings, Consumer<CanaryScripts> steps) {
+    Script(Consumer<CanaryScripts> steps) {
+      this(draft -> draft, steps);
+    }
+
+    Stage start(long seed, Safeguards safeguards) {
+      // With a fallback, however late, no failover waits for the old primary to reboot.
+      ScenarioDraft draft =
+          ScenarioDraft.tight(seed)
+              .withoutLease()
+              .degradesAfterMillis(1_000_000)
+              .reportsEveryMillis(40);
+      return new Stage(
+          settings.apply(draft).safeguards(safeguards).build(), Integer.getInteger("trace", 0));
+    }
+
+    void play(Stage stage) {
+      steps.accept(new CanaryScripts(stage));
+      stage.pass(2000);
+    }
+  }
+
+  static final SortedMap<Safeguard, Script> ALL = listScripts();
+
+  private final Stage stage;
+  private final Network network;
+  private final NodeId a;
+  private final NodeId b;
+  private final NodeId c;
+
+  private CanaryScripts(Stage stage) {
+    this.stage = stage;
+    network = stage.world().network();
+    a = stage.primary();
+    b = stage.standbys().getFirst();
+    c = stage.standbys().getLast();
+  }
+
+  private static SortedMap<Safeguard, Script> listScripts() {
+    SortedMap<Safeguard, Script> all = new TreeMap<>();
+    all.put(Safeguard.ONE_CHOICE_PER_EPOCH, new Script(CanaryScripts::chooseTwice));
+    all.put(
+        Safeguard.UNREACHABLE_NEEDS_MAJORITY,
+        new Script(draft -> draft.managers(3), CanaryScripts::cutFromLeaderAndStandbys));
+    all.put(Safeguard.BARRIER_BEFORE_ACTIVATION, new Script(CanaryScripts::dropOnlyHolder));
+    all.put(
+        Safeguard.ASYNC_FLOOR,
+        new Script(
+            draft -> draft.degradesAfterMillis(20).lossBound(1 << 30).leaseMillis(500),
+            CanaryScripts::fallBackWithoutOnlyHolder));
+    all.put(Safeguard.PROVE_PENDING_RULES, new Script(CanaryScripts::commitUnderPendingRule));
+    all.put(
+        Safeguard.PROVE_RULE_LOADED,
+        new Script(draft -> draft.reloadsInMillis(200), CanaryScripts::commitOnDroppedStandby));
+    all.put(
+        Safeguard.REPLAY_BEFORE_COUNTING,
+        new Script(
+            draft -> draft.replaysInMillis(300).forgetfulManagers(),
+            CanaryScripts::restartOnlyHolder));
+    all.put(
+        Safeguard.ONE_STREAM_PER_STANDBY,
+        new Script(
+            draft -> draft.required(2).senderTimeoutMillis(20_000),
+            CanaryScripts::reconnectUnnoticed));
+    all.put(
+        Safeguard.PROMOTE_ONCE_PER_EPOCH,
+        new Script(ScenarioDraft::forgetfulManagers, CanaryScripts::undoPromotion));
+    all.put(
+        Safeguard.FENCE_BEFORE_CHOICE,
+        new Script(
+            draft -> draft.required(0).maxLagLastSeen(1 << 30),
+            CanaryScripts::suspectAsynchronousPrimary));
+    all.put(
+        Safeguard.RECOVERY_WAITS_FOR_MISSING_NODES,
+        new Script(CanaryScripts::recoverFromOldPrimary));
+    all.put(Safeguard.ORDER_CARRIES_RECORD, new Script(CanaryScripts::recoverAfterPromotion));
+    all.put(
+        Safeguard.RECOVERY_FENCES_OLD_MANAGERS,
+        new Script(CanaryScripts::deliverOrdersAfterRecovery));
+    return Collections.unmodifiableSortedMap(all);
+  }
+
+  /** A second choice reaches the log, which names the other standby. */
+  private void chooseTwice() {
+    PrimaryChoice first = failOver();
+    stage.until("it has its order", () -> isOrderedPrimary(first.candidate()));
+    PrimaryChoice second =
+        new PrimaryChoice(
+            first.candidate().equals(b) ? c : b,
+            first.origin(),
+            first.position(),
+            first.lineage(),
+            first.fences(),
+            first.completeness(),
+            first.ranking(),
+            List.of(first.candidate()),
+            first.required(),
+            first.timeline() + 1,
+            first.agentIncarnation());
+    new SimulatedOperator(stage.world())
+        .inject(new ReplicatedCommand.Choose(stage.state().epoch(), second));
+  }
+
+  /** Two of the three managers still reach the primary. */
+  private void cutFromLeaderAndStandbys() {
+    stage.pass(1000);
+    network.cut(a.name(), stage.world().raft().leader().orElseThrow().name());
+    holdBackWalFrom(b);
+    holdBackWalFrom(c);
+  }
+
+  /** The only standby with the last commits leaves the rule. Then the primary fails. */
+  private void dropOnlyHolder() {
+    commitWithout(c);
+    powerOff(b);
+    stage.until("it leaves the rule", () -> !newestRule().includes(b));
+    stage.pass(100);
+    powerOff(a);
+  }
+
+  /** The remaining standby is within the limit on the loss, but lacks synchronous commits. */
+  private void fallBackWithoutOnlyHolder() {
+    stage.pass(1000); // the managers learn how fast it writes
+    commitWithout(c);
+    network.cut(c.name(), a.name());
+    powerOff(b);
+    awaitActiveRule(DurabilityRule::isAsync);
+    stage.commits(5);
+    powerOff(a);
+  }
+
+  /** A returning standby acknowledges alone, before the managers hear that its rule is loaded. */
+  private void commitUnderPendingRule() {
+    powerOff(c);
+    awaitActiveRule(rule -> !rule.includes(c));
+    stage.agent(c).power(true);
+    stage.until(
+        "the primary gets the next rule",
+        () ->
+            stage.agent(a).memory().goal() instanceof Goal.BePrimary goal
+                && goal.rule().includes(c));
+    stage.inject(SimulatedFault.CUT_FROM_MANAGERS, a);
+    commitWithout(b);
+    powerOff(a, c);
+  }
+
+  /** The walsender of a dropped standby is slow to read the new rule. */
+  private void commitOnDroppedStandby() {
+    stage.agent(b).crash();
+    awaitActiveRule(rule -> !rule.includes(b));
+    holdBackWalFrom(c);
+    stage.pass(50);
+    powerOff(a, b);
+  }
+
+  /** The only standby with the last commits restarts, and shows less than it holds. */
+  private void restartOnlyHolder() {
+    stage.agent(b).host().holdReplay(SimulatedReplayBlockReason.PAUSED);
+    stage.commits(5);
+    commitWithout(c);
+    stage.crashManagers();
+    powerOff(a, b);
+    stage.agent(b).power(true);
+    stage.restartManagers();
+  }
+
+  /** Commits wait for c. Then b restarts, and the primary does not see its old stream end. */
+  private void reconnectUnnoticed() {
+    holdBackWalFrom(c);
+    stage.pass(100);
+    network.cut(b.name(), a.name());
+    stage.agent(b).host().killServer();
+    network.heal(b.name(), a.name());
+    stage.pass(500);
+    powerOff(a, b);
+  }
+
+  /** The chosen node's data are set back to before its promotion, which no manager has seen. */
+  private void undoPromotion() {
+    SimulatedHost chosen = stage.agent(failOver().candidate()).host();
+    chosen.backUp();
+    stage.until("it is promoted", chosen::isPrimary);
+    stage.crashManagers();
+    chosen.restore();
+    stage.pass(500);
+    stage.restartManagers();
+  }
+
+  /** The primary needs no standby, has no lease, and does not hear of the new epoch. */
+  private void suspectAsynchronousPrimary() {
+    stage.pass(1000);
+    stage.inject(SimulatedFault.CUT_NODE, a);
+    stage.pass(2000);
+    List<SimulatedHost> acknowledging = new ArrayList<>();
+    long number = 10_000; // beyond those of the clients
+    for (SimulatedHost host : stage.world().hosts()) {
+      if (host.takesWrites()) {
+        host.commit(number++, () -> acknowledging.add(host));
+      }
+    }
+    stage.pass(100);
+    if (acknowledging.size() > 1) {
+      throw new InvariantViolation("OnePrimaryAcknowledges", acknowledging + " acknowledge");
+    }
+  }
+
+  /** The only node that answers the new managers has missed a failover. */
+  private void recoverFromOldPrimary() {
+    failOver();
+    stage.commits(5);
+    powerOff(b, c);
+    stage.inject(SimulatedFault.LOSE_MANAGERS, a);
+    stage.agent(a).power(true);
+  }
+
+  /** Only the orders of the failover can tell the new managers that it took place. */
+  private void recoverAfterPromotion() {
+    failOver();
+    stage.commits(1);
+    recoverWithoutHearingNodes();
+    leaveOnlyOldPrimary();
+  }
+
+  /** The orders of a failover arrive only when the new managers have collected the records. */
+  private void deliverOrdersAfterRecovery() {
+    NodeId chosen = failOver().candidate();
+    List.of(b, c).forEach(node -> network.cut(manager(), node.name()));
+    stage.until("it has its order", () -> isOrderedPrimary(chosen));
+    recoverWithoutHearingNodes();
+    List.of(b, c)
+        .forEach(node -> stage.agent(node).receiveAgain(stage.world().pastOrders(node).getLast()));
+    stage.pass(500);
+    leaveOnlyOldPrimary();
+  }
+
+  private void recoverWithoutHearingNodes() {
+    stage.nodes().forEach(node -> network.cut(node.name(), manager()));
+    stage.agent(a).power(true);
+    stage.inject(SimulatedFault.LOSE_MANAGERS, a);
+    stage.until("the record is recovered", () -> !stage.world().raft().isLost());
+  }
+
+  private void leaveOnlyOldPrimary() {
+    powerOff(b, c);
+    network.heal(a.name(), manager());
+  }
+
+  private PrimaryChoice failOver() {
+    powerOff(a);
+    stage.until("a node is chosen", () -> stage.state().operation() instanceof Operation.Promoting);
+    return ((Operation.Promoting) stage.state().operation()).choice();
+  }
+
+  private boolean isOrderedPrimary(NodeId node) {
+    return stage.world().pastOrders(node).getLast().goal() instanceof Goal.BePrimary;
+  }
+
+  private void awaitActiveRule(Predicate<DurabilityRule> wanted) {
+    stage.until(
+        "the rule is active",
+        () -> stage.primaryEpoch().rules().size() == 1 && wanted.test(newestRule()));
+  }
+
+  private DurabilityRule newestRule() {
+    return stage.primaryEpoch().newestRule().rule();
+  }
+
+  private void commitWithout(NodeId standby) {
+    holdBackWalFrom(standby);
+    stage.until("a commit", stage.world().clients().nextCommit());
+  }
+
+  private void holdBackWalFrom(NodeId standby) {
+    network.cut(a.name(), standby.name());
+  }
+
+  private void powerOff(NodeId... nodes) {
+    List.of(nodes).forEach(node -> stage.agent(node).power(false));
+  }
+
+  private String manager() {
+    return stage.world().managers().getFirst().name();
+  }
+}
