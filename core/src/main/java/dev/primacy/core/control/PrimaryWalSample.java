@@ -12,10 +12,12 @@ import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
+import java.util.stream.Stream;
 
 /**
  * The end of a primary's WAL when the primary was last seen running. With W = 0, the possible loss
@@ -197,26 +199,40 @@ record PrimaryWalSample(
    *
    * @param bytesPerSecond the highest rate of all windows so far, where each older window counts a
    *     little less; empty until the first window is over
+   * @param advances how fast the end of the WAL moved in each of the last windows, in bytes per
+   *     second
    */
-  record WriteRate(Lsn begun, MonoTime since, OptionalLong bytesPerSecond) {
+  record WriteRate(Lsn begun, MonoTime since, OptionalLong bytesPerSecond, List<Long> advances) {
 
     private static final Duration WINDOW = Duration.ofMillis(200);
     // Applied once per window: after half a minute without writes, the peak counts a twentieth.
     private static final double FADING = 0.98;
+    private static final long SEGMENT = 16L << 20;
+    private static final int WINDOWS_IN_A_ROW = 5;
 
     static WriteRate from(Lsn lsn, MonoTime now) {
-      return new WriteRate(lsn, now, OptionalLong.empty());
+      return new WriteRate(lsn, now, OptionalLong.empty(), List.of(0L));
     }
 
+    /**
+     * Every backup and each {@code archive_timeout} skips the rest of a segment, which would look
+     * like 80 MB/s and forbid a failover. So WAL before the newest segment counts only if the end
+     * has moved that fast in several windows in a row.
+     */
     WriteRate withSample(Lsn lsn, MonoTime now) {
       Duration passed = now.since(since);
       if (passed.compareTo(WINDOW) < 0) {
         return this;
       }
-      long written = Math.max(0, lsn.bytesSince(begun));
-      long rate = Math.round(written * 1e9 / passed.toNanos());
+      long advance = lsn.bytesSince(begun);
+      long written = Math.min(advance, Long.remainderUnsigned(lsn.value(), SEGMENT));
+      List<Long> latest =
+          Stream.concat(Stream.of(Math.round(advance * 1e9 / passed.toNanos())), advances.stream())
+              .limit(WINDOWS_IN_A_ROW)
+              .toList();
+      long rate = Math.max(Math.round(written * 1e9 / passed.toNanos()), Collections.min(latest));
       long faded = (long) (bytesPerSecond.orElse(0) * FADING);
-      return new WriteRate(lsn, now, OptionalLong.of(Math.max(rate, faded)));
+      return new WriteRate(lsn, now, OptionalLong.of(Math.max(rate, faded)), latest);
     }
 
     /**

@@ -40,6 +40,17 @@ class LeaseIT {
     NodeId old = cluster.findPrimary();
     try (PinnedWriters pinned = PinnedWriters.at(cluster.server(old))) {
       await().atMost(RealCluster.SOON).until(() -> pinned.acknowledged().size() > SOME_ROWS);
+      // As a backup, a clone and archive_timeout do. It must not look like a flood of writes.
+      var _ =
+          cluster
+              .server(old)
+              .executeSql(
+                  "select pg_logical_emit_message(false, '', ''), pg_switch_wal();".repeat(3));
+      int before = pinned.acknowledged().size();
+      await("the managers have heard of it")
+          .during(Duration.ofSeconds(1))
+          .atMost(RealCluster.SOON)
+          .until(() -> pinned.acknowledged().size() > before);
       long cut = System.nanoTime();
       Repair repair = CLUSTER.testbed().partition(old, Direction.BOTH);
       SortedSet<Integer> late;
