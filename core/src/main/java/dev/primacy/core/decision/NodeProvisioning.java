@@ -104,7 +104,11 @@ public final class NodeProvisioning {
       }
       Optional<Node> node = view.state().nodes().find(id);
       long enrolmentIndex = report.get().memory().enrolmentIndex();
-      if (node.filter(n -> n.registrationIndex() > enrolmentIndex).isEmpty()) {
+      // A second order to enrol may have crossed the registration. A primary knows the agent by the
+      // registered index, and would not accept its confirmation of the lease.
+      if (node.filter(
+              n -> n.registrationIndex() > enrolmentIndex && n.enrolmentIndex() >= enrolmentIndex)
+          .isEmpty()) {
         boolean isNew = node.isEmpty() && !view.state().isObserved();
         boolean observed = isNew && bringsOwnData(view.state(), report.get());
         boolean outdated = isNew && !observed && hasUnknownData(view, report.get().memory());

@@ -294,7 +294,8 @@ final class StateChanges {
     Optional<Node> old = before.nodes().find(id);
     if (old.isEmpty()) {
       log.accept(info("%s has joined the cluster, at %s".formatted(id, now.settings().address())));
-    } else if (old.get().registrationIndex() != now.registrationIndex()) {
+    } else if (old.get().registrationIndex() != now.registrationIndex()
+        && now.enrolmentIndex() >= old.get().registrationIndex()) {
       log.accept(
           warning(
               id

@@ -69,6 +69,10 @@ final class NodeProvisioningTest {
             trio().memory("c", m -> m.enrolmentIndex(50)),
             "register c"),
         arguments(
+            "a second order to enrol crossed its registration",
+            trio().memory("c", m -> m.enrolmentIndex(1)),
+            "register c"),
+        arguments(
             "it brings the data of another cluster",
             trio().withUnregisteredNode("d", aStandby().build()).facts("d", f -> f.systemId(5)),
             NOTHING),

@@ -418,7 +418,11 @@ public final class ClusterBuilder {
     memory(name, m -> m.enrolmentIndex(state.revision()).highestVoidGrant(state.lastGrant()));
     return apply(
         new ReplicatedCommand.Register(
-            Texts.node(name), state.nodes().find(Texts.node(name)).orElseThrow().settings()));
+            Texts.node(name),
+            state.nodes().find(Texts.node(name)).orElseThrow().settings(),
+            false,
+            false,
+            state.revision()));
   }
 
   /** Changes the parts of the view that are neither in the record nor in the reports. */
