@@ -21,7 +21,8 @@ def obstacle(status, wanted):
         return None
     cluster = next((each for each in status["clusters"] if each["name"] == wanted.cluster), {})
     if wanted.node:
-        heard = {node["name"] for node in cluster.get("nodes", []) if node["state"] not in ("silent", "unknown", "not_enrolled")}
+        heard = {node["name"] for node in cluster.get("nodes", [])
+                 if node["state"] not in ("NODE_STATE_SILENT", "NODE_STATE_UNKNOWN", "NODE_STATE_NOT_ENROLLED")}
         missing = ", ".join(sorted(set(wanted.node) - heard))
         return missing and f"no agent reports from {missing}. There, see: journalctl -u primacy-agent"
     if cluster.get("phase") == "PHASE_OBSERVING" and cluster["primary"]:

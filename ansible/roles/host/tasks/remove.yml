@@ -18,7 +18,7 @@
     fail_msg: Without {{ primacy_name }}, too few nodes are left to acknowledge commits. Nothing was changed.
   vars:
     remaining: "{{ primacy_status_of_cluster.nodes | rejectattr('name', 'eq', primacy_name)
-      | selectattr('state', 'in', ['running', 'streaming']) }}"
+      | selectattr('state', 'in', ['NODE_STATE_RUNNING', 'NODE_STATE_STREAMING']) }}"
     required: "{{ primacy_status_of_cluster.durability.required | default(0) }}"
     synchronous: "{{ primacy_status_of_cluster.durability.sync_standbys | default([]) }}"
     # A standby that streams from another one joins the synchronous standbys when commits need it.

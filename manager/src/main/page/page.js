@@ -77,11 +77,11 @@ function archiverLine(archiver) {
 }
 
 function nodeCard(node, diagnostics) {
-  const works = ['running', 'streaming'].includes(node.state) && !diagnostics.some(each => each.severity === 'SEVERITY_PROBLEM' && each.code !== 'paused' && each.nodes.includes(node.name));
+  const works = ['NODE_STATE_RUNNING', 'NODE_STATE_STREAMING'].includes(node.state) && !diagnostics.some(each => each.severity === 'SEVERITY_PROBLEM' && each.code !== 'paused' && each.nodes.includes(node.name));
   const role = words(node.role, 'ROLE');
   const tone = node.agent_paused ? 'busy' : 'good';
   return card(works ? tone : 'bad', `${node.name}: ${node.sync_standby && role === 'standby' ? 'synchronous ' : ''}${role}`,
-    line(`${node.agent_paused ? 'paused, ' : ''}${node.state.replaceAll('_', ' ')}, ${node.address}${node.zone ? `, zone ${node.zone}` : ''}`), role !== 'primary' && lagChart(node),
+    line(`${node.agent_paused ? 'paused, ' : ''}${words(node.state, 'NODE_STATE')}, ${node.address}${node.zone ? `, zone ${node.zone}` : ''}`), role !== 'primary' && lagChart(node),
     archiverLine(node.details?.archiver));
 }
 
@@ -118,7 +118,7 @@ function standing(rank) {
 }
 
 function accessCards({poolers, nodes}) {
-  const addresses = node => node.state === 'silent' ? [] : node.details?.virtual_ips ?? [];
+  const addresses = node => node.state === 'NODE_STATE_SILENT' ? [] : node.details?.virtual_ips ?? [];
   return [
     ...poolers.map(({name, problem}) => card(problem ? 'bad' : 'good', name, line(problem || 'follows the primary'))),
     ...nodes.flatMap(node => addresses(node).map(address => card(node.role === 'ROLE_PRIMARY' ? 'good' : 'bad', address, line(`held by ${node.name}`)))),

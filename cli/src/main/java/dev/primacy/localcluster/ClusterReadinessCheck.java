@@ -1,9 +1,14 @@
 package dev.primacy.localcluster;
 
+import static dev.primacy.api.v1.NodeState.NODE_STATE_RUNNING;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_STREAMING;
+
 import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.NodeState;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.Role;
+import dev.primacy.wire.EnumMapping;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -32,9 +37,10 @@ public record ClusterReadinessCheck(int nodes, boolean isAsync) {
       missing.add("commits wait for standbys");
     }
     for (NodeStatus node : cluster.getNodesList()) {
-      String wanted = node.getRole() == Role.ROLE_PRIMARY ? "running" : "streaming";
-      if (!node.getState().equals(wanted)) {
-        missing.add(node.getName() + " is " + node.getState().replace('_', ' '));
+      NodeState wanted =
+          node.getRole() == Role.ROLE_PRIMARY ? NODE_STATE_RUNNING : NODE_STATE_STREAMING;
+      if (node.getState() != wanted) {
+        missing.add(node.getName() + " is " + EnumMapping.toWords(node.getState()));
       }
     }
     if (cluster.getNodesCount() < nodes) {

@@ -117,7 +117,8 @@ final class CommandFactoryTest {
     assertThat(run("status", "orders", "--output", "json")).isZero();
     assertThat(out())
         .contains("\"name\": \"orders\"", "\"epoch\": \"2\"", "\"role\": \"ROLE_PRIMARY\"")
-        .contains("\"state\": \"running\"", "\"lag_bytes\": \"2097152\"", "\"required\": 1")
+        .contains(
+            "\"state\": \"NODE_STATE_RUNNING\"", "\"lag_bytes\": \"2097152\"", "\"required\": 1")
         .contains("\"role\": \"MANAGER_ROLE_LEADER\"", "\"sync_standby\": false")
         .doesNotContain("copied_bytes");
     assertThat(manager.lastRequest()).isEqualTo("cluster: \"orders\"");

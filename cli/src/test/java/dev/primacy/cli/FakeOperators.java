@@ -1,5 +1,6 @@
 package dev.primacy.cli;
 
+import static dev.primacy.api.v1.NodeState.NODE_STATE_STREAMING;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.BACKUP_RUNNING;
 
 import dev.primacy.api.Refusal;
@@ -299,7 +300,7 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
     StatusResponse.Builder next = status.toBuilder();
     next.getClustersBuilder(0).getNodesBuilderList().stream()
         .filter(n -> n.getName().equals(node))
-        .forEach(n -> n.setState("streaming").setIncarnation(n.getIncarnation() + 1));
+        .forEach(n -> n.setState(NODE_STATE_STREAMING).setIncarnation(n.getIncarnation() + 1));
     status = next.build();
   }
 

@@ -1,9 +1,13 @@
 package dev.primacy.localcluster;
 
+import static dev.primacy.api.v1.NodeState.NODE_STATE_REBUILDING;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_RUNNING;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_STREAMING;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Durability;
+import dev.primacy.api.v1.NodeState;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.Role;
@@ -19,12 +23,12 @@ final class ClusterReadinessCheckTest {
         .setPhase(Phase.PHASE_STEADY)
         .setDurability(
             Durability.newBuilder().setRequired(1).addSyncStandbys("n2").addSyncStandbys("n3"))
-        .addNodes(node("n1", Role.ROLE_PRIMARY, "running"))
-        .addNodes(node("n2", Role.ROLE_STANDBY, "streaming"))
-        .addNodes(node("n3", Role.ROLE_STANDBY, "streaming"));
+        .addNodes(node("n1", Role.ROLE_PRIMARY, NODE_STATE_RUNNING))
+        .addNodes(node("n2", Role.ROLE_STANDBY, NODE_STATE_STREAMING))
+        .addNodes(node("n3", Role.ROLE_STANDBY, NODE_STATE_STREAMING));
   }
 
-  private static NodeStatus node(String name, Role role, String state) {
+  private static NodeStatus node(String name, Role role, NodeState state) {
     return NodeStatus.newBuilder().setName(name).setRole(role).setState(state).build();
   }
 
@@ -39,7 +43,9 @@ final class ClusterReadinessCheckTest {
 
   @Test
   void aNodeThatDoesNotDoItsPartIsNamed() {
-    assertThat(missing(THREE, well().setNodes(1, node("n2", Role.ROLE_STANDBY, "rebuilding"))))
+    assertThat(
+            missing(
+                THREE, well().setNodes(1, node("n2", Role.ROLE_STANDBY, NODE_STATE_REBUILDING))))
         .containsExactly("n2 is rebuilding");
     assertThat(missing(THREE, well().removeNodes(2))).containsExactly("2 of 3 nodes have joined");
   }
@@ -62,7 +68,7 @@ final class ClusterReadinessCheckTest {
                 well().setDurability(Durability.newBuilder().setRequired(1).addSyncStandbys("n2"))))
         .containsExactly(notActive);
     ClusterStatus.Builder changing = well();
-    changing.getDurabilityBuilder().addPending("nobody");
+    changing.getDurabilityBuilder().addPending("no standby");
     assertThat(missing(THREE, changing)).containsExactly(notActive);
   }
 

@@ -65,7 +65,7 @@ public final class ModuleArrows {
               "tls"),
           module("pooler", "core", "api", "tls"),
           module("operatorclient", "core", "api", "tls"),
-          module("localcluster", "certificates", "core", "api", "operatorclient", "tls"),
+          module("localcluster", "certificates", "core", "api", "wire", "operatorclient", "tls"),
           module(
               "cli",
               "certificates",

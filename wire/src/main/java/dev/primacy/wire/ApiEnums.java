@@ -6,6 +6,7 @@ import dev.primacy.api.v1.DefectKind;
 import dev.primacy.api.v1.FailoverBlocker;
 import dev.primacy.api.v1.FailoverCheck;
 import dev.primacy.api.v1.Fencing;
+import dev.primacy.api.v1.NodeState;
 import dev.primacy.api.v1.OperationPhase;
 import dev.primacy.api.v1.OperationProblemKind;
 import dev.primacy.api.v1.Origin;
@@ -23,6 +24,7 @@ import dev.primacy.core.cluster.LossPolicy;
 import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.cluster.RebuildGround;
 import dev.primacy.core.cluster.RebuildReason;
+import dev.primacy.core.decision.DisplayedNode;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.evidence.Observation;
 import dev.primacy.core.evidence.RankedCandidate;
@@ -62,6 +64,8 @@ public final class ApiEnums {
       NO_ACTION_REASON =
           EnumMapping.of(NoActionReason.class, dev.primacy.api.v1.NoActionReason.class);
 
+  public static final EnumMapping<DisplayedNode.State, NodeState> NODE_STATE =
+      EnumMapping.of(DisplayedNode.State.class, NodeState.class);
   public static final EnumMapping<Defect.Kind, DefectKind> DEFECT_KIND =
       EnumMapping.of(Defect.Kind.class, DefectKind.class);
 

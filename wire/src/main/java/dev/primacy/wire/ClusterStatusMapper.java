@@ -148,7 +148,7 @@ public final class ClusterStatusMapper {
 
   private static String formatWithNodeNames(DurabilityRule rule) {
     return rule.isAsync()
-        ? rule.toString()
+        ? "no standby"
         : "%d of (%s)"
             .formatted(
                 rule.required(),

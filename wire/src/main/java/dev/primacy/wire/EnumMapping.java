@@ -33,9 +33,7 @@ public final class EnumMapping<E extends Enum<E>, P extends Enum<P>> {
    */
   public static <E extends Enum<E>, P extends Enum<P>> EnumMapping<E, P> of(
       Class<E> constants, Class<P> protobuf) {
-    String prefix =
-        protobuf.getSimpleName().replaceAll("(?<=[a-z])(?=[A-Z])", "_").toUpperCase(Locale.ROOT)
-            + "_";
+    String prefix = formatPrefix(protobuf);
     Map<E, P> written = new EnumMap<>(constants);
     Map<P, E> read = new EnumMap<>(protobuf);
     for (E constant : constants.getEnumConstants()) {
@@ -48,6 +46,20 @@ public final class EnumMapping<E extends Enum<E>, P extends Enum<P>> {
           "%s has constants that %s lacks".formatted(protobuf.getName(), constants.getName()));
     }
     return new EnumMapping<>(written, read);
+  }
+
+  /** Returns a protobuf constant in words: {@code VERDICT_CUT_OFF} becomes "cut off". */
+  public static String toWords(Enum<?> value) {
+    return value
+        .name()
+        .replaceFirst(formatPrefix(value.getDeclaringClass()), "")
+        .toLowerCase(Locale.ROOT)
+        .replace('_', ' ');
+  }
+
+  private static String formatPrefix(Class<?> protobuf) {
+    return protobuf.getSimpleName().replaceAll("(?<=[a-z])(?=[A-Z])", "_").toUpperCase(Locale.ROOT)
+        + "_";
   }
 
   /** Converts a constant to protobuf. */

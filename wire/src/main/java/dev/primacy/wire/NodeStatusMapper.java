@@ -29,7 +29,6 @@ import dev.primacy.core.preflight.RebuildPreflight;
 import dev.primacy.core.preflight.StandbySettingsCheck;
 import dev.primacy.core.view.ClusterView;
 import java.util.Comparator;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
@@ -57,7 +56,7 @@ public final class NodeStatusMapper {
             .setAddress(node.settings().address())
             .setZone(node.settings().zone())
             .setRole(TopologyMapper.writeRole(shown.role()))
-            .setState(shown.state().name().toLowerCase(Locale.ROOT))
+            .setState(ApiEnums.NODE_STATE.write(shown.state()))
             .setVerdict(ApiEnums.VERDICT.write(shown.verdict()))
             .setObserved(view.state().isObserved(id))
             .setLettingGo(isBeingReleased(view, id) || (stillChanges && view.state().isObserved()))

@@ -1,5 +1,13 @@
 package dev.primacy.wire;
 
+import static dev.primacy.api.v1.NodeState.NODE_STATE_CATCHING_UP;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_CONNECTING;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_PROMOTING;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_REBUILDING;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_STREAMING;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_UNCONFIRMED;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_UNKNOWN;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_UNUSABLE;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -72,23 +80,24 @@ final class NodeStatusMapperTest {
   void aDirectoryThatMustNotBeTouchedIsNamed() {
     NodeStatus status =
         status(cluster.sees("b", new ObservedServer.Unusable("/data holds a letter")));
-    assertThat(status.getState()).isEqualTo("unusable");
+    assertThat(status.getState()).isEqualTo(NODE_STATE_UNUSABLE);
     assertThat(status.getTrouble()).isEqualTo("/data holds a letter");
   }
 
   @Test
   void aStandbyThatThePrimaryDoesNotKnowIsNotStreaming() {
     ClusterBuilder two = aCluster().withPrimary("a").withStandby("b");
-    assertThat(status(two).getState()).isEqualTo("streaming");
+    assertThat(status(two).getState()).isEqualTo(NODE_STATE_STREAMING);
     String name = two.grant("b").applicationName();
-    assertThat(status(two.primary(p -> p.noWalsender(name))).getState()).isEqualTo("connecting");
+    assertThat(status(two.primary(p -> p.noWalsender(name))).getState())
+        .isEqualTo(NODE_STATE_CONNECTING);
   }
 
   @Test
   void withoutAWordFromThePrimaryNoStreamIsKnown() {
     ClusterBuilder silent = trio().silent("a", 60_000);
 
-    assertThat(status(silent).getState()).isEqualTo("unknown");
+    assertThat(status(silent).getState()).isEqualTo(NODE_STATE_UNKNOWN);
     assertThat(status(silent, "a").getLsn()).isEmpty();
   }
 
@@ -97,7 +106,7 @@ final class NodeStatusMapperTest {
     ClusterBuilder trio = trio();
     trio.primary(p -> p.catchingUp(trio.grant("b").applicationName(), 0));
 
-    assertThat(status(trio).getState()).isEqualTo("connecting");
+    assertThat(status(trio).getState()).isEqualTo(NODE_STATE_CONNECTING);
     assertThat(status(trio).hasLagBytes()).isFalse();
     TopologyNode published = TopologyMapper.write(TopologyBuilder.build(trio.view())).getNodes(1);
     assertThat(published.getMayServeReads()).isFalse();
@@ -109,7 +118,7 @@ final class NodeStatusMapperTest {
     ClusterBuilder trio = trio();
     trio.primary(p -> p.at("1:300").catchingUp(trio.grant("b").applicationName(), 100));
 
-    assertThat(status(trio).getState()).isEqualTo("catching_up");
+    assertThat(status(trio).getState()).isEqualTo(NODE_STATE_CATCHING_UP);
     assertThat(status(trio).getLagBytes()).isEqualTo(200);
     assertThat(status(trio).hasLagMillis()).isFalse();
   }
@@ -124,16 +133,16 @@ final class NodeStatusMapperTest {
             .candidate("c", "1:100")
             .choosePromotion("b", "1:100", "c", 1);
     assertThat(status(trio, "a").getRole()).isEqualTo(Role.ROLE_UNKNOWN);
-    assertThat(status(trio).getState()).isEqualTo("promoting");
+    assertThat(status(trio).getState()).isEqualTo(NODE_STATE_PROMOTING);
 
     trio.sees("b", PrimaryBuilder.aPrimary().at("2:120").lineage("1:100 2").build())
         .apply(
             new ReplicatedCommand.OrderRebuild(
                 new NodeId("a"), RebuildReason.NO_DATA, RebuildGround.NO_DATA));
     assertThat(status(trio).getRole()).isEqualTo(Role.ROLE_PRIMARY);
-    assertThat(status(trio).getState()).isEqualTo("unconfirmed");
+    assertThat(status(trio).getState()).isEqualTo(NODE_STATE_UNCONFIRMED);
     assertThat(status(trio, "a").getRole()).isEqualTo(Role.ROLE_STANDBY);
-    assertThat(status(trio, "a").getState()).isEqualTo("rebuilding");
+    assertThat(status(trio, "a").getState()).isEqualTo(NODE_STATE_REBUILDING);
     assertThat(TopologyMapper.write(TopologyBuilder.build(trio.view())).getNodesList())
         .extracting(TopologyNode::getRole)
         .containsExactly(Role.ROLE_UNKNOWN, Role.ROLE_UNKNOWN, Role.ROLE_STANDBY);

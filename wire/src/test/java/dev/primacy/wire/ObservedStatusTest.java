@@ -1,5 +1,6 @@
 package dev.primacy.wire;
 
+import static dev.primacy.api.v1.NodeState.NODE_STATE_STREAMING;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static dev.primacy.core.given.PrimaryBuilder.aPrimary;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
@@ -57,7 +58,7 @@ final class ObservedStatusTest {
   @Test
   void aCascadingStandbyDoesNotBorrowTheLagOfItsSource() {
     cluster.sees("b", primaryWith(sender(900))).sees("c", standby("a", 300));
-    assertThat(status().getNodes(2).getState()).isEqualTo("streaming");
+    assertThat(status().getNodes(2).getState()).isEqualTo(NODE_STATE_STREAMING);
     assertThat(status().getNodes(2).getLagBytes()).isEqualTo(600);
   }
 

@@ -1,6 +1,10 @@
 package dev.primacy.cli.adoption;
 
+import static dev.primacy.api.v1.NodeState.NODE_STATE_DUPLICATE;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_SILENT;
+
 import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.NodeState;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.ReleaseRequest;
@@ -33,7 +37,8 @@ import picocli.CommandLine.Option;
     })
 public final class ReleaseCommand extends FormattedCommand {
 
-  private static final Set<String> OUT_OF_REACH = Set.of("silent", "duplicate");
+  private static final Set<NodeState> OUT_OF_REACH =
+      Set.of(NODE_STATE_SILENT, NODE_STATE_DUPLICATE);
 
   @Mixin private final ClusterParameter cluster = new ClusterParameter();
 

@@ -1,5 +1,7 @@
 package dev.primacy.cli.cluster;
 
+import static dev.primacy.api.v1.NodeState.NODE_STATE_DRILL;
+
 import dev.primacy.api.v1.FollowSiteRequest;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.PromoteSiteRequest;
@@ -41,7 +43,7 @@ record DrillSteps(SiteClient site, SiteCommand.Consent consent, CommandContext c
             .filter(one -> one.getName().equals(name))
             .findFirst()
             .orElse(NodeStatus.getDefaultInstance());
-    return node.getState().equals("drill")
+    return node.getState() == NODE_STATE_DRILL
         ? Optional.empty()
         : Optional.of(
             "the drill takes no writes yet"

@@ -1,5 +1,10 @@
 package dev.primacy.cli.cluster;
 
+import static dev.primacy.api.v1.NodeState.NODE_STATE_CATCHING_UP;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_CONNECTING;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_DETACHED;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_STREAMING;
+
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.OperationRecord;
@@ -18,6 +23,7 @@ import dev.primacy.operatorclient.ManagerClient;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -130,7 +136,7 @@ record NodeRestart(
     boolean delayed = now.getDetails().getReplayPace().getDelayMillis() > 0;
     return promoted
         || delayed
-        || (now.getState().equals("streaming")
+        || (now.getState() == NODE_STATE_STREAMING
             && (now.getSyncStandby() || !before.getSyncStandby()));
   }
 
@@ -138,16 +144,16 @@ record NodeRestart(
   private static boolean followsWithoutStream(
       ClusterStatus status, NodeStatus before, NodeStatus now) {
     return status.getPhase() == Phase.PHASE_FOLLOWING
-        && (now.getState().equals("catching_up")
-            || (now.getState().matches("connecting|detached")
-                && !before.getState().equals("streaming")));
+        && (now.getState() == NODE_STATE_CATCHING_UP
+            || (Set.of(NODE_STATE_CONNECTING, NODE_STATE_DETACHED).contains(now.getState())
+                && before.getState() != NODE_STATE_STREAMING));
   }
 
   private void restartPrimary(NodeStatus before) {
     String name = before.getName();
     List<NodeStatus> standbys =
         await(name, "no manager answers", Optional::of).getNodesList().stream()
-            .filter(n -> n.getState().equals("streaming") && !n.getAgentPaused())
+            .filter(n -> n.getState() == NODE_STATE_STREAMING && !n.getAgentPaused())
             .toList();
     long operation = beginRestart(before);
     if (operation != 0) {

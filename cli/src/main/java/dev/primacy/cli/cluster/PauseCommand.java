@@ -1,5 +1,7 @@
 package dev.primacy.cli.cluster;
 
+import static dev.primacy.api.v1.NodeState.NODE_STATE_STREAMING;
+
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Pause;
@@ -161,7 +163,8 @@ public final class PauseCommand extends FormattedCommand {
     var _ =
         status.pollUntil(s ->
             s.getNodesList().stream()
-                .anyMatch(n -> n.getName().equals(primary) && n.getState().equals("streaming")));
+                .anyMatch(
+                    n -> n.getName().equals(primary) && n.getState() == NODE_STATE_STREAMING));
   }
 
   private static ClusterStatus awaitAgents(AwaitedStatus status, Pause pause) {

@@ -1,5 +1,9 @@
 package dev.primacy.cli.cluster;
 
+import static dev.primacy.api.v1.NodeState.NODE_STATE_CATCHING_UP;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_SILENT;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_STREAMING;
+
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Phase;
@@ -73,11 +77,12 @@ final class RebuildFollower {
       NodeStatus now = fetchStatus();
       // A standby leader that reads only the archive never streams.
       if (!isBeingRebuilt(now)
-          && now.getState().matches(isStandbyCluster ? "streaming|catching_up" : "streaming")
+          && (now.getState() == NODE_STATE_STREAMING
+              || (isStandbyCluster && now.getState() == NODE_STATE_CATCHING_UP))
           && (isBeingRebuilt(before) || now.getIncarnation() != before.getIncarnation())) {
         return Optional.of(now);
       }
-      if (!now.getState().equals("silent")
+      if (now.getState() != NODE_STATE_SILENT
           && (now.getTrouble().isEmpty() || now.getDetails().hasCopying())) {
         patience = Deadline.after(PATIENCE);
       }
@@ -98,8 +103,9 @@ final class RebuildFollower {
   private static String describeProgress(NodeStatus now) {
     String state =
         switch (now.getState()) {
-          case "silent" -> "its agent is silent; on its host: systemctl status primacy-agent";
-          case "catching_up" ->
+          case NODE_STATE_SILENT ->
+              "its agent is silent; on its host: systemctl status primacy-agent";
+          case NODE_STATE_CATCHING_UP ->
               "catching up, %s behind".formatted(Amounts.formatBytes(now.getLagBytes()));
           default ->
               isBeingRebuilt(now)

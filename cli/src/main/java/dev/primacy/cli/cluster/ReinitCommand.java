@@ -1,5 +1,8 @@
 package dev.primacy.cli.cluster;
 
+import static dev.primacy.api.v1.NodeState.NODE_STATE_CATCHING_UP;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_STREAMING;
+
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.ReinitNodeRequest;
 import dev.primacy.api.v1.ReinitNodeResponse;
@@ -14,6 +17,7 @@ import dev.primacy.operatorclient.ManagerClient;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -98,6 +102,7 @@ public final class ReinitCommand extends FormattedCommand {
     return Optional.of(
             node.getName()
                 + " would lose any commits that the primary lacks; the primary loses nothing")
-        .filter(_ -> !node.getState().matches("streaming|catching_up"));
+        .filter(
+            _ -> !Set.of(NODE_STATE_STREAMING, NODE_STATE_CATCHING_UP).contains(node.getState()));
   }
 }

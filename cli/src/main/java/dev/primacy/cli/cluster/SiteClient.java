@@ -1,5 +1,8 @@
 package dev.primacy.cli.cluster;
 
+import static dev.primacy.api.v1.NodeState.NODE_STATE_SILENT;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_STREAMING;
+
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.GetSiteRequest;
 import dev.primacy.api.v1.GetSiteResponse;
@@ -14,6 +17,7 @@ import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
 import dev.primacy.os.Deadline;
+import dev.primacy.wire.EnumMapping;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Optional;
@@ -184,13 +188,13 @@ final class SiteClient {
                 node.getName().equals(site.getStatus().getSite().getStandbyLeader())
                     || !isExcused(node))
             .filter(node ->
-                !node.getState().equals("streaming")
+                node.getState() != NODE_STATE_STREAMING
                     || node.getTimeline() != site.getLineage().getCurrent().getNumber())
             .map(node ->
                 "%s does not follow the writable site yet (%s%s)"
                     .formatted(
                         node.getName(),
-                        node.getState().replace('_', ' '),
+                        EnumMapping.toWords(node.getState()),
                         StatusText.describeCopyProgress(node)))
             .findFirst()
             .or(() ->
@@ -199,7 +203,7 @@ final class SiteClient {
   }
 
   private static boolean isExcused(NodeStatus node) {
-    return node.getState().equals("silent")
+    return node.getState() == NODE_STATE_SILENT
         || node.getAgentPaused()
         || node.getObserved()
         || node.getDetails().getReplayPace().getDelayMillis() > 0;

@@ -1,5 +1,8 @@
 package dev.primacy.cli.cluster;
 
+import static dev.primacy.api.v1.NodeState.NODE_STATE_SILENT;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_UNEXPECTED_PRIMARY;
+
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.FollowSiteRequest;
 import dev.primacy.api.v1.NodeStatus;
@@ -18,6 +21,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -201,7 +205,7 @@ final class SiteFollowCommand extends RemoteCommand {
     String old = site.status().getPrimary();
     site.await(now ->
         listPossiblePrimaries(now.getStatus())
-            .filter(node -> node.getName().equals(old) || !node.getState().equals("silent"))
+            .filter(node -> node.getName().equals(old) || node.getState() != NODE_STATE_SILENT)
             .findFirst()
             .map(SiteFollowCommand::describePossiblePrimary));
     listPossiblePrimaries(site.status())
@@ -210,12 +214,13 @@ final class SiteFollowCommand extends RemoteCommand {
 
   private static Stream<NodeStatus> listPossiblePrimaries(ClusterStatus status) {
     return status.getNodesList().stream()
-        .filter(node -> node.getState().matches("silent|unexpected_primary"));
+        .filter(node ->
+            Set.of(NODE_STATE_SILENT, NODE_STATE_UNEXPECTED_PRIMARY).contains(node.getState()));
   }
 
   private static String describePossiblePrimary(NodeStatus node) {
     return node.getName()
-        + (node.getState().equals("silent")
+        + (node.getState() == NODE_STATE_SILENT
             ? " may still run as a primary, because its agent is silent: start that agent, or stop its PostgreSQL"
             : " still runs as a primary");
   }

@@ -14,11 +14,11 @@ import dev.primacy.cli.command.Interruptions;
 import dev.primacy.cli.command.RemoteOptions;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
 import dev.primacy.cli.command.Seconds;
-import dev.primacy.cli.terminal.EnumText;
 import dev.primacy.core.units.Amounts;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
+import dev.primacy.wire.EnumMapping;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -245,7 +245,7 @@ final class SiteSwitchoverCommand implements Runnable {
         }
         return Optional.of(
                 "the old site has not handed the writes over yet (%s)"
-                    .formatted(EnumText.describe(site.getStatus().getPhase())))
+                    .formatted(EnumMapping.toWords(site.getStatus().getPhase())))
             .filter(_ -> from.handsOverTo(to) && !site.hasHandover());
       });
       if (from.handsOverTo(to)) {

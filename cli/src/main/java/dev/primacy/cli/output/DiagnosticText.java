@@ -6,10 +6,10 @@ import static dev.primacy.api.v1.Severity.SEVERITY_UNSPECIFIED;
 import static dev.primacy.api.v1.Severity.SEVERITY_WARNING;
 
 import dev.primacy.api.v1.Diagnostic;
-import dev.primacy.cli.terminal.EnumText;
 import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.cli.terminal.TerminalCapabilities.Tone;
 import dev.primacy.manager.diagnostics.Diagnostics;
+import dev.primacy.wire.EnumMapping;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -23,7 +23,7 @@ public final class DiagnosticText {
   /** Returns one line that begins with the severity. */
   public static String formatForCheck(Diagnostic found, TerminalCapabilities style) {
     return style.colorize(
-            chooseTone(found), "%-9s".formatted(EnumText.describe(found.getSeverity())))
+            chooseTone(found), "%-9s".formatted(EnumMapping.toWords(found.getSeverity())))
         + style.replaceUnsupportedCharacters(formatCluster(found) + Diagnostics.describe(found));
   }
 

@@ -27,6 +27,7 @@ import dev.primacy.cli.terminal.TerminalCapabilities.Tone;
 import dev.primacy.core.units.Amounts;
 import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.diagnostics.NoActionText;
+import dev.primacy.wire.EnumMapping;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
@@ -72,7 +73,7 @@ public final class ExplainText {
     for (Diagnostic found : diagnostics) {
       if (found.getSeverity() != SEVERITY_OK
           && now.lines.stream().noneMatch(line -> line.contains(found.getMessage()))) {
-        now.addTitledLine(EnumText.describe(found.getSeverity()), Diagnostics.describe(found));
+        now.addTitledLine(EnumMapping.toWords(found.getSeverity()), Diagnostics.describe(found));
       }
     }
     boolean hasEnded =
@@ -112,7 +113,7 @@ public final class ExplainText {
           "why",
           operation.getCause().getNode()
               + ": "
-              + (isClean ? "shut down" : EnumText.describe(operation.getCause().getVerdict())));
+              + (isClean ? "shut down" : EnumMapping.toWords(operation.getCause().getVerdict())));
       evidence.stream()
           .map(Observation::getCrashCause)
           .filter(cause -> !cause.isEmpty())
@@ -211,7 +212,7 @@ public final class ExplainText {
         "%s, %s, with WAL up to %s"
             .formatted(
                 choice.getCandidate(),
-                EnumText.describe(choice.getOrigin()),
+                EnumMapping.toWords(choice.getOrigin()),
                 formatPosition(choice.getPosition())));
     int first = choice.getPosition().getTimeline().getNumber() + 1;
     int last = choice.getTimeline() - 1;
@@ -385,7 +386,7 @@ public final class ExplainText {
     long before = marks.getFirst().getMillis();
     for (PhaseTime mark : marks) {
       columns.addRow(
-          Cell.of(EnumText.describe(mark.getPhase())),
+          Cell.of(EnumMapping.toWords(mark.getPhase())),
           Cell.ofNumber(Amounts.formatMillis(mark.getMillis())),
           Cell.ofNumber("+" + Amounts.formatMillis(mark.getMillis() - before)));
       before = mark.getMillis();

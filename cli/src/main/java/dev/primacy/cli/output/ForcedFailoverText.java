@@ -56,7 +56,7 @@ public final class ForcedFailoverText {
 
   private static String describeGap(UnprovenRule gap, FailoverResponse plan) {
     String node = plan.getTo();
-    if (gap.getRule().equals("nobody")) {
+    if (gap.getAsynchronous()) {
       return "epoch %d, rule %d: commits may have waited for no standby; an automatic failover may lose %s"
           .formatted(gap.getEpoch(), gap.getNumber(), plan.getLossLimit());
     }

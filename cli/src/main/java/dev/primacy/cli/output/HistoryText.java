@@ -9,9 +9,9 @@ import dev.primacy.api.v1.RequestRecord;
 import dev.primacy.api.v1.Seen;
 import dev.primacy.cli.terminal.Columns;
 import dev.primacy.cli.terminal.Columns.Cell;
-import dev.primacy.cli.terminal.EnumText;
 import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.core.units.Amounts;
+import dev.primacy.wire.EnumMapping;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
@@ -162,13 +162,13 @@ public final class HistoryText {
     return operation.hasCause()
         ? operation.getCause().getNode()
             + " "
-            + EnumText.describe(operation.getCause().getVerdict())
+            + EnumMapping.toWords(operation.getCause().getVerdict())
         : style.unknownSymbol();
   }
 
   private static String describeOutcome(OperationRecord operation, TerminalCapabilities style) {
     String candidate = operation.getChoice().getCandidate();
-    return EnumText.describe(operation.getOutcome())
+    return EnumMapping.toWords(operation.getOutcome())
         + (candidate.isEmpty() ? "" : " " + style.arrowSymbol() + " " + candidate)
         + (operation.hasProblem() ? ": " + OperationProblemText.describe(operation) : "")
         + describeLoss(operation);

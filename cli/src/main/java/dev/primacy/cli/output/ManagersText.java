@@ -7,9 +7,9 @@ import dev.primacy.api.v1.ManagerStatus;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.cli.terminal.Columns;
 import dev.primacy.cli.terminal.Columns.Cell;
-import dev.primacy.cli.terminal.EnumText;
 import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.cli.terminal.TerminalCapabilities.Tone;
+import dev.primacy.wire.EnumMapping;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -27,7 +27,7 @@ public final class ManagersText {
       columns.addRow(
           Cell.of(manager.getId()),
           Cell.of(manager.getAddress()),
-          Cell.of(EnumText.describe(manager.getRole()), chooseTone(manager.getRole())),
+          Cell.of(EnumMapping.toWords(manager.getRole()), chooseTone(manager.getRole())),
           Cell.of(manager.getVersion().isEmpty() ? "-" : manager.getVersion()));
     }
     List<String> lines = new ArrayList<>();

@@ -4,7 +4,7 @@ import dev.primacy.api.v1.OperationProblem;
 import dev.primacy.api.v1.OperationProblemKind;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.RebuildReason;
-import dev.primacy.cli.terminal.EnumText;
+import dev.primacy.wire.EnumMapping;
 
 /** Says what went wrong in an operation, and why a node's data is replaced. */
 public final class OperationProblemText {
@@ -23,7 +23,7 @@ public final class OperationProblemText {
     return switch (problem.getKind()) {
       case OPERATION_PROBLEM_KIND_OTHER_OPERATION -> "another operation was under way";
       case OPERATION_PROBLEM_KIND_PRIMARY_NOT_HEALTHY ->
-          "%s was not healthy: %s".formatted(primary, EnumText.describe(problem.getVerdict()));
+          "%s was not healthy: %s".formatted(primary, EnumMapping.toWords(problem.getVerdict()));
       case OPERATION_PROBLEM_KIND_TARGET_NOT_STANDBY -> target + " is no standby";
       case OPERATION_PROBLEM_KIND_TARGET_MUST_NOT_BE_PRIMARY ->
           "the settings of %s forbid its promotion".formatted(target);

@@ -1,5 +1,14 @@
 package dev.primacy.cli.output;
 
+import static dev.primacy.api.v1.NodeState.NODE_STATE_CATCHING_UP;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_CONNECTING;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_DETACHED;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_DOWN;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_DRILL;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_FOREIGN;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_SILENT;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_STREAMING;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_UNEXPECTED_PRIMARY;
 import static dev.primacy.api.v1.Severity.SEVERITY_OK;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.ARCHIVER_WORKS;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.BACKUP_VERIFICATION;
@@ -10,7 +19,6 @@ import static dev.primacy.manager.diagnostics.DiagnosticCode.NO_LEADER;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.NO_PRIMARY;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.OBSERVED_NODE_NOT_READY;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLERS_READY;
-import static java.util.stream.Collectors.joining;
 
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Copying;
@@ -35,6 +43,7 @@ import dev.primacy.manager.diagnostics.DiagnosticCode;
 import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.diagnostics.ObservedClusterDiagnostics;
 import dev.primacy.manager.diagnostics.PauseDiagnostics;
+import dev.primacy.wire.EnumMapping;
 import dev.primacy.wire.ValueMapper;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -195,7 +204,7 @@ public final class StatusText {
     if ((cluster.getPhase() != Phase.PHASE_STEADY && cluster.getPhase() != Phase.PHASE_FOLLOWING)
         || Stream.concat(ofManagers.stream(), found.stream()).noneMatch(Diagnostics::isProblem)) {
       return style.colorize(
-          EnumText.chooseTone(cluster.getPhase()), EnumText.describe(cluster.getPhase()));
+          EnumText.chooseTone(cluster.getPhase()), EnumMapping.toWords(cluster.getPhase()));
     }
     if (COMMITS_WAIT.isIn(found)) {
       return style.colorize(Tone.BAD, WRITES_HANG);
@@ -212,10 +221,7 @@ public final class StatusText {
     String pending =
         durability.getPendingCount() == 0
             ? ""
-            : ", changing to "
-                + durability.getPendingList().stream()
-                    .map(rule -> rule.equals("nobody") ? "no standby" : rule)
-                    .collect(joining(", then "));
+            : ", changing to " + String.join(", then ", durability.getPendingList());
     if (durability.getRule().isEmpty()) {
       return "no durability rule yet" + pending;
     }
@@ -239,16 +245,16 @@ public final class StatusText {
 
   private Cell[] buildCells(ClusterStatus cluster, NodeStatus node) {
     boolean isPrimary = node.getRole() == Role.ROLE_PRIMARY;
-    boolean isSilent = node.getState().equals("silent");
+    boolean isSilent = node.getState() == NODE_STATE_SILENT;
     return new Cell[] {
       Cell.of(node.getName(), isPrimary ? Tone.STRONG : Tone.PLAIN),
       Cell.of(node.getAddress()),
       Cell.of(
           node.getName().equals(cluster.getSite().getStandbyLeader())
               ? "standby leader"
-              : EnumText.describe(node.getRole()),
+              : EnumMapping.toWords(node.getRole()),
           isPrimary ? Tone.STRONG : Tone.PLAIN),
-      Cell.of(describeState(node), EnumText.chooseStateTone(node.getState())),
+      Cell.of(describeState(node), EnumText.chooseTone(node.getState())),
       Cell.ofNumber(formatOrUnknown(node.getTimeline() == 0 ? "" : "" + node.getTimeline())),
       Cell.ofNumber(formatOrUnknown(node.getLsn())),
       Cell.ofNumber(
@@ -274,9 +280,9 @@ public final class StatusText {
   }
 
   private static String describeState(NodeStatus node) {
-    return node.getState().equals("streaming") && !node.getUpstream().isEmpty()
+    return node.getState() == NODE_STATE_STREAMING && !node.getUpstream().isEmpty()
         ? "streaming from " + node.getUpstream()
-        : node.getState().replace('_', ' ');
+        : EnumMapping.toWords(node.getState());
   }
 
   /** A primary is "healthy" only if commits work, and a standby only if it could take over. */
@@ -284,20 +290,21 @@ public final class StatusText {
     // A server that an operator has stopped has not crashed.
     if ((node.getTakeoverObstacle() == TakeoverObstacle.TAKEOVER_OBSTACLE_PAUSED
             && !node.getObserved())
-        || (node.getAgentPaused() && node.getState().equals("down"))) {
+        || (node.getAgentPaused() && node.getState() == NODE_STATE_DOWN)) {
       return Cell.of("paused", Tone.UNSETTLED);
     }
     if (node.getVerdict() == Verdict.VERDICT_HEALTHY) {
       if (node.getRole() == Role.ROLE_PRIMARY && cluster.hasCommitWait()) {
         return Cell.of(WRITES_HANG, Tone.BAD);
       }
-      if (node.getState().equals("unexpected_primary")) {
+      if (node.getState() == NODE_STATE_UNEXPECTED_PRIMARY) {
         return Cell.of(NEEDS_ATTENTION, Tone.BAD);
       }
       if (node.getObserved() && !ObservedClusterDiagnostics.isObserved(cluster)) {
         return Cell.of("only observed", Tone.UNSETTLED);
       }
-      if (node.getState().equals("catching_up") && cluster.getPhase() != Phase.PHASE_FOLLOWING) {
+      if (node.getState() == NODE_STATE_CATCHING_UP
+          && cluster.getPhase() != Phase.PHASE_FOLLOWING) {
         return Cell.of("behind", Tone.UNSETTLED);
       }
       if (node.getTakeoverObstacle() != TakeoverObstacle.TAKEOVER_OBSTACLE_UNSPECIFIED) {
@@ -310,12 +317,13 @@ public final class StatusText {
                   && each.getNodesList().contains(node.getName()))) {
         return Cell.of(NEEDS_ATTENTION, Tone.BAD);
       }
-      if (node.getState().equals("connecting")
-          || (node.getObserved() && Set.of("detached", "foreign").contains(node.getState()))) {
+      if (node.getState() == NODE_STATE_CONNECTING
+          || (node.getObserved()
+              && Set.of(NODE_STATE_DETACHED, NODE_STATE_FOREIGN).contains(node.getState()))) {
         return Cell.of("not streaming", Tone.UNSETTLED);
       }
     }
-    return Cell.of(EnumText.describe(node.getVerdict()), EnumText.chooseTone(node.getVerdict()));
+    return Cell.of(EnumMapping.toWords(node.getVerdict()), EnumText.chooseTone(node.getVerdict()));
   }
 
   private String formatOrUnknown(String text) {
@@ -346,7 +354,7 @@ public final class StatusText {
 
   private void addActivity(NodeStatus node) {
     if (node.getRebuild() != RebuildReason.REBUILD_REASON_UNSPECIFIED
-        && !node.getState().equals("drill")) {
+        && node.getState() != NODE_STATE_DRILL) {
       lines.add(
           "  %s is being rebuilt: %s%s"
               .formatted(
@@ -354,7 +362,7 @@ public final class StatusText {
                   OperationProblemText.describe(node.getRebuild()),
                   describeCopyProgress(node)));
     }
-    if (!node.getState().equals("silent")) {
+    if (node.getState() != NODE_STATE_SILENT) {
       for (String address : node.getDetails().getVirtualIpsList()) {
         lines.add("  %s holds the virtual IP address %s".formatted(node.getName(), address));
       }
@@ -363,7 +371,7 @@ public final class StatusText {
 
   /** Returns the progress of a clone or a rewind as the end of a sentence; empty if none runs. */
   public static String describeCopyProgress(NodeStatus node) {
-    if (!node.getDetails().hasCopying() || node.getState().equals("silent")) {
+    if (!node.getDetails().hasCopying() || node.getState() == NODE_STATE_SILENT) {
       return "";
     }
     Copying copy = node.getDetails().getCopying();

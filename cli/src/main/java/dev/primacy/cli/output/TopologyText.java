@@ -12,6 +12,7 @@ import dev.primacy.cli.terminal.EnumText;
 import dev.primacy.cli.terminal.TerminalCapabilities;
 import dev.primacy.cli.terminal.TerminalCapabilities.Tone;
 import dev.primacy.core.units.Amounts;
+import dev.primacy.wire.EnumMapping;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -49,7 +50,7 @@ public final class TopologyText {
       Cell.ofNumber("" + topology.getRevision()),
       Cell.of(node.getName()),
       Cell.of(node.getAddress()),
-      Cell.of(EnumText.describe(node.getRole()), isPrimary ? Tone.STRONG : Tone.PLAIN),
+      Cell.of(EnumMapping.toWords(node.getRole()), isPrimary ? Tone.STRONG : Tone.PLAIN),
       Cell.of(node.getMayServeReads() ? "yes" : "no"),
       Cell.ofNumber(
           node.hasLagBytes() ? Amounts.formatBytes(node.getLagBytes()) : style.unknownSymbol())
@@ -80,7 +81,7 @@ public final class TopologyText {
             topology.getEpoch(),
             topology.getRevision(),
             style.colorize(
-                EnumText.chooseTone(topology.getPhase()), EnumText.describe(topology.getPhase())),
+                EnumText.chooseTone(topology.getPhase()), EnumMapping.toWords(topology.getPhase())),
             primary,
             reads);
   }

@@ -1,27 +1,16 @@
 package dev.primacy.cli.terminal;
 
-import com.google.protobuf.ProtocolMessageEnum;
+import dev.primacy.api.v1.NodeState;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.Seen;
 import dev.primacy.api.v1.Standing;
 import dev.primacy.api.v1.Verdict;
 import dev.primacy.cli.terminal.TerminalCapabilities.Tone;
-import java.util.Locale;
 
 /** Turns the API's enum values into text for people. */
 public final class EnumText {
 
   private EnumText() {}
-
-  /** Returns the value's name without its type: {@code VERDICT_CUT_OFF} becomes "cut off". */
-  public static String describe(ProtocolMessageEnum value) {
-    String type = value.getDescriptorForType().getName();
-    String prefix = type.replaceAll("(?<=[a-z0-9])(?=[A-Z])", "_").toUpperCase(Locale.ROOT) + "_";
-    String name = value.toString();
-    return (name.startsWith(prefix) ? name.substring(prefix.length()) : name)
-        .toLowerCase(Locale.ROOT)
-        .replace('_', ' ');
-  }
 
   public static Tone chooseTone(Verdict verdict) {
     return switch (verdict) {
@@ -64,21 +53,33 @@ public final class EnumText {
     };
   }
 
-  /** Returns the tone for a node's state, a word that the API defines. */
-  public static Tone chooseStateTone(String state) {
+  /** Returns the tone for a node's state. */
+  public static Tone chooseTone(NodeState state) {
     return switch (state) {
-      case "running", "streaming" -> Tone.GOOD;
-      case "connecting",
-          "rebuilding",
-          "drill",
-          "detached",
-          "not_enrolled",
-          "catching_up",
-          "promoting",
-          "unconfirmed",
-          "unknown" ->
+      case NODE_STATE_RUNNING, NODE_STATE_STREAMING -> Tone.GOOD;
+      case NODE_STATE_CONNECTING,
+          NODE_STATE_REBUILDING,
+          NODE_STATE_DRILL,
+          NODE_STATE_DETACHED,
+          NODE_STATE_NOT_ENROLLED,
+          NODE_STATE_CATCHING_UP,
+          NODE_STATE_PROMOTING,
+          NODE_STATE_UNCONFIRMED,
+          NODE_STATE_UNKNOWN ->
           Tone.UNSETTLED;
-      default -> Tone.BAD;
+      case NODE_STATE_UNEXPECTED_PRIMARY,
+          NODE_STATE_UNRESPONSIVE,
+          NODE_STATE_DYING,
+          NODE_STATE_DOWN,
+          NODE_STATE_ABSENT,
+          NODE_STATE_UNUSABLE,
+          NODE_STATE_SILENT,
+          NODE_STATE_DUPLICATE,
+          NODE_STATE_RESTORED,
+          NODE_STATE_FOREIGN,
+          NODE_STATE_UNSPECIFIED,
+          UNRECOGNIZED ->
+          Tone.BAD;
     };
   }
 

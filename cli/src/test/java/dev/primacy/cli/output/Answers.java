@@ -1,5 +1,9 @@
 package dev.primacy.cli.output;
 
+import static dev.primacy.api.v1.NodeState.NODE_STATE_RUNNING;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_SILENT;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_STREAMING;
+
 import dev.primacy.api.v1.Cause;
 import dev.primacy.api.v1.Choice;
 import dev.primacy.api.v1.ClusterStatus;
@@ -13,6 +17,7 @@ import dev.primacy.api.v1.FencingEvidence;
 import dev.primacy.api.v1.FencingEvidenceKind;
 import dev.primacy.api.v1.ManagerRole;
 import dev.primacy.api.v1.ManagerStatus;
+import dev.primacy.api.v1.NodeState;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Observation;
 import dev.primacy.api.v1.OperationPhase;
@@ -67,7 +72,7 @@ public final class Answers {
                 .addSyncStandbys("n3")
                 .setRequired(1))
         .addNodes(
-            node("n1", Role.ROLE_STANDBY, "streaming")
+            node("n1", Role.ROLE_STANDBY, NODE_STATE_STREAMING)
                 .setLagBytes(2_097_152)
                 .setLagMillis(1_500)
                 .setDetails(
@@ -75,9 +80,9 @@ public final class Answers {
                         .setServerVersion("17.5")
                         .addDisks(disk("data", 5))
                         .addDisks(disk("WAL", 2))))
-        .addNodes(node("n2", Role.ROLE_PRIMARY, "running"))
+        .addNodes(node("n2", Role.ROLE_PRIMARY, NODE_STATE_RUNNING))
         .addNodes(
-            node("n3", Role.ROLE_STANDBY, "silent")
+            node("n3", Role.ROLE_STANDBY, NODE_STATE_SILENT)
                 .clearLsn()
                 .clearTimeline()
                 .setTrouble("pg_basebackup failed: no space left")
@@ -85,7 +90,7 @@ public final class Answers {
         .build();
   }
 
-  private static NodeStatus.Builder node(String name, Role role, String state) {
+  private static NodeStatus.Builder node(String name, Role role, NodeState state) {
     return NodeStatus.newBuilder()
         .setName(name)
         .setAddress(name + ".example:5432")

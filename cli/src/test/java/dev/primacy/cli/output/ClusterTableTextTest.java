@@ -1,5 +1,6 @@
 package dev.primacy.cli.output;
 
+import static dev.primacy.api.v1.NodeState.NODE_STATE_STREAMING;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.CertificateStatus;
@@ -24,7 +25,7 @@ final class ClusterTableTextTest {
       if (i == size - 1) {
         cluster.setPhase(Phase.PHASE_CHOOSING_PRIMARY);
       } else if (i < size - 2) {
-        cluster.getNodesBuilder(2).clearTrouble().setState("streaming");
+        cluster.getNodesBuilder(2).clearTrouble().setState(NODE_STATE_STREAMING);
       }
       status.addClusters(cluster);
       status.addCertificates(

@@ -1,5 +1,7 @@
 package dev.primacy.cli.output;
 
+import static dev.primacy.api.v1.NodeState.NODE_STATE_REBUILDING;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_UNEXPECTED_PRIMARY;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.Absence;
@@ -338,7 +340,7 @@ final class StatusTextTest {
     ClusterStatus.Builder cluster = Answers.cluster().toBuilder();
     cluster
         .getNodesBuilder(2)
-        .setState("rebuilding")
+        .setState(NODE_STATE_REBUILDING)
         .setRebuild(RebuildReason.REBUILD_REASON_DIVERGED);
     assertThat(Answers.printStatus(cluster.build())).contains("  n3 is being rebuilt: diverged");
     cluster
@@ -382,7 +384,7 @@ final class StatusTextTest {
         Answers.cluster().toBuilder().addPauses(Pause.getDefaultInstance());
     cluster
         .getNodesBuilder(0)
-        .setState("unexpected_primary")
+        .setState(NODE_STATE_UNEXPECTED_PRIMARY)
         .setTakeoverObstacle(TakeoverObstacle.TAKEOVER_OBSTACLE_SERVER_NOT_RUNNING);
     cluster
         .getNodesBuilder(2)
@@ -402,7 +404,7 @@ final class StatusTextTest {
     assertThat(describeBlocker(cluster))
         .contains("lower synchronous.standbys")
         .endsWith("synchronous.fallback=10s");
-    cluster.getNodesBuilder(2).setState("rebuilding");
+    cluster.getNodesBuilder(2).setState(NODE_STATE_REBUILDING);
     assertThat(describeBlocker(cluster)).endsWith("wait until n3 streams");
     cluster.addPausesBuilder().setNode("n3");
     assertThat(describeBlocker(cluster)).endsWith("resume orders --node n3");

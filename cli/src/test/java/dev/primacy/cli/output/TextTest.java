@@ -54,7 +54,7 @@ final class TextTest {
         .addGapsBuilder()
         .setEpoch(1)
         .setNumber(7)
-        .setRule("nobody");
+        .setAsynchronous(true);
     assertThat(String.join("\n", ExplainText.format(answer.build(), TerminalCapabilities.PLAIN)))
         .contains(
             "commits may have waited for no standby; an automatic failover may lose 32 bytes",

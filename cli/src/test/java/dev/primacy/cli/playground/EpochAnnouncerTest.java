@@ -1,8 +1,12 @@
 package dev.primacy.cli.playground;
 
+import static dev.primacy.api.v1.NodeState.NODE_STATE_REBUILDING;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_RUNNING;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_STREAMING;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.NodeState;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.Role;
@@ -24,23 +28,24 @@ final class EpochAnnouncerTest {
 
   @Test
   void theReturnOfAllNodesIsReportedOnceAfterAFailover() {
-    assertThat(epochs.describeRecovery(status(1, "streaming"))).isEmpty();
+    assertThat(epochs.describeRecovery(status(1, NODE_STATE_STREAMING))).isEmpty();
     assertThat(epochs.describeNewEpochs(List.of(Answers.failover()))).hasSize(1);
     assertThat(epochs.describeRecovery(List.of())).isEmpty();
-    assertThat(epochs.describeRecovery(status(1, "streaming"))).isEmpty();
-    assertThat(epochs.describeRecovery(status(2, "rebuilding"))).isEmpty();
-    assertThat(epochs.describeRecovery(status(2, "streaming")))
+    assertThat(epochs.describeRecovery(status(1, NODE_STATE_STREAMING))).isEmpty();
+    assertThat(epochs.describeRecovery(status(2, NODE_STATE_REBUILDING))).isEmpty();
+    assertThat(epochs.describeRecovery(status(2, NODE_STATE_STREAMING)))
         .contains("all nodes are back, and n2 is the primary");
-    assertThat(epochs.describeRecovery(status(2, "streaming"))).isEmpty();
+    assertThat(epochs.describeRecovery(status(2, NODE_STATE_STREAMING))).isEmpty();
   }
 
-  private static List<ClusterStatus> status(long epoch, String standby) {
+  private static List<ClusterStatus> status(long epoch, NodeState standby) {
     return List.of(
         ClusterStatus.newBuilder()
             .setEpoch(epoch)
             .setPhase(Phase.PHASE_STEADY)
             .setPrimary("n2")
-            .addNodes(NodeStatus.newBuilder().setRole(Role.ROLE_PRIMARY).setState("running"))
+            .addNodes(
+                NodeStatus.newBuilder().setRole(Role.ROLE_PRIMARY).setState(NODE_STATE_RUNNING))
             .addNodes(NodeStatus.newBuilder().setRole(Role.ROLE_STANDBY).setState(standby))
             .build());
   }

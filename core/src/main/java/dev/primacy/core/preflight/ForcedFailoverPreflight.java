@@ -7,6 +7,7 @@ import dev.primacy.core.candidate.OperatorEvidence;
 import dev.primacy.core.candidate.UnfollowedPrimary;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.PromotionPriority;
+import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.evidence.Completeness;
 import dev.primacy.core.evidence.FencingEvidence;
@@ -71,12 +72,9 @@ public record ForcedFailoverPreflight(
   /**
    * A durability rule under which the node may lack acknowledged commits.
    *
-   * @param rule the rule as text
    * @param intactStandbys its standbys that still hold everything they acknowledged
-   * @param needed how many of them are needed to prove that the node holds every commit
    */
-  public record Gap(
-      long epoch, long number, String rule, List<NodeId> intactStandbys, int needed) {}
+  public record Gap(long epoch, long number, DurabilityRule rule, List<NodeId> intactStandbys) {}
 
   public ForcedFailoverPreflight {
     findings = List.copyOf(findings);
@@ -158,9 +156,8 @@ public record ForcedFailoverPreflight(
     return new Gap(
         gap.primaryEpoch().epoch().number(),
         gap.rule().number(),
-        gap.rule().rule().toString(),
-        gap.intactStandbys(),
-        gap.rule().rule().candidatesNeeded());
+        gap.rule().rule(),
+        gap.intactStandbys());
   }
 
   private static Fencing assessFencing(ClusterView view, NodeId primary, CandidateProof proof) {

@@ -57,7 +57,7 @@ final class ForcedFailoverPreflightTest {
     assertThat(plan.gaps())
         .singleElement()
         .satisfies(gap -> {
-          assertThat(gap.needed()).isEqualTo(2);
+          assertThat(gap.rule().candidatesNeeded()).isEqualTo(2);
           assertThat(gap.intactStandbys()).containsExactly(Texts.node("b"));
         });
     assertThat(plan.seen()).contains(Texts.at("1:140"));

@@ -1,5 +1,8 @@
 package dev.primacy.manager.diagnostics;
 
+import static dev.primacy.api.v1.NodeState.NODE_STATE_DUPLICATE;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_SILENT;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_UNRESPONSIVE;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.ADOPTION_WAITS;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.CLUSTER_OBSERVED;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.NO_PRIMARY;
@@ -15,6 +18,7 @@ import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.ServerFindingKind;
+import dev.primacy.wire.EnumMapping;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -93,8 +97,9 @@ public final class ObservedClusterDiagnostics {
       // Nobody probes an observed server, so it may work although its agent cannot see that.
       boolean isInDoubt =
           cluster.getNodesList().stream()
-              .anyMatch(
-                  node -> Set.of("silent", "unresponsive", "duplicate").contains(node.getState()));
+              .anyMatch(node ->
+                  Set.of(NODE_STATE_SILENT, NODE_STATE_UNRESPONSIVE, NODE_STATE_DUPLICATE)
+                      .contains(node.getState()));
       found.add(
           (isInDoubt ? PRIMARY_IN_DOUBT : NO_PRIMARY)
               .create(
@@ -110,24 +115,40 @@ public final class ObservedClusterDiagnostics {
 
   private static Optional<Diagnostic> findProblem(NodeStatus node, String remedyIfDown) {
     return switch (node.getState()) {
-      case "running", "streaming", "catching_up", "absent", "unexpected_primary" ->
+      case NODE_STATE_RUNNING,
+          NODE_STATE_STREAMING,
+          NODE_STATE_CATCHING_UP,
+          NODE_STATE_ABSENT,
+          NODE_STATE_UNEXPECTED_PRIMARY ->
           buildDiagnostic(node, "its agent has not finished the release", "see its agent's log")
               .filter(_ -> node.getLettingGo());
-      case "silent" ->
+      case NODE_STATE_SILENT ->
           buildDiagnostic(
               node, "its agent is silent", "on its host: systemctl start primacy-agent");
-      case "connecting", "detached" ->
+      case NODE_STATE_CONNECTING, NODE_STATE_DETACHED ->
           buildDiagnostic(node, "it does not stream from the primary", "see its PostgreSQL log");
-      case "down", "dying" ->
+      case NODE_STATE_DOWN, NODE_STATE_DYING ->
           buildDiagnostic(
               node, "PostgreSQL does not run, and Primacy will not start it", remedyIfDown);
-      case "foreign" ->
+      case NODE_STATE_FOREIGN ->
           buildDiagnostic(
               node,
               "it holds another database than the primary",
               "correct agent.cluster or agent.postgres.data_dir on its host");
-      default ->
-          buildDiagnostic(node, "it is " + node.getState().replace('_', ' '), "see its agent's log")
+      case NODE_STATE_PROMOTING,
+          NODE_STATE_UNCONFIRMED,
+          NODE_STATE_UNKNOWN,
+          NODE_STATE_REBUILDING,
+          NODE_STATE_DRILL,
+          NODE_STATE_UNRESPONSIVE,
+          NODE_STATE_UNUSABLE,
+          NODE_STATE_DUPLICATE,
+          NODE_STATE_RESTORED,
+          NODE_STATE_NOT_ENROLLED,
+          NODE_STATE_UNSPECIFIED,
+          UNRECOGNIZED ->
+          buildDiagnostic(
+                  node, "it is " + EnumMapping.toWords(node.getState()), "see its agent's log")
               .filter(_ -> node.getTrouble().isEmpty());
     };
   }

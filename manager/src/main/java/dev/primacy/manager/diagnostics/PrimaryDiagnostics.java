@@ -1,5 +1,6 @@
 package dev.primacy.manager.diagnostics;
 
+import static dev.primacy.api.v1.NodeState.NODE_STATE_DOWN;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.DURABILITY_REDUCED;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.MANAGERS_WAIT;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.NO_PRIMARY;
@@ -13,7 +14,7 @@ import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.Durability;
 import dev.primacy.api.v1.NoActionReason;
 import dev.primacy.api.v1.Phase;
-import dev.primacy.wire.ApiEnums;
+import dev.primacy.wire.EnumMapping;
 import java.util.List;
 
 /** Decides whether a managed cluster takes writes now, and with the configured durability. */
@@ -67,7 +68,7 @@ final class PrimaryDiagnostics {
               cluster.getNodesList().stream()
                   .noneMatch(node ->
                       node.getName().equals(cluster.getPrimary())
-                          && node.getState().equals("down"));
+                          && node.getState() == NODE_STATE_DOWN);
           case VERDICT_UNREACHABLE -> !hasLeader; // this manager may be the one that is cut off
           default -> false;
         };
@@ -80,8 +81,7 @@ final class PrimaryDiagnostics {
     return cluster.getPhase() == Phase.PHASE_STEADY
         ? cluster.getPrimary() + " does not serve as primary, so writes fail"
         : "there is no primary at the moment (%s)"
-            .formatted(
-                ApiEnums.toMetricLabel(cluster.getPhase()).replace("phase_", "").replace('_', ' '));
+            .formatted(EnumMapping.toWords(cluster.getPhase()));
   }
 
   /** Says how the policy in force differs from the configured one. */

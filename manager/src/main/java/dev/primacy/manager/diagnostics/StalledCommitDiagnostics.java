@@ -1,5 +1,7 @@
 package dev.primacy.manager.diagnostics;
 
+import static dev.primacy.api.v1.NodeState.NODE_STATE_SILENT;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_UNKNOWN;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.COMMITS_WAIT;
 import static java.util.stream.Collectors.joining;
 
@@ -8,14 +10,14 @@ import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.CommitWait;
 import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.MissingSyncStandby;
+import dev.primacy.api.v1.NodeState;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.core.units.Amounts;
+import dev.primacy.wire.EnumMapping;
 import java.util.Optional;
 
 /** Explains to operators that commits hang, which standbys are missing, and what to do. */
 final class StalledCommitDiagnostics {
-
-  private static final String SILENT = "silent";
 
   private StalledCommitDiagnostics() {}
 
@@ -61,9 +63,10 @@ final class StalledCommitDiagnostics {
             .collect(joining(", "));
   }
 
-  private static String describeAbsence(MissingSyncStandby missing, String state) {
+  private static String describeAbsence(MissingSyncStandby missing, NodeState state) {
     return switch (missing.getAbsence()) {
-      case ABSENCE_NOT_CONNECTED -> "is not connected to the primary (%s)".formatted(state);
+      case ABSENCE_NOT_CONNECTED ->
+          "is not connected to the primary (%s)".formatted(EnumMapping.toWords(state));
       case ABSENCE_CATCHING_UP -> "is still catching up";
       case ABSENCE_NOT_FLUSHING -> "does not confirm that WAL has reached its disk";
       case ABSENCE_NOT_REPLAYING ->
@@ -96,32 +99,31 @@ final class StalledCommitDiagnostics {
     }
     if (first.isEmpty()) {
       return cluster.getNodesList().stream()
-          .filter(n -> wait.getMissingCount() == 0 && n.getState().equals(SILENT))
+          .filter(n -> wait.getMissingCount() == 0 && n.getState() == NODE_STATE_SILENT)
           .findFirst()
           .map(n ->
               "%s; bring %s back, or remove 'acknowledge: false' if a standby has that tag"
                   .formatted(until, n.getName()))
           .orElse(until);
     }
-    if (!findNodeState(cluster, first).equals(SILENT)
+    if (findNodeState(cluster, first) != NODE_STATE_SILENT
         && cluster.getNodesList().stream()
             .anyMatch(n -> n.getName().equals(cluster.getPrimary()) && !n.getTrouble().isEmpty())) {
       return "%s; begin with the error that the primary %s reports"
           .formatted(until, cluster.getPrimary());
     }
-    return findNodeState(cluster, first).equals(SILENT)
+    return findNodeState(cluster, first) == NODE_STATE_SILENT
         ? "%s; start the agent on the host of %s: systemctl start primacy-agent"
             .formatted(until, first)
         : "%s; check the disk and the PostgreSQL log of %s".formatted(until, first);
   }
 
-  private static String findNodeState(ClusterStatus cluster, String node) {
+  private static NodeState findNodeState(ClusterStatus cluster, String node) {
     return cluster.getNodesList().stream()
         .filter(n -> n.getName().equals(node))
         .map(NodeStatus::getState)
         .findFirst()
-        .orElse("unknown")
-        .replace('_', ' ');
+        .orElse(NODE_STATE_UNKNOWN);
   }
 
   private static boolean isReplayingBeforeConnecting(

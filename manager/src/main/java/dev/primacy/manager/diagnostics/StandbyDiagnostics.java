@@ -1,5 +1,13 @@
 package dev.primacy.manager.diagnostics;
 
+import static dev.primacy.api.v1.NodeState.NODE_STATE_CATCHING_UP;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_CONNECTING;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_DETACHED;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_DRILL;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_DUPLICATE;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_SILENT;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_UNEXPECTED_PRIMARY;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_UNRESPONSIVE;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.DELAYED_STANDBY_REPLAYS;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.NODE_OBSERVED;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.STANDBY_NOT_READY;
@@ -15,6 +23,7 @@ import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.TakeoverObstacle;
 import dev.primacy.api.v1.Verdict;
 import dev.primacy.core.units.Amounts;
+import dev.primacy.wire.EnumMapping;
 import java.util.Optional;
 import java.util.Set;
 
@@ -28,7 +37,7 @@ record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
       return Optional.empty();
     }
     if (node.getObserved()) {
-      boolean isPrimary = node.getState().equals("unexpected_primary");
+      boolean isPrimary = node.getState() == NODE_STATE_UNEXPECTED_PRIMARY;
       return Optional.of(
           (isPrimary ? UNEXPECTED_PRIMARY : NODE_OBSERVED)
               .createFor(
@@ -46,15 +55,15 @@ record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
           : Optional.of(new StandbyDiagnostics(cluster, node).explainKeptData());
     }
     if (node.getRole() != Role.ROLE_STANDBY
-        || (cluster.getSite().hasDrill() && node.getState().equals("drill"))) {
+        || (cluster.getSite().hasDrill() && node.getState() == NODE_STATE_DRILL)) {
       return Optional.empty();
     }
     StandbyDiagnostics standby = new StandbyDiagnostics(cluster, node);
-    if (node.getState().equals("unexpected_primary")) {
+    if (node.getState() == NODE_STATE_UNEXPECTED_PRIMARY) {
       return Optional.of(standby.explainSecondPrimary());
     }
     if (node.getTakeoverObstacle() == TakeoverObstacle.TAKEOVER_OBSTACLE_PROMOTION_FORBIDDEN
-        && Set.of("connecting", "detached").contains(node.getState())) {
+        && Set.of(NODE_STATE_CONNECTING, NODE_STATE_DETACHED).contains(node.getState())) {
       return Optional.of(
           standby
               .findDelay()
@@ -117,12 +126,12 @@ record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
                   "remove the cause of that error");
       case TAKEOVER_OBSTACLE_SERVER_NOT_RUNNING ->
           buildDiagnostic(
-              node.getState().equals("unresponsive")
+              node.getState() == NODE_STATE_UNRESPONSIVE
                   ? "its PostgreSQL server does not answer"
                   : "its PostgreSQL server is not running (%s)".formatted(formatState()),
               PauseDiagnostics.isPaused(cluster) ? "end the pause, or start it by hand" : SEE_LOG);
       case TAKEOVER_OBSTACLE_NOT_STREAMING ->
-          node.getState().equals("catching_up")
+          node.getState() == NODE_STATE_CATCHING_UP
               ? buildDiagnostic("it still fetches older WAL", "wait until it has caught up")
               : findDelay().orElseGet(this::explainMissingStream);
       case TAKEOVER_OBSTACLE_NOT_SYNC_STANDBY ->
@@ -142,10 +151,10 @@ record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
   }
 
   private Diagnostic explainMissingReport() {
-    if (node.getState().equals("duplicate")) {
+    if (node.getState() == NODE_STATE_DUPLICATE) {
       return buildDiagnostic("two agents claim to be this node", "stop the wrong one");
     }
-    if (!node.getState().equals("silent")) {
+    if (node.getState() != NODE_STATE_SILENT) {
       return buildDiagnostic(
           "the managers do not trust its agent's reports (%s)".formatted(formatState()),
           "if this lasts, see its agent's log");
@@ -194,7 +203,7 @@ record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
   }
 
   private String formatState() {
-    return node.getState().replace('_', ' ');
+    return EnumMapping.toWords(node.getState());
   }
 
   private Diagnostic buildDiagnostic(String cause, String remedy) {

@@ -1,5 +1,7 @@
 package dev.primacy.manager.diagnostics;
 
+import static dev.primacy.api.v1.NodeState.NODE_STATE_CATCHING_UP;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_REBUILDING;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.FAILOVER_IMPOSSIBLE;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.FAILOVER_READY;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.MANAGERS_ON_PRIMARY;
@@ -166,7 +168,7 @@ final class TakeoverDiagnostics {
     }
     for (NodeStatus node : cluster.getNodesList()) {
       if (node.getTakeoverObstacle() == TakeoverObstacle.TAKEOVER_OBSTACLE_BEING_REBUILT
-          || Set.of("rebuilding", "catching_up").contains(node.getState())) {
+          || Set.of(NODE_STATE_REBUILDING, NODE_STATE_CATCHING_UP).contains(node.getState())) {
         return "wait until %s streams".formatted(node.getName());
       }
     }

@@ -1,11 +1,14 @@
 package dev.primacy.manager.operator;
 
+import static dev.primacy.api.v1.NodeState.NODE_STATE_RUNNING;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_STREAMING;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.COMMITS_WAIT;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.NO_PRIMARY;
 
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.ClusterSummary;
 import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.api.v1.NodeState;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.StatusResponse;
@@ -19,7 +22,7 @@ import java.util.Set;
 public final class ClusterSummaries {
 
   private static final int LONGEST_PROBLEM = 300;
-  private static final Set<String> WORKING = Set.of("running", "streaming");
+  private static final Set<NodeState> WORKING = Set.of(NODE_STATE_RUNNING, NODE_STATE_STREAMING);
   private static final Set<Phase> BETWEEN_PRIMARIES =
       Set.of(Phase.PHASE_CHOOSING_PRIMARY, Phase.PHASE_PROMOTING);
 

@@ -159,9 +159,10 @@ record ForcedFailoverHandler(ReplicatedClusters clusters) {
     return UnprovenRule.newBuilder()
         .setEpoch(gap.epoch())
         .setNumber(gap.number())
-        .setRule(gap.rule())
+        .setRule(gap.rule().toString())
+        .setAsynchronous(gap.rule().isAsync())
         .addAllIntactStandbys(gap.intactStandbys().stream().map(NodeId::name).toList())
-        .setNeeded(gap.needed())
+        .setNeeded(gap.rule().candidatesNeeded())
         .build();
   }
 }

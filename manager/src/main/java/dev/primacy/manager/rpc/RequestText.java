@@ -16,6 +16,7 @@ import dev.primacy.api.v1.RestartServerResponse;
 import dev.primacy.api.v1.ResumeResponse;
 import dev.primacy.api.v1.SiteChangeResponse;
 import dev.primacy.core.units.Units;
+import dev.primacy.wire.EnumMapping;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -111,13 +112,7 @@ final class RequestText {
   static String formatAnswer(Message answer) {
     return switch (answer) {
       case AdoptResponse adoption ->
-          adoption
-              .getOutcome()
-              .name()
-              .replace("ADOPTION_OUTCOME_", "")
-              .replace("UNDER_WAY", "begun")
-              .replace('_', ' ')
-              .toLowerCase(Locale.ROOT);
+          EnumMapping.toWords(adoption.getOutcome()).replace("under way", "begun");
       case ReleaseResponse release -> release.getChanged() ? "released" : "nothing to do";
       case PauseResponse _ -> "paused";
       case SiteChangeResponse site -> site.getChanged() ? "begun" : "nothing to do";

@@ -1,5 +1,8 @@
 package dev.primacy.manager.diagnostics;
 
+import static dev.primacy.api.v1.NodeState.NODE_STATE_CONNECTING;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_DOWN;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_DUPLICATE;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.DELAYED_STANDBY_REPLAYS;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.RECORD_LOST;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -74,7 +77,7 @@ final class DiagnosticsTest {
   @Test
   void advisesNoStartDuringAMajorUpgrade() {
     cluster.setPhase(Phase.PHASE_OBSERVING).clearPrimary();
-    cluster.getNodesBuilderList().forEach(node -> node.clearRole().setState("down"));
+    cluster.getNodesBuilderList().forEach(node -> node.clearRole().setState(NODE_STATE_DOWN));
     assertThat(diagnose()).extracting(Diagnostic::getRemedy).contains("start it by hand");
 
     cluster
@@ -156,7 +159,7 @@ final class DiagnosticsTest {
     cluster.getNodesBuilderList().stream()
         .skip(1)
         .forEach(node ->
-            node.setState("duplicate")
+            node.setState(NODE_STATE_DUPLICATE)
                 .setTakeoverObstacle(TakeoverObstacle.TAKEOVER_OBSTACLE_AGENT_SILENT));
     assertThat(diagnose().getFirst().getMessage())
         .isEqualTo("each of n2 and n3 cannot take over: two agents claim to be this node");
@@ -167,7 +170,7 @@ final class DiagnosticsTest {
     NodeStatus.Builder late =
         cluster
             .getNodesBuilder(2)
-            .setState("connecting")
+            .setState(NODE_STATE_CONNECTING)
             .setTakeoverObstacle(TakeoverObstacle.TAKEOVER_OBSTACLE_NOT_STREAMING);
     late.getDetailsBuilder()
         .getReplayPaceBuilder()
@@ -184,7 +187,7 @@ final class DiagnosticsTest {
   void aStandbyThatIsNeverPromotedMustStillStream() {
     cluster
         .getNodesBuilder(2)
-        .setState("connecting")
+        .setState(NODE_STATE_CONNECTING)
         .setTakeoverObstacle(TakeoverObstacle.TAKEOVER_OBSTACLE_PROMOTION_FORBIDDEN);
     assertThat(listCodes()).startsWith("standby_not_streaming");
   }

@@ -1,11 +1,17 @@
 package dev.primacy.chaos;
 
+import static dev.primacy.api.v1.NodeState.NODE_STATE_CONNECTING;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_DOWN;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_RUNNING;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_STREAMING;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_UNEXPECTED_PRIMARY;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.NodeState;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
@@ -74,7 +80,8 @@ class AdoptionIT {
     cluster.awaitManagers(RealCluster.RECOVERY_TIMEOUT);
     run(0, "cluster", "create", "demo", "--adopt");
     NODES.forEach(cluster::startAgent);
-    ClusterStatus status = awaitStates("running", "streaming", "streaming");
+    ClusterStatus status =
+        awaitStates(NODE_STATE_RUNNING, NODE_STATE_STREAMING, NODE_STATE_STREAMING);
 
     assertThat(status.getPrimary()).isEqualTo("n1");
     assertThat(status.getNodes(0).getTimeline()).isEqualTo(HandMadeCluster.TIMELINE);
@@ -114,13 +121,13 @@ class AdoptionIT {
 
   private void refuseBadNodes() throws IOException {
     byHand.pgCtl(N3, "promote");
-    awaitStates("unexpected_primary", "streaming", "unexpected_primary");
+    awaitStates(NODE_STATE_UNEXPECTED_PRIMARY, NODE_STATE_STREAMING, NODE_STATE_UNEXPECTED_PRIMARY);
     assertThat(run(1, "check")).contains("n1 and n3 run as primaries");
     assertRefused("n1 and n3 run as primaries");
 
     byHand.pgCtl(N3, "stop");
     byHand.startAsStandby(N3);
-    awaitStates("running", "streaming", "connecting");
+    awaitStates(NODE_STATE_RUNNING, NODE_STATE_STREAMING, NODE_STATE_CONNECTING);
     assertRefused("diverged");
 
     byHand.pgCtl(N3, "stop");
@@ -129,13 +136,13 @@ class AdoptionIT {
         byHand.archive().resolve("%08X.history".formatted(HandMadeCluster.TIMELINE + 1)));
     byHand.initdb(N3);
     SortedMap<String, String> otherDatabase = DirectoryTree.of(byHand.data(N3));
-    awaitStates("running", "streaming", "down");
+    awaitStates(NODE_STATE_RUNNING, NODE_STATE_STREAMING, NODE_STATE_DOWN);
     assertRefused("system identifier");
     assertThat(DirectoryTree.of(byHand.data(N3))).isEqualTo(otherDatabase);
 
     DirectoryTree.remove(byHand.data(N3));
     byHand.makeStandby(N3, N1);
-    awaitStates("running", "streaming", "streaming");
+    awaitStates(NODE_STATE_RUNNING, NODE_STATE_STREAMING, NODE_STATE_STREAMING);
   }
 
   private void assertRefused(String obstacle) {
@@ -253,7 +260,7 @@ class AdoptionIT {
                 .equals("2"));
   }
 
-  private ClusterStatus awaitStates(String... states) {
+  private ClusterStatus awaitStates(NodeState... states) {
     return cluster
         .await(
             "the states " + List.of(states),

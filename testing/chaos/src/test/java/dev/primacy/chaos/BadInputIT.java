@@ -83,7 +83,7 @@ class BadInputIT {
           .contains(
               "node " + primary + " of cluster demo is served by another agent", "(agent.node)");
     }
-    assertThat(seen).containsExactly("running VERDICT_HEALTHY");
+    assertThat(seen).containsExactly("NODE_STATE_RUNNING VERDICT_HEALTHY");
     assertUntouched(host, before);
   }
 

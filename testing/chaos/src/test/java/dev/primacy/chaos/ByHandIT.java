@@ -1,5 +1,7 @@
 package dev.primacy.chaos;
 
+import static dev.primacy.api.v1.NodeState.NODE_STATE_RUNNING;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_STREAMING;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -15,6 +17,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -126,7 +129,8 @@ class ByHandIT {
             var _ = Run.of(cluster, "reinit", node.name(), "--yes", "--wait", "0");
           }
           return now.filter(n ->
-                  n.getState().matches("streaming|running") && n.getPromisedEpoch() > firstEpoch)
+                  Set.of(NODE_STATE_STREAMING, NODE_STATE_RUNNING).contains(n.getState())
+                      && n.getPromisedEpoch() > firstEpoch)
               .isPresent();
         });
   }

@@ -1,5 +1,7 @@
 package dev.primacy.chaos;
 
+import static dev.primacy.api.v1.NodeState.NODE_STATE_STREAMING;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_UNEXPECTED_PRIMARY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -50,7 +52,7 @@ class CascadeIT {
         assertThat(writer.awaitMore(20, RealCluster.SOON)).isTrue();
         assertThat(sql(N2, RULE)).contains("n3");
       }
-      eventually(() -> assertThat(node(N1).getState()).isNotEqualTo("unexpected_primary"));
+      eventually(() -> assertThat(node(N1).getState()).isNotEqualTo(NODE_STATE_UNEXPECTED_PRIMARY));
       assertThat(writer.compare().lost()).isEmpty();
     }
   }
@@ -140,7 +142,7 @@ class CascadeIT {
   private void awaitCascade() {
     eventually(() -> {
       assertThat(node(N3).getUpstream()).isEqualTo("n2");
-      assertThat(node(N3).getState()).isEqualTo("streaming");
+      assertThat(node(N3).getState()).isEqualTo(NODE_STATE_STREAMING);
       assertThat(sql(N1, RULE)).contains("n2").doesNotContain("n3");
       assertThat(sql(N2, "select application_name from pg_stat_replication")).contains("n3_");
       assertThat(sql(N1, "select application_name from pg_stat_replication")).doesNotContain("n3_");

@@ -1,5 +1,8 @@
 package dev.primacy.chaos;
 
+import static dev.primacy.api.v1.NodeState.NODE_STATE_NOT_ENROLLED;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_STREAMING;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_UNUSABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.NodeStatus;
@@ -52,7 +55,7 @@ class LateVolumeIT {
     }
     managers.forEach(cluster::startManager);
     nodes.forEach(node -> cluster.startAgent(node.id()));
-    awaitNodes("to miss their data", node -> node.getState().equals("unusable"), nodes);
+    awaitNodes("to miss their data", node -> node.getState() == NODE_STATE_UNUSABLE, nodes);
     for (PlannedNode node : nodes) {
       Files.move(hidden(node), node.dataDir());
     }
@@ -74,7 +77,8 @@ class LateVolumeIT {
     awaitNodes(
         "to miss their state files",
         node ->
-            node.getState().equals("not_enrolled") && node.getTrouble().contains("mounted late"),
+            node.getState() == NODE_STATE_NOT_ENROLLED
+                && node.getTrouble().contains("mounted late"),
         nodes);
     for (PlannedNode node : nodes) {
       // What the agent has written meanwhile lies below the mount point.
@@ -91,9 +95,9 @@ class LateVolumeIT {
     cluster.killHost(standby.id());
     Files.move(standby.dataDir(), hidden(standby));
     cluster.startAgent(standby.id());
-    awaitNodes("to miss its data", n -> n.getState().equals("unusable"), List.of(standby));
+    awaitNodes("to miss its data", n -> n.getState() == NODE_STATE_UNUSABLE, List.of(standby));
     Files.move(hidden(standby), standby.dataDir());
-    awaitNodes("to stream again", n -> n.getState().equals("streaming"), List.of(standby));
+    awaitNodes("to stream again", n -> n.getState() == NODE_STATE_STREAMING, List.of(standby));
     assertThat(Files.getAttribute(standby.dataDir().resolve("base"), "unix:ino")).isEqualTo(before);
   }
 

@@ -1,5 +1,6 @@
 package dev.primacy.chaos;
 
+import static dev.primacy.api.v1.NodeState.NODE_STATE_STREAMING;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -128,7 +129,9 @@ class PolicyChangeIT {
     await()
         .atMost(RealCluster.SOON)
         .until(() ->
-            status().getNodesList().stream().filter(n -> n.getState().equals("streaming")).count()
+            status().getNodesList().stream()
+                    .filter(n -> n.getState() == NODE_STATE_STREAMING)
+                    .count()
                 == 2);
   }
 

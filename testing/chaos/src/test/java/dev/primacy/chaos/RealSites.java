@@ -1,5 +1,6 @@
 package dev.primacy.chaos;
 
+import static dev.primacy.api.v1.NodeState.NODE_STATE_STREAMING;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -196,7 +197,7 @@ final class RealSites implements AfterEachCallback {
                 now.getClustersList().stream()
                         .flatMap(cluster -> cluster.getNodesList().stream())
                         .filter(node ->
-                            node.getState().equals("streaming")
+                            node.getState() == NODE_STATE_STREAMING
                                 && hasTable(site.server(new NodeId(node.getName())), mark))
                         .count()
                     == NODES);

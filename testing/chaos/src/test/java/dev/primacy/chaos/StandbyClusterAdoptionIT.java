@@ -1,5 +1,6 @@
 package dev.primacy.chaos;
 
+import static dev.primacy.api.v1.NodeState.NODE_STATE_STREAMING;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -221,7 +222,7 @@ class StandbyClusterAdoptionIT {
         status ->
             status.getClustersList().stream()
                     .flatMap(c -> c.getNodesList().stream())
-                    .filter(node -> node.getState().equals("streaming"))
+                    .filter(node -> node.getState() == NODE_STATE_STREAMING)
                     .count()
                 == NODES.size());
   }

@@ -68,20 +68,29 @@ final class PatroniCluster {
   /** Patroni calls a standby "running" if it gets no WAL. */
   private static String nameState(NodeStatus node) {
     return switch (node.getState()) {
-      case "streaming" -> "streaming";
-      case "running",
-          "connecting",
-          "detached",
-          "catching_up",
-          "promoting",
-          "unconfirmed",
-          "unexpected_primary",
-          "unknown" ->
+      case NODE_STATE_STREAMING -> "streaming";
+      case NODE_STATE_RUNNING,
+          NODE_STATE_CONNECTING,
+          NODE_STATE_DETACHED,
+          NODE_STATE_CATCHING_UP,
+          NODE_STATE_PROMOTING,
+          NODE_STATE_UNCONFIRMED,
+          NODE_STATE_UNEXPECTED_PRIMARY,
+          NODE_STATE_UNKNOWN ->
           "running";
-      case "rebuilding" -> "creating replica";
-      case "dying" -> "stopping";
-      case "down", "absent", "unusable" -> "stopped";
-      default -> UNKNOWN;
+      case NODE_STATE_REBUILDING -> "creating replica";
+      case NODE_STATE_DYING -> "stopping";
+      case NODE_STATE_DOWN, NODE_STATE_ABSENT, NODE_STATE_UNUSABLE -> "stopped";
+      case NODE_STATE_DRILL,
+          NODE_STATE_UNRESPONSIVE,
+          NODE_STATE_SILENT,
+          NODE_STATE_DUPLICATE,
+          NODE_STATE_RESTORED,
+          NODE_STATE_NOT_ENROLLED,
+          NODE_STATE_FOREIGN,
+          NODE_STATE_UNSPECIFIED,
+          UNRECOGNIZED ->
+          UNKNOWN;
     };
   }
 

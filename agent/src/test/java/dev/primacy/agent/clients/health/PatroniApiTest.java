@@ -1,5 +1,10 @@
 package dev.primacy.agent.clients.health;
 
+import static dev.primacy.api.v1.NodeState.NODE_STATE_DOWN;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_RUNNING;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_SILENT;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_STREAMING;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_UNCONFIRMED;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -8,6 +13,7 @@ import com.sun.net.httpserver.HttpServer;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.FailoverBudget;
 import dev.primacy.api.v1.NodeStanding;
+import dev.primacy.api.v1.NodeState;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Pause;
 import dev.primacy.api.v1.Role;
@@ -128,16 +134,19 @@ final class PatroniApiTest {
                 .setPrimary("a")
                 .setFailoverBudget(FailoverBudget.newBuilder().setPrimaryUp(true))
                 .addPauses(Pause.newBuilder().setReason("hunter2"))
-                .addNodes(node("a", "running").setRole(Role.ROLE_PRIMARY).setDetails(WITH_SECRET))
                 .addNodes(
-                    node("b", "streaming")
+                    node("a", NODE_STATE_RUNNING)
+                        .setRole(Role.ROLE_PRIMARY)
+                        .setDetails(WITH_SECRET))
+                .addNodes(
+                    node("b", NODE_STATE_STREAMING)
                         .setSyncStandby(true)
                         .setLsn("0/30")
                         .setLagBytes(21)
                         .setFlushLagBytes(5)
                         .setReplayLagBytes(21)
                         .setReplayBacklogBytes(16))
-                .addNodes(node("c", "down").setTrouble("hunter2"))
+                .addNodes(node("c", NODE_STATE_DOWN).setTrouble("hunter2"))
                 .build());
 
     assertThat(JsonParser.parseString(get("/cluster")))
@@ -159,8 +168,8 @@ final class PatroniApiTest {
         Optional.of(
             ClusterStatus.newBuilder()
                 .setPrimary("a")
-                .addNodes(node("a", "running").setRole(Role.ROLE_UNKNOWN))
-                .addNodes(node("b", "unconfirmed").setRole(Role.ROLE_PRIMARY))
+                .addNodes(node("a", NODE_STATE_RUNNING).setRole(Role.ROLE_UNKNOWN))
+                .addNodes(node("b", NODE_STATE_UNCONFIRMED).setRole(Role.ROLE_PRIMARY))
                 .build());
 
     assertThat(get("/cluster")).contains("replica").doesNotContain("leader");
@@ -168,7 +177,9 @@ final class PatroniApiTest {
 
   @Test
   void noMemberLeadsWhileALostLeaderCannotBeReplaced() {
-    var lost = ClusterStatus.newBuilder().addNodes(node("a", "silent").setRole(Role.ROLE_PRIMARY));
+    var lost =
+        ClusterStatus.newBuilder()
+            .addNodes(node("a", NODE_STATE_SILENT).setRole(Role.ROLE_PRIMARY));
     assertThat(PatroniCluster.describe(lost.setPrimary("a").build()).toString())
         .doesNotContain("leader");
 
@@ -224,7 +235,7 @@ final class PatroniApiTest {
     }
   }
 
-  private static NodeStatus.Builder node(String name, String state) {
+  private static NodeStatus.Builder node(String name, NodeState state) {
     return NodeStatus.newBuilder()
         .setName(name)
         .setAddress(name + ":5432")

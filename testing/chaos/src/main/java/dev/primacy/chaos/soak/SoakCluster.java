@@ -1,5 +1,7 @@
 package dev.primacy.chaos.soak;
 
+import static dev.primacy.api.v1.NodeState.NODE_STATE_STREAMING;
+
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.ManagerRole;
 import dev.primacy.api.v1.NodeStatus;
@@ -93,7 +95,7 @@ final class SoakCluster implements AutoCloseable {
         && status.getDiagnosticsList().stream()
             .noneMatch(each -> each.getCode().equals("upstream_not_used"))
         && status.getNodesList().stream()
-                .filter(node -> node.getState().equals("streaming"))
+                .filter(node -> node.getState() == NODE_STATE_STREAMING)
                 .count()
             == plan.countNodes() - 1;
   }
