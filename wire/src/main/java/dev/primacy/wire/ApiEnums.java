@@ -14,6 +14,7 @@ import dev.primacy.api.v1.Outcome;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.ProbeAnswer;
 import dev.primacy.api.v1.RecoveryDoubt;
+import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.Seen;
 import dev.primacy.api.v1.Standing;
 import dev.primacy.api.v1.SwitchoverCheck;
@@ -97,6 +98,8 @@ public final class ApiEnums {
   public static final EnumMapping<RebuildGround, dev.primacy.api.v1.RebuildGround> REBUILD_GROUND =
       EnumMapping.of(RebuildGround.class, dev.primacy.api.v1.RebuildGround.class);
 
+  public static final EnumMapping<ClusterTopology.Role, Role> ROLE =
+      EnumMapping.of(ClusterTopology.Role.class, Role.class);
   public static final EnumMapping<Observation.Seen, Seen> SEEN =
       EnumMapping.of(Observation.Seen.class, Seen.class);
 

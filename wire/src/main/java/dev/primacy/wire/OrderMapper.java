@@ -12,6 +12,10 @@ import dev.primacy.api.v1.Goal.PromiseOnly;
 import dev.primacy.api.v1.Goal.Rebuild;
 import dev.primacy.api.v1.Goal.StopPrimary;
 import dev.primacy.api.v1.Goal.Stopped;
+import dev.primacy.api.v1.NodeStanding;
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.control.HealthCheckFacts;
+import dev.primacy.core.events.VerdictText;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.order.CloneOptions;
@@ -335,5 +339,22 @@ public final class OrderMapper {
         lease.getAgent(),
         new MonoTime(lease.getAskedNanos()),
         Duration.ofMillis(lease.getLengthMillis()));
+  }
+
+  /** Converts what the agent of this node needs for the health checks of load balancers. */
+  public static NodeStanding writeStanding(
+      ClusterState state, NodeId node, HealthCheckFacts facts) {
+    Optional<NodeId> primary = HealthCheckFacts.findConfirmedPrimary(state);
+    NodeStanding.Builder standing =
+        NodeStanding.newBuilder()
+            .setEpoch(state.epoch().number())
+            .setPrimary(primary.map(NodeId::name).orElse(""))
+            .setConfirmedPrimary(primary.equals(Optional.of(node)))
+            .setFailoverCause(VerdictText.describeFailoverCause(state).orElse(""))
+            .setObserved(state.isObserved())
+            .setSyncStandby(facts.syncStandby())
+            .setOtherPrimary(facts.otherPrimary());
+    facts.writeLagBytes().ifPresent(standing::setWriteLagBytes);
+    return standing.build();
   }
 }

@@ -1,6 +1,5 @@
 package dev.primacy.wire;
 
-import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.TimelineEnd;
 import dev.primacy.api.v1.TopologyNode;
 import dev.primacy.api.v1.TopologyPrimary;
@@ -35,21 +34,13 @@ public final class TopologyMapper {
           TopologyNode.newBuilder()
               .setName(member.node().name())
               .setAddress(member.address())
-              .setRole(writeRole(member.role()))
+              .setRole(ApiEnums.ROLE.write(member.role()))
               .setMayServeReads(member.readable())
               .setZone(member.zone());
       member.lagBytes().ifPresent(node::setLagBytes);
       builder.addNodes(node);
     }
     return builder.build();
-  }
-
-  static Role writeRole(ClusterTopology.Role role) {
-    return switch (role) {
-      case PRIMARY -> Role.ROLE_PRIMARY;
-      case STANDBY -> Role.ROLE_STANDBY;
-      case UNKNOWN -> Role.ROLE_UNKNOWN;
-    };
   }
 
   private static TimelineEnd writeTimelineEnd(Position fork) {

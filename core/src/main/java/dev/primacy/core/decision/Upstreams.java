@@ -209,4 +209,11 @@ public record Upstreams(ClusterView view) {
         && other.isSteadyFor(wait, view.now())
         && (own.fallbacks() == 0 || view.now().since(own.orderedSince()).compareTo(wait) >= 0);
   }
+
+  /** Returns the standby that the node streams from; empty for the primary. */
+  public Optional<NodeId> findCurrentUpstream(NodeId id) {
+    return view.runningStandby(id)
+        .flatMap(ObservedServer.Standby::upstream)
+        .flatMap(this::findStandbyAt);
+  }
 }

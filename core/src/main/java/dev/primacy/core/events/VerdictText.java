@@ -1,8 +1,10 @@
 package dev.primacy.core.events;
 
+import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.evidence.EpochCause;
 import dev.primacy.core.evidence.Observation;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.units.Amounts;
 import java.util.Optional;
 
@@ -59,5 +61,22 @@ public final class VerdictText {
 
   private static Optional<Observation> findObservation(EpochCause cause, Observation.Seen seen) {
     return cause.evidence().stream().filter(one -> one.seen() == seen).findFirst();
+  }
+
+  /** Says why the newest epoch has replaced a primary; empty if that was no failover. */
+  public static Optional<String> describeFailoverCause(ClusterState state) {
+    return state.history().stream()
+        .filter(
+            operation -> operation.epoch().equals(state.epoch()) && operation.planned().isEmpty())
+        .filter(operation ->
+            !operation.hasProblem(OperationProblem.Kind.PROMOTED_BY_HAND)
+                && !operation.hasProblem(OperationProblem.Kind.SITE_REPLACED)
+                && !operation.hasProblem(OperationProblem.Kind.SITE_SWITCHOVER))
+        .reduce((_, later) -> later)
+        .map(failover ->
+            failover.forced().isPresent()
+                    || failover.hasProblem(OperationProblem.Kind.SITE_PROMOTED)
+                ? "an operator has forced it"
+                : describe(failover.cause()));
   }
 }

@@ -24,6 +24,7 @@ import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.ClusterConfiguration;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.control.ControllerInput;
+import dev.primacy.core.control.HealthCheckFacts;
 import dev.primacy.core.decision.AgentAcceptance;
 import dev.primacy.core.decision.DisplayedNode;
 import dev.primacy.core.id.Address;
@@ -40,16 +41,14 @@ import dev.primacy.core.view.ClusterView;
 import dev.primacy.manager.config.OtherManagers;
 import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.rpc.CallerCheck;
+import dev.primacy.manager.status.VerificationResults;
 import dev.primacy.metrics.ManagerMetric;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.wire.ApiEnums;
 import dev.primacy.wire.ConfigurationMapper;
-import dev.primacy.wire.NodeStatusMapper;
-import dev.primacy.wire.ObservedStanding;
 import dev.primacy.wire.OrderMapper;
 import dev.primacy.wire.ValueMapper;
-import dev.primacy.wire.VerificationResults;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
@@ -395,17 +394,18 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
 
   private NodeStanding buildStanding(ClusterState state, AgentReport own) {
     if (!state.isObserved()) {
-      return NodeStatusMapper.buildStanding(state, own, findPrimaryReport(state)).toBuilder()
+      var facts = HealthCheckFacts.ofManaged(state, own, findPrimaryReport(state));
+      return OrderMapper.writeStanding(state, own.node(), facts).toBuilder()
           .setLeaderDown(views.apply(state.id()).filter(DisplayedNode::isLeaderDown).isPresent())
           .build();
     }
-    return ObservedStanding.build(
-        state,
-        own,
+    List<AgentReport> reports =
         state.nodes().ids().stream()
             .flatMap(node -> Stream.ofNullable(findNewestStream(new Key(state.id(), node))))
             .flatMap(stream -> stream.findFreshReport().stream())
-            .toList());
+            .toList();
+    return OrderMapper.writeStanding(
+        state, own.node(), HealthCheckFacts.ofObserved(state, own, reports));
   }
 
   private Optional<AgentReport> findPrimaryReport(ClusterState state) {

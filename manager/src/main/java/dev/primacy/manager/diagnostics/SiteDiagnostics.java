@@ -14,7 +14,6 @@ import static dev.primacy.manager.diagnostics.DiagnosticCode.SOURCE_UNREACHABLE;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.SOURCE_WITHOUT_PRIMARY;
 
 import dev.primacy.api.v1.Diagnostic;
-import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.SourceLag;
 import dev.primacy.core.decision.StandbyCluster;
 import dev.primacy.core.events.LogLine;
@@ -25,10 +24,8 @@ import dev.primacy.core.preflight.RebuildPreflight;
 import dev.primacy.core.preflight.SitePreflight;
 import dev.primacy.core.units.Amounts;
 import dev.primacy.core.view.ClusterView;
-import dev.primacy.wire.SiteStatusMapper;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -44,7 +41,8 @@ public final class SiteDiagnostics {
     this.cluster = view.state().id().name();
   }
 
-  public List<Diagnostic> find(Map<NodeId, ServerDetails> details) {
+  /** Returns the diagnostics of a site whose promotion would lose this much. */
+  public List<Diagnostic> find(SourceLag promotionLoss) {
     if (!view.state().source().isConfigured() || view.state().isObserved()) {
       return List.of();
     }
@@ -66,7 +64,7 @@ public final class SiteDiagnostics {
               site.listStandbys().stream().flatMap(id -> findDivergence(id).stream()).toList();
           found.addAll(diverged);
           if (!view.state().isPaused() && diverged.isEmpty()) {
-            found.add(assessPromotion(new SiteStatusMapper(view, details).computePromotionLoss()));
+            found.add(assessPromotion(promotionLoss));
           }
         });
     return found;

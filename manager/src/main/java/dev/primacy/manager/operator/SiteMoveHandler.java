@@ -30,10 +30,10 @@ import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.diagnostics.FitnessDiagnostics;
 import dev.primacy.manager.diagnostics.SiteDiagnostics;
 import dev.primacy.manager.operator.PreflightWarnings.Inspected;
-import dev.primacy.wire.ClusterStatusMapper;
+import dev.primacy.manager.status.ClusterStatusMapper;
+import dev.primacy.manager.status.SiteStatusMapper;
 import dev.primacy.wire.FitnessMapper;
 import dev.primacy.wire.SiteMapper;
-import dev.primacy.wire.SiteStatusMapper;
 import dev.primacy.wire.ValueMapper;
 import java.util.ArrayList;
 import java.util.List;
@@ -60,13 +60,15 @@ record SiteMoveHandler(
     ClusterState state = view.state();
     SitePreflight preflight = new SitePreflight(view);
     Map<NodeId, ServerDetails> details = agents.details(state.id());
+    var status = ClusterStatusMapper.write(view, Optional.empty(), details);
     var site =
         GetSiteResponse.newBuilder()
             .setLastTimeline(state.lastTimeline())
             .setReplaced(state.isReplaced())
             .setStatus(
-                ClusterStatusMapper.write(view, Optional.empty(), details).toBuilder()
-                    .addAllDiagnostics(new SiteDiagnostics(view).find(details)));
+                status.toBuilder()
+                    .addAllDiagnostics(
+                        new SiteDiagnostics(view).find(status.getSite().getPromotionLoss())));
     state
         .nodes()
         .byId()

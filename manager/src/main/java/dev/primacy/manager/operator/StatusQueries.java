@@ -33,11 +33,11 @@ import dev.primacy.manager.group.ManagerStatusMapper;
 import dev.primacy.manager.operator.PreflightWarnings.Inspected;
 import dev.primacy.manager.peers.PeerManagers;
 import dev.primacy.manager.rpc.CallerCheck;
+import dev.primacy.manager.status.ClusterStatusMapper;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.WallClock;
 import dev.primacy.tls.CertificateLimits;
 import dev.primacy.wire.ApiEnums;
-import dev.primacy.wire.ClusterStatusMapper;
 import dev.primacy.wire.OperationMapper;
 import dev.primacy.wire.RebuildMapper;
 import java.util.List;
@@ -114,16 +114,16 @@ public record StatusQueries(
     StatusResponse.Builder response = buildManagerStatus();
     for (Snapshot snapshot : listVisibleSnapshots(cluster, limits)) {
       ClusterId id = snapshot.view().state().id();
+      ClusterView view = snapshot.view();
+      ClusterStatus facts = ClusterStatusMapper.write(view, snapshot.waiting(), agents.details(id));
       ClusterStatus.Builder shown =
-          ClusterStatusMapper.write(snapshot.view(), snapshot.waiting(), agents.details(id))
-              .toBuilder()
+          facts.toBuilder()
               .addAllPoolers(poolers.listStatuses(id))
-              .addAllDiagnostics(new FitnessDiagnostics(snapshot.view()).find())
-              .addAllDiagnostics(new SiteDiagnostics(snapshot.view()).find(agents.details(id)))
-              .addAllDiagnostics(
-                  FenceFindings.deriveFromSettings(snapshot.view(), agents.details(id)))
-              .addAllDiagnostics(agents.listRefusedAgents(snapshot.view().state()));
-      new AdoptionProgress(snapshot.view()).buildStatus().ifPresent(shown::setAdoption);
+              .addAllDiagnostics(new FitnessDiagnostics(view).find())
+              .addAllDiagnostics(new SiteDiagnostics(view).find(facts.getSite().getPromotionLoss()))
+              .addAllDiagnostics(FenceFindings.deriveFromSettings(view, agents.details(id)))
+              .addAllDiagnostics(agents.listRefusedAgents(view.state()));
+      new AdoptionProgress(view).buildStatus().ifPresent(shown::setAdoption);
       snapshot.fault().ifPresent(shown::setControllerFault);
       response.addClusters(shown);
       response.addAllCertificates(agents.listCertificates(id));

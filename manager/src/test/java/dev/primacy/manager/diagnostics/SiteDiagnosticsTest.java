@@ -6,10 +6,10 @@ import static dev.primacy.core.given.Sites.withSource;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.api.v1.SourceLag;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.node.ObservedSource;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -78,6 +78,6 @@ final class SiteDiagnosticsTest {
   }
 
   private static List<Diagnostic> find(ClusterBuilder site) {
-    return new SiteDiagnostics(site.view()).find(Map.of());
+    return new SiteDiagnostics(site.view()).find(SourceLag.getDefaultInstance());
   }
 }

@@ -8,10 +8,14 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.lang.ArchRule;
 import dev.primacy.agent.Agent;
 import dev.primacy.agent.local.LocalPostgres;
+import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.architecture.ModuleArrows;
 import dev.primacy.architecture.WallClocks;
+import dev.primacy.core.view.ClusterView;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.ProgramRunner;
+import dev.primacy.os.WallClock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,6 +43,23 @@ final class ArchitectureTest {
             WallClocks.rule(),
             ThreadRules.agentStartsNoThread(),
             ThreadRules.everyScheduleIsSupervised(),
+            noClasses()
+                .that()
+                .resideInAPackage("dev.primacy.wire..")
+                .should()
+                .dependOnClassesThat()
+                .belongToAnyOf(
+                    ClusterView.class, ServerFinding.class, Diagnostic.class, WallClock.class)
+                .because("wire only converts, and judges nothing"),
+            noClasses()
+                .that()
+                .resideInAPackage("dev.primacy.manager..")
+                .and()
+                .resideOutsideOfPackage("dev.primacy.manager.diagnostics..")
+                .should()
+                .dependOnClassesThat()
+                .belongToAnyOf(ServerFinding.Builder.class)
+                .because("a manager's findings arise in its diagnostics"),
             noClasses()
                 .that()
                 .doNotBelongToAnyOf(ProgramRunner.class)

@@ -11,13 +11,13 @@ import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.units.Amounts;
+import dev.primacy.monitor.NewestVerifications;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.FailureText;
 import dev.primacy.os.WallClock;
 import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.LocalServerSettings;
-import dev.primacy.wire.VerificationResults;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -86,7 +86,7 @@ public final class BackupVerifier implements AutoCloseable {
   }
 
   private static Verifications mergeNewest(Verifications own, Verifications others) {
-    Verifications newest = VerificationResults.findNewest(List.of(others, own), _ -> true);
+    Verifications newest = NewestVerifications.find(List.of(others, own), _ -> true);
     return own.hasOwn() ? newest.toBuilder().setOwn(own.getOwn()).build() : newest;
   }
 

@@ -5,13 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.api.v1.NodeStanding;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.control.HealthCheckFacts;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.PrimaryBuilder;
 import dev.primacy.core.given.StandbyBuilder;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
-import dev.primacy.wire.ObservedStanding;
+import dev.primacy.wire.OrderMapper;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
@@ -60,10 +61,13 @@ final class HealthChecksTest {
     AgentReport report = report(goal, own);
     checks.onReport(report);
     checks.onConfirmation(
-        ObservedStanding.build(
+        OrderMapper.writeStanding(
             RELEASED,
-            report,
-            List.of(report, cluster().sees("a", other).observationsByNode().report("a"))));
+            report.node(),
+            HealthCheckFacts.ofObserved(
+                RELEASED,
+                report,
+                List.of(report, cluster().sees("a", other).observationsByNode().report("a")))));
     checks.onReport(report);
   }
 

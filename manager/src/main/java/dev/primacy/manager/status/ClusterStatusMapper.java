@@ -1,4 +1,4 @@
-package dev.primacy.wire;
+package dev.primacy.manager.status;
 
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Durability;
@@ -21,6 +21,10 @@ import dev.primacy.core.preflight.FailoverReadiness;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.NoActionReason;
 import dev.primacy.core.view.StalledCommits;
+import dev.primacy.wire.ApiEnums;
+import dev.primacy.wire.OperationMapper;
+import dev.primacy.wire.PauseMapper;
+import dev.primacy.wire.ValueMapper;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;

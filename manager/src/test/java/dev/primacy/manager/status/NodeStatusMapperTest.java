@@ -1,4 +1,4 @@
-package dev.primacy.wire;
+package dev.primacy.manager.status;
 
 import static dev.primacy.api.v1.NodeState.NODE_STATE_CATCHING_UP;
 import static dev.primacy.api.v1.NodeState.NODE_STATE_CONNECTING;
@@ -28,6 +28,7 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.preflight.FailoverReadiness;
+import dev.primacy.wire.TopologyMapper;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -1,4 +1,4 @@
-package dev.primacy.wire;
+package dev.primacy.manager.status;
 
 import dev.primacy.api.v1.ReplayPace;
 import dev.primacy.api.v1.ServerDetails;

@@ -1,4 +1,4 @@
-package dev.primacy.wire;
+package dev.primacy.manager.status;
 
 import static dev.primacy.api.v1.VerificationPhase.VERIFICATION_PHASE_CANCELLED;
 import static dev.primacy.api.v1.VerificationPhase.VERIFICATION_PHASE_FAILED;
@@ -9,6 +9,7 @@ import dev.primacy.api.v1.BackupStatus;
 import dev.primacy.api.v1.Verification;
 import dev.primacy.api.v1.VerificationPhase;
 import dev.primacy.api.v1.Verifications;
+import dev.primacy.monitor.NewestVerifications;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -36,7 +37,7 @@ class VerificationResultsTest {
 
   private static BackupStatus status(long now, Verifications... agents) {
     return VerificationResults.buildStatus(
-            VerificationResults.findNewest(List.of(agents), _ -> true), MAX_AGE, now)
+            NewestVerifications.find(List.of(agents), _ -> true), MAX_AGE, now)
         .build();
   }
 

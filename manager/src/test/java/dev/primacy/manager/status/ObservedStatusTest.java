@@ -1,4 +1,4 @@
-package dev.primacy.wire;
+package dev.primacy.manager.status;
 
 import static dev.primacy.api.v1.NodeState.NODE_STATE_STREAMING;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;

@@ -1,4 +1,4 @@
-package dev.primacy.wire;
+package dev.primacy.manager.status;
 
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_ARCHIVER_FAILS;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_ARCHIVE_NOT_READABLE;

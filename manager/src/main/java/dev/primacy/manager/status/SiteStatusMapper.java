@@ -1,4 +1,4 @@
-package dev.primacy.wire;
+package dev.primacy.manager.status;
 
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.ServerDetails;
@@ -10,6 +10,8 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.core.preflight.FailoverReadiness;
 import dev.primacy.core.preflight.SitePreflight;
 import dev.primacy.core.view.ClusterView;
+import dev.primacy.wire.ApiEnums;
+import dev.primacy.wire.SiteMapper;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;

@@ -1,8 +1,6 @@
-package dev.primacy.wire;
+package dev.primacy.manager.status;
 
-import static dev.primacy.api.v1.VerificationPhase.VERIFICATION_PHASE_FAILED;
 import static dev.primacy.api.v1.VerificationPhase.VERIFICATION_PHASE_RUNNING;
-import static dev.primacy.api.v1.VerificationPhase.VERIFICATION_PHASE_SUCCEEDED;
 
 import dev.primacy.api.v1.BackupStatus;
 import dev.primacy.api.v1.ServerDetails;
@@ -11,13 +9,11 @@ import dev.primacy.api.v1.Verifications;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.view.ClusterView;
+import dev.primacy.monitor.NewestVerifications;
 import dev.primacy.os.WallClock;
 import java.time.Duration;
-import java.util.Comparator;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Combines what the agents of a cluster know about verifications of its backups. */
@@ -28,26 +24,9 @@ public final class VerificationResults {
 
   private VerificationResults() {}
 
-  /** Returns the newest success and the newest failure among those that count. */
-  public static Verifications findNewest(List<Verifications> all, Predicate<Verification> counts) {
-    Verifications.Builder newest = Verifications.newBuilder();
-    all.stream()
-        .flatMap(each -> Stream.of(each.getLastSuccess(), each.getLastFailure(), each.getOwn()))
-        .filter(counts)
-        .sorted(Comparator.comparingLong(Verification::getId))
-        .forEach(run -> {
-          if (run.getPhase() == VERIFICATION_PHASE_SUCCEEDED) {
-            newest.setLastSuccess(run);
-          } else if (run.getPhase() == VERIFICATION_PHASE_FAILED) {
-            newest.setLastFailure(run.toBuilder().clearOutput());
-          }
-        });
-    return newest.build();
-  }
-
   /** Leaves out the results of other data, which an earlier cluster with this name had. */
   public static Verifications collect(ClusterState state, Map<NodeId, ServerDetails> details) {
-    return findNewest(
+    return NewestVerifications.find(
         details.values().stream().map(ServerDetails::getVerifications).toList(),
         run -> run.getSystemId() == state.systemId().orElse(0L));
   }

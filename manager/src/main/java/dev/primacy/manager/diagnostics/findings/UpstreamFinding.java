@@ -1,4 +1,4 @@
-package dev.primacy.wire;
+package dev.primacy.manager.diagnostics.findings;
 
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
@@ -14,13 +14,6 @@ import java.util.Optional;
 final class UpstreamFinding {
   private UpstreamFinding() {}
 
-  /** Returns the standby that the node streams from; empty for the primary. */
-  static Optional<NodeId> findCurrentUpstream(ClusterView view, NodeId id) {
-    return view.runningStandby(id)
-        .flatMap(ObservedServer.Standby::upstream)
-        .flatMap(new Upstreams(view)::findStandbyAt);
-  }
-
   static Optional<ServerFinding> check(ClusterView view, NodeId id) {
     ClusterState state = view.state();
     if (state.primaryEpochs().isEmpty()
@@ -31,7 +24,7 @@ final class UpstreamFinding {
     }
     NodeId tag = state.upstreamTags().findUpstream(id).orElseThrow();
     Optional<UpstreamTags.Mistake> mistake = state.upstreamTags().findMistake(id);
-    if (mistake.isEmpty() && findCurrentUpstream(view, id).equals(Optional.of(tag))) {
+    if (mistake.isEmpty() && new Upstreams(view).findCurrentUpstream(id).equals(Optional.of(tag))) {
       return Optional.empty();
     }
     return Optional.of(
@@ -67,6 +60,8 @@ final class UpstreamFinding {
             .formatted(tag)
         : ("it streams from %1$s instead of %2$s, and moves by itself when %2$s streams steadily; if"
                 + " this lasts, check %2$s and the connection to it")
-            .formatted(findCurrentUpstream(view, id).map(NodeId::name).orElse("the primary"), tag);
+            .formatted(
+                new Upstreams(view).findCurrentUpstream(id).map(NodeId::name).orElse("the primary"),
+                tag);
   }
 }

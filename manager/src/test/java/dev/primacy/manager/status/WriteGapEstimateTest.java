@@ -1,4 +1,4 @@
-package dev.primacy.wire;
+package dev.primacy.manager.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package dev.primacy.wire;
+package dev.primacy.manager.diagnostics.findings;
 
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static dev.primacy.core.given.ClusterBuilder.address;
@@ -7,6 +7,7 @@ import static dev.primacy.core.given.Texts.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.ServerFinding;
+import dev.primacy.core.control.HealthCheckFacts;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.view.ClusterView;
@@ -44,11 +45,11 @@ final class UpstreamFindingTest {
 
     assertThat(UpstreamFinding.check(view, node("c"))).isEmpty();
     assertThat(
-            NodeStatusMapper.buildStanding(
+            HealthCheckFacts.ofManaged(
                     view.state(),
                     view.findFreshReport(node("c")).orElseThrow(),
                     view.findFreshReport(node("a")))
-                .getWriteLagBytes())
-        .isEqualTo(30);
+                .writeLagBytes())
+        .contains(30L);
   }
 }

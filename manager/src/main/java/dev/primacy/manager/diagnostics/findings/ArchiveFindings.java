@@ -1,4 +1,4 @@
-package dev.primacy.wire;
+package dev.primacy.manager.diagnostics.findings;
 
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_ARCHIVER_FAILS;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_ARCHIVER_LAGS;
@@ -17,10 +17,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /** Compares what the agents say about the archive, so that each cause gets one line. */
-public record ArchiveFindings(ClusterView view, Map<NodeId, ServerDetails> details) {
+record ArchiveFindings(ClusterView view, Map<NodeId, ServerDetails> details) {
 
   /** Returns a finding if the node is or may become primary, and archives nothing unlike others. */
-  public Optional<ServerFinding> checkArchiverOff(NodeId id) {
+  private Optional<ServerFinding> checkArchiverOff(NodeId id) {
     Archiver own = getCurrentDetails(id).getArchiver();
     boolean mayBePrimary =
         isPrimary(id)
