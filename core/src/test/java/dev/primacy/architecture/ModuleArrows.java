@@ -107,6 +107,7 @@ public final class ModuleArrows {
               List.of("java.sql..", "javax.sql..", "org.postgresql.."),
               List.of(
                   "core.upkeep", // only SQLException: see CoreArchitectureTest
+                  "simulation.postgres", // inherits that declaration
                   "os",
                   "postgres",
                   "monitor",

@@ -2,6 +2,11 @@ package dev.primacy.agent.local;
 
 import dev.primacy.agent.adoption.ServerAdoption;
 import dev.primacy.agent.adoption.release.ServerRelease;
+import dev.primacy.agent.archive.backlog.ArchiverHandover;
+import dev.primacy.agent.archive.backlog.BacklogKeeper;
+import dev.primacy.agent.archive.timeline.TimelineWatch;
+import dev.primacy.agent.rebuild.StandbyRebuilder;
+import dev.primacy.agent.replication.slots.SlotKeeper;
 import dev.primacy.agent.server.lifecycle.ClosedStandbyPromotion;
 import dev.primacy.agent.server.lifecycle.ClusterBootstrapper;
 import dev.primacy.agent.server.lifecycle.DrillServer;
@@ -12,8 +17,12 @@ import dev.primacy.agent.server.lifecycle.ServerStopper;
 import dev.primacy.agent.server.lifecycle.StandbyAttacher;
 import dev.primacy.agent.server.lifecycle.StandbyPromoter;
 import dev.primacy.agent.server.lifecycle.SynchronizedCopies;
+import dev.primacy.agent.server.lifecycle.UnloggedTables;
+import dev.primacy.agent.server.lifecycle.UpstreamIpAddress;
+import dev.primacy.agent.server.settings.CatalogReconciler;
 import dev.primacy.agent.server.settings.DurabilityRuleLoader;
 import dev.primacy.agent.server.settings.ReceivedConfiguration;
+import dev.primacy.agent.server.tls.TlsWatch;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalEffect.Attach;
 import dev.primacy.core.node.LocalEffect.Checkpoint;
@@ -35,17 +44,20 @@ import dev.primacy.fencing.StandbyDetacher;
 import dev.primacy.monitor.IncarnationObservations;
 import dev.primacy.monitor.WalEndFinder;
 import dev.primacy.os.Deadline;
+import dev.primacy.postgres.EpochMarkerTable;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.process.Postmaster;
+import dev.primacy.postgres.session.Checkpoints;
 import dev.primacy.postgres.session.ServerState;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,23 +68,60 @@ final class EffectRunner {
   // No report is sent meanwhile, so this is one heartbeat. The controller repeats the release.
   private static final Duration FOR_UNFINISHED_CHANGES = Duration.ofMillis(250);
 
-  private final ServerParts parts;
   private final LocalInstance instance;
-  private final LocalServerSettings config;
   private final IncarnationObservations observations;
   private final ReceivedConfiguration configuration;
   private final Supplier<ServerAdoption> adoption;
+  private final EpochMarkerTable marker;
+  private final Checkpoints checkpoints;
+  private final TlsWatch tls;
+  private final UpstreamIpAddress ipAddress;
+  private final UnloggedTables unlogged;
+  private final CatalogReconciler catalog;
+  private final SlotKeeper slots;
+  private final BacklogKeeper backlog;
+  private final TimelineWatch timelines;
+  private final ArchiverHandover handover;
+  private final StandbyRebuilder rebuilder;
+  private final LongConsumer onCleanStop;
+  private final LocalServerSettings config;
   private final StandbyPromoter promoter;
   private volatile Optional<String> trouble = Optional.empty();
 
   EffectRunner(
-      ServerParts parts, ReceivedConfiguration configuration, Supplier<ServerAdoption> adoption) {
-    this.parts = parts;
-    this.instance = parts.instance;
-    this.config = instance.config();
-    this.observations = parts.observations;
+      LocalInstance instance,
+      IncarnationObservations observations,
+      ReceivedConfiguration configuration,
+      Supplier<ServerAdoption> adoption,
+      EpochMarkerTable marker,
+      Checkpoints checkpoints,
+      TlsWatch tls,
+      UpstreamIpAddress ipAddress,
+      UnloggedTables unlogged,
+      CatalogReconciler catalog,
+      SlotKeeper slots,
+      BacklogKeeper backlog,
+      TimelineWatch timelines,
+      ArchiverHandover handover,
+      StandbyRebuilder rebuilder,
+      LongConsumer onCleanStop) {
+    this.instance = instance;
+    this.observations = observations;
     this.configuration = configuration;
     this.adoption = adoption;
+    this.marker = marker;
+    this.checkpoints = checkpoints;
+    this.tls = tls;
+    this.ipAddress = ipAddress;
+    this.unlogged = unlogged;
+    this.catalog = catalog;
+    this.slots = slots;
+    this.backlog = backlog;
+    this.timelines = timelines;
+    this.handover = handover;
+    this.rebuilder = rebuilder;
+    this.onCleanStop = onCleanStop;
+    this.config = instance.config();
     this.promoter = new StandbyPromoter(instance);
   }
 
@@ -139,8 +188,6 @@ final class EffectRunner {
                   "the node is " + instance.gate().mode().name().toLowerCase(Locale.ROOT)));
     } catch (IOException | SQLException e) {
       return EffectOutcome.failed(String.valueOf(e.getMessage()));
-    } finally {
-      parts.copying.clear();
     }
   }
 
@@ -180,16 +227,16 @@ final class EffectRunner {
           || effect instanceof StartDetached
           || effect instanceof Clone
           || effect instanceof Rewind) {
-        parts.tls.prepare();
+        tls.prepare();
       }
       if (effect instanceof Attach || effect instanceof Clone || effect instanceof Rewind) {
-        parts.backlog.prepareRejoin();
-        parts.timelines.stop();
+        backlog.prepareRejoin();
+        timelines.stop();
       }
       if (effect instanceof Clone
           || effect instanceof Rewind
           || effect instanceof LocalEffect.LetGo) {
-        parts.unlogged.discard();
+        unlogged.discard();
       }
       if (effect instanceof LocalEffect.TakeOver) {
         instance
@@ -213,30 +260,30 @@ final class EffectRunner {
       case StartDetached _ -> startServer(deadline);
       case Stop _ -> new ServerStopper(instance).stop(deadline);
       case StopCleanly _ -> {
-        parts.askedToStop = observations.incarnation();
-        parts.handover.beginStop();
+        onCleanStop.accept(observations.incarnation());
+        handover.beginStop();
         yield new ServerStopper(instance).beginCleanStop();
       }
       case Checkpoint step ->
-          parts.checkpoints.begin(
+          checkpoints.begin(
               step.number(),
               observations.incarnation(),
               _ -> {
-                parts.timelines.searchArchiveBeforeSwitchover();
-                parts.handover.prepare();
+                timelines.searchArchiveBeforeSwitchover();
+                handover.prepare();
               });
       case Detach _ -> new StandbyDetacher(instance, observations).detach(deadline);
       // It keeps its copies of the slots, which it needs as the next primary.
       // The source has no slot with the name of this node, or one of its own node of that name.
       case Attach step when step.upstream().isForCatchUp() || step.upstream().isOtherSite() ->
-          new StandbyAttacher(instance, parts.ipAddress, Optional.empty())
+          new StandbyAttacher(instance, ipAddress, Optional.empty())
               .attach(step, observations, deadline);
       case Attach step ->
-          (step.upstream().isStandby() && parts.findClosedStandbyWalEnd().isEmpty()
+          (step.upstream().isStandby() && findClosedStandbyWalEnd().isEmpty()
                   ? new SynchronizedCopies(instance).remove(deadline)
                   : EffectOutcome.DONE)
               .then(() ->
-                  new StandbyAttacher(instance, parts.ipAddress, parts.slots.expectedSlot())
+                  new StandbyAttacher(instance, ipAddress, slots.expectedSlot())
                       .attach(step, observations, deadline));
       case LocalEffect.OpenDrill step ->
           new DrillServer(instance, observations).open(step, deadline);
@@ -246,12 +293,12 @@ final class EffectRunner {
       case LocalEffect.LetGo step -> releaseServer(step, deadline);
       case Rewind step ->
           (isWarmStandby() ? new ServerStopper(instance).stop(deadline) : EffectOutcome.DONE)
-              .then(() -> parts.rebuilder.rewind(step, deadline));
+              .then(() -> rebuilder.rewind(step, deadline));
       case Clone step ->
           adoption
               .get()
               .takeOverBeforeClone(step, deadline)
-              .then(() -> parts.rebuilder.clone(step, deadline));
+              .then(() -> rebuilder.clone(step, deadline));
     };
   }
 
@@ -262,7 +309,7 @@ final class EffectRunner {
   private EffectOutcome startServer(Deadline deadline) throws IOException, SQLException {
     if (instance.hasEnded()
         && instance.directory().inspectContents() instanceof DataDirectory.Contents.Data) {
-      parts.unlogged.prepareStart();
+      unlogged.prepareStart();
     }
     EffectOutcome started = new ServerStarter(instance, observations).startAsCandidate(deadline);
     return instance.findPostmaster().filter(p -> p.isStarting() || p.isWarmStandby()).isPresent()
@@ -282,6 +329,10 @@ final class EffectRunner {
         .then(() -> new ServerRelease(instance).run(step, deadline));
   }
 
+  private Optional<Position> findClosedStandbyWalEnd() throws IOException {
+    return instance.recentPostmaster().flatMap(observations::findClosedStandbyWalEnd);
+  }
+
   private boolean isWarmStandby() throws IOException {
     return instance.findPostmaster().filter(Postmaster::isWarmStandby).isPresent();
   }
@@ -294,11 +345,11 @@ final class EffectRunner {
     if (observations.provenRule().filter(p -> p.number() == step.number()).isPresent()) {
       return EffectOutcome.DONE;
     }
-    parts.catalog.postpone();
+    catalog.postpone();
     ServerLogExcerpt serverLog = ServerLogExcerpt.startAtCurrentEnd(config);
     try {
       Optional<Position> end = findFinalWalEnd();
-      parts.unlogged.beginPromotion(end);
+      unlogged.beginPromotion(end);
       return new InterruptedPromotion(instance)
           .checkBeforePromotion(step.timeline(), end, deadline)
           .then(() -> promoteNow(step, deadline));
@@ -306,22 +357,22 @@ final class EffectRunner {
       return EffectOutcome.failed(
           "PostgreSQL exited: " + serverLog.findRecoveryFailure().orElseThrow(() -> e));
     } finally {
-      parts.unlogged.finishPromotion();
+      unlogged.finishPromotion();
     }
   }
 
   private EffectOutcome promoteNow(Promote step, Deadline deadline)
       throws IOException, SQLException {
-    Optional<Position> closedEnd = parts.findClosedStandbyWalEnd();
+    Optional<Position> closedEnd = findClosedStandbyWalEnd();
     if (closedEnd.isPresent()) {
-      parts.backlog.preparePromotion(closedEnd.get(), step.timeline());
+      backlog.preparePromotion(closedEnd.get(), step.timeline());
       return new ClosedStandbyPromotion(instance).run(step, closedEnd.get());
     }
     ServerState state = promoter.readState();
     boolean waiting = state.inRecovery();
-    if (waiting && parts.backlog.mayArchive(observations.incarnation())) {
+    if (waiting && backlog.mayArchive(observations.incarnation())) {
       WalEndFinder.findEndUpTo(instance.directory(), WalEndFinder.findReceivedEnd(state), state)
-          .ifPresent(end -> parts.backlog.preparePromotion(end, step.timeline()));
+          .ifPresent(end -> backlog.preparePromotion(end, step.timeline()));
     }
     EffectOutcome promoted = promoter.ensurePromoted(step, deadline);
     // If the server was a primary already, the rule that its processes use is unknown. A later
@@ -339,8 +390,8 @@ final class EffectRunner {
 
   /** Returns the WAL end of a standby that receives no more WAL; empty if it is not known. */
   private Optional<Position> findFinalWalEnd() throws IOException, SQLException {
-    if (parts.findClosedStandbyWalEnd().isPresent()) {
-      return parts.findClosedStandbyWalEnd();
+    if (findClosedStandbyWalEnd().isPresent()) {
+      return findClosedStandbyWalEnd();
     }
     ServerState state = promoter.readState();
     Optional<Lsn> end = state.inRecovery() ? observations.findFinalWalEnd(state) : Optional.empty();
@@ -375,6 +426,6 @@ final class EffectRunner {
     }
     return instance.readState().inRecovery()
         ? EffectOutcome.failed("the server runs as a standby")
-        : parts.marker.beginWrite(step, observations.incarnation());
+        : marker.beginWrite(step, observations.incarnation());
   }
 }

@@ -4,7 +4,6 @@ import dev.primacy.agent.adoption.AdoptionWriteGap;
 import dev.primacy.agent.adoption.ServerAdoption;
 import dev.primacy.agent.rebuild.CommitSearch;
 import dev.primacy.agent.replication.source.SourceWatch;
-import dev.primacy.agent.server.lifecycle.ReplayUnblocker;
 import dev.primacy.agent.server.lifecycle.ServerLogRotation;
 import dev.primacy.agent.server.lifecycle.ServerStopper;
 import dev.primacy.agent.server.settings.ConfigurationCheck;
@@ -24,6 +23,7 @@ import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.upkeep.AgentMode;
 import dev.primacy.core.upkeep.ChangeKind;
+import dev.primacy.core.upkeep.Turn;
 import dev.primacy.monitor.HostNames;
 import dev.primacy.monitor.UnmanagedServerObserver;
 import dev.primacy.os.Deadline;
@@ -34,12 +34,10 @@ import dev.primacy.postgres.gate.ChangeGate;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -65,11 +63,9 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   private final ServerLogRotation serverLog;
   private final SourceWatch source;
   private final CommitSearch commits;
-  private final ReplayUnblocker replayUnblocker;
-  private final Supplier<ServerParts> newParts;
-  private volatile ServerParts parts;
-  private volatile EffectRunner effects;
-  private ServerUpkeep upkeep;
+  private final Supplier<ManagedServer> newManaged;
+  private volatile ManagedServer managed;
+  private volatile boolean acknowledges;
   private volatile Goal goal = new Goal.Enrol(0);
   private volatile Optional<NodeId> node = Optional.empty();
   private volatile Map<String, String> addresses = Map.of();
@@ -112,15 +108,24 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     source = new SourceWatch(instance);
     this.commits = new CommitSearch(instance);
     serverLog = new ServerLogRotation(config.serverLog());
-    replayUnblocker = new ReplayUnblocker(instance, acknowledges);
-    newParts = () -> new ServerParts(instance, observeSoon, committed, names);
-    createParts();
+    this.acknowledges = acknowledges;
+    newManaged =
+        () ->
+            new ManagedServer(
+                instance,
+                configuration,
+                this::createAdoption,
+                () -> this.acknowledges,
+                observeSoon,
+                committed,
+                names);
+    managed = newManaged.get();
   }
 
-  private void createParts() {
-    parts = newParts.get();
-    effects = new EffectRunner(parts, configuration, this::createAdoption);
-    upkeep = new ServerUpkeep(parts, replayUnblocker);
+  private void replaceManagedServer() {
+    managed.close();
+    instance.findings().clear();
+    managed = newManaged.get();
     restarts = false;
     node.ifPresent(this::setOwnNode);
     setNodes(addresses);
@@ -139,18 +144,15 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
         postponeUpkeepDuring(new AdoptionWriteGap(next));
       }
     } else if (!next.getClass().equals(goal.getClass())) {
-      parts.handover.recordGoal(next);
-      parts.close();
-      instance.findings().clear();
-      createParts();
+      managed.recordGoal(next);
+      replaceManagedServer();
     }
     goal = next;
     adoptionWriteGap = adoptionWriteGap.filter(begun -> begun.goal().equals(next));
     if (next instanceof Goal.Observe) {
       gate.runUnchecked(ChangeKind.STATE_DIRECTORY, createAdoption()::recordObserved);
     }
-    parts.handover.recordGoal(next);
-    parts.rebuilder.recordGoal(next);
+    managed.recordGoal(next);
   }
 
   /** Postpones all upkeep that the waiting commits do not need. */
@@ -162,14 +164,14 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   public LocalFacts observe() {
     return commits.addTo(
         source.addTo(
-            goal.managesServer() ? observeThen(this::addEffectResults) : observeUnmanaged(), goal));
+            goal.managesServer() ? runLocked(managed::observe) : observeUnmanaged(), goal));
   }
 
   @Override
   public LocalFacts observeAndMaintain() {
     serverLog.rotateIfNeeded(gate); // a released server still writes there
     if (goal.managesServer()) {
-      return commits.addTo(source.addTo(observeThen(this::maintain), goal));
+      return commits.addTo(source.addTo(runLocked(this::runTurn), goal));
     }
     LocalFacts facts = observeUnmanaged();
     // Before the managers accept the agent, these may be the wrong disks.
@@ -180,67 +182,31 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   }
 
   /**
-   * Holds the lock over both steps. If a promotion could end between them, the new primary would
-   * get the settings of a standby.
+   * Holds the lock over observation and upkeep. If a promotion could end between them, the new
+   * primary would get the settings of a standby.
    */
-  private LocalFacts observeThen(UnaryOperator<LocalFacts> step) {
+  private LocalFacts runLocked(Supplier<LocalFacts> steps) {
     ServerStateLock lock = instance.lock();
     lock.lock();
     try {
       instance.beginObservation(lock.isEffectWaiting());
-      return step.apply(parts.collector.collect());
+      return steps.get();
     } finally {
       instance.finishObservation();
       lock.unlock();
     }
   }
 
-  private LocalFacts maintain(LocalFacts seen) {
-    LocalFacts facts = addEffectResults(parts.collector.saveNotes(seen));
-    parts.collector.startProbes(facts);
-    adoptionWriteGap = adoptionWriteGap.filter(begun -> begun.isOngoing(seen.server()));
+  private LocalFacts runTurn() {
+    Turn turn = managed.beginTurn(goal);
+    adoptionWriteGap = adoptionWriteGap.filter(begun -> begun.isOngoing(turn.server()));
     if (adoptionWriteGap.isPresent()) {
-      details = collectBasicDetails(facts).build();
-      return upkeep.runUrgentSteps(facts);
+      details = managed.collectBasicDetails(turn.facts()).build();
+      return managed.runUrgentUpkeep(turn);
     }
-    facts = addPlannedStop(upkeep.run(facts, goal));
-    details = collectDetails(facts);
-    return parts
-        .hostSettings
-        .addLimits(facts)
-        .withAddedFailoverSlots(
-            facts.server() instanceof ObservedServer.Standby
-                ? parts.slots.usableCopies()
-                : List.of())
-        .withRefusedServers(parts.tls.listRefusedServers())
-        .withArchivedTimeline(parts.timelines.archivedTimeline());
-  }
-
-  private LocalFacts addEffectResults(LocalFacts seen) {
-    // While the next attempt copies, the cause of the last failure is gone.
-    boolean copies =
-        parts
-            .copying
-            .getProgressAt(System.nanoTime())
-            .filter(copy -> copy.getDoneBytes() > 0)
-            .isPresent();
-    return parts.rebuilder.addRewindState(
-        effects.lastFailure().filter(_ -> !copies).map(seen::withTrouble).orElse(seen));
-  }
-
-  private ServerDetails.Builder collectBasicDetails(LocalFacts facts) {
-    return parts.collector.details().toBuilder()
-        .setConfigurationVersion(parts.hostSettings.configurationVersion(facts));
-  }
-
-  private ServerDetails collectDetails(LocalFacts facts) {
-    ServerDetails.Builder found = collectBasicDetails(facts);
-    found.addAllFindings(parts.tls.findings()).addAllFindings(instance.findings().all());
-    parts.archiver.checkIfDue(facts.server()).ifPresent(found::setArchiver);
-    found.addAllSlots(parts.slots.keptWal());
-    parts.copying.getProgressAt(System.nanoTime()).ifPresent(found::setCopying);
-    configuration.describeRefusal().ifPresent(found::addFindings);
-    return found.addAllFindings(parts.hostSettings.listFindings(facts)).build();
+    LocalFacts facts = addPlannedStop(managed.runUpkeep(turn));
+    details = managed.collectDetails(facts);
+    return facts;
   }
 
   private LocalFacts observeUnmanaged() {
@@ -253,7 +219,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
         observer.details().toBuilder().setConfigurationVersion(settings().cluster().version());
     configuration.describeRefusal().ifPresent(found::addFindings);
     details = found.build();
-    return loginRefusal.or(effects::lastFailure).map(facts::withTrouble).orElse(facts);
+    return loginRefusal.or(managed.effects()::lastFailure).map(facts::withTrouble).orElse(facts);
   }
 
   /** Returns the display-only part of a report. May be called from any thread. */
@@ -267,7 +233,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   @Override
   public boolean perform(LocalEffect effect) {
     try {
-      return effects.perform(effect);
+      return managed.perform(effect);
     } finally {
       if (!goal.managesServer()) {
         instance.close(); // its sessions would hold up a smart shutdown
@@ -281,7 +247,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
    */
   public void clearFailureIfWorking(ObservedServer server) {
     if (server instanceof ObservedServer.Primary || details.getReplayPace().getStreaming()) {
-      effects.clearFailure();
+      managed.effects().clearFailure();
     }
   }
 
@@ -301,7 +267,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   private LocalFacts addPlannedStop(LocalFacts facts) {
     if (restarts
         && facts.server() instanceof ObservedServer.Standby
-        && facts.incarnation() != parts.askedToStop) {
+        && facts.incarnation() != managed.askedToStop) {
       restarts = false;
     }
     boolean isAnnounced =
@@ -316,7 +282,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
    * brings them to the running server, without a restart. May be called from any thread.
    */
   public void reconfigure(LocalServerSettings changed) {
-    parts.hostSettings.refuse(Optional.empty());
+    managed.hostSettings().refuse(Optional.empty());
     instance.reconfigure(changed);
     checkCertificatesSoon();
   }
@@ -324,7 +290,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   /** Installs PostgreSQL's certificate, which the check of a cluster's configuration may need. */
   public void prepareTls() {
     try {
-      gate.run(ChangeKind.STATE_DIRECTORY, parts.tls::prepare);
+      gate.run(ChangeKind.STATE_DIRECTORY, managed.tls()::prepare);
     } catch (IOException | SQLException e) {
       LOGGER.debug("the first observation tries again, and reports it", e);
     }
@@ -332,25 +298,23 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
 
   /** Whether this node could not verify that node's server. May be called from any thread. */
   public boolean refusesCertificateOf(String node) {
-    return parts.tls.listRefusedServers().contains(node);
+    return managed.tls().listRefusedServers().contains(node);
   }
 
   void checkCertificatesSoon() {
-    parts.tls.checkSoon();
+    managed.tls().checkSoon();
   }
 
   /** Says which of the nodes this one is. */
   public void setOwnNode(NodeId node) {
     this.node = Optional.of(node);
-    parts.slots.setOwnNode(node);
+    managed.setOwnNode(node);
   }
 
   /** Takes the replication addresses of all nodes, by name. May be called from any thread. */
   public void setNodes(Map<String, String> addresses) {
     this.addresses = addresses;
-    parts.slots.setNodes(addresses.keySet());
-    parts.tls.setNodes(addresses);
-    parts.backlog.setNodes(addresses.values());
+    managed.setNodes(addresses);
   }
 
   /** Returns the present settings, with the cluster's. May be called from any thread. */
@@ -382,8 +346,8 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     }
     configuration.update();
     NodeReload.Builder result = NodeReload.newBuilder();
-    parts
-        .hostSettings
+    managed
+        .hostSettings()
         .reload(limit)
         .ifPresentOrElse(
             result::addAllFindings,
@@ -394,13 +358,13 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
 
   /** Takes over {@code synchronous.remote_apply}; empty unless the node is to be primary. */
   public void setRemoteApply(Optional<Boolean> wanted) {
-    parts.catalog.setRemoteApply(wanted);
+    managed.setRemoteApply(wanted);
   }
 
   /** Takes over a changed tag {@code acknowledge}. May be called from any thread. */
   public void mayAcknowledge(boolean may) {
 
-    replayUnblocker.mayAcknowledge(may);
+    acknowledges = may;
   }
 
   /**
@@ -408,7 +372,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
    * thread.
    */
   public void refuseConfiguration(String problem) {
-    parts.hostSettings.refuse(Optional.of(problem));
+    managed.hostSettings().refuse(Optional.of(problem));
   }
 
   @Override
@@ -434,7 +398,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
                 ChangeKind.ROLE, () -> new ServerStopper(instance).requestFastShutdown(incarnation))
             .orElse(false);
     if (begun) {
-      parts.askedToStop = incarnation;
+      managed.askedToStop = incarnation;
       restarts = true;
     }
     return begun;
@@ -446,7 +410,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     configuration.close();
     source.close();
     observer.close();
-    parts.close();
+    managed.close();
   }
 
   /** Returns what an adoption would do on this host. It changes nothing. */

@@ -14,6 +14,8 @@ import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.upkeep.ChangeKind;
+import dev.primacy.core.upkeep.Schedule;
+import dev.primacy.core.upkeep.UpkeepRunner;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.monitor.IncarnationObservations;
 import dev.primacy.os.BackgroundTask;
@@ -24,6 +26,7 @@ import dev.primacy.postgres.datadir.DrillNote;
 import dev.primacy.postgres.datadir.StandbyNote;
 import dev.primacy.postgres.disk.DataMover;
 import dev.primacy.postgres.disk.DiskSpace;
+import dev.primacy.postgres.gate.TaskWorker;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.session.ReplayBlockReason;
 import dev.primacy.postgres.session.ServerState;
@@ -94,17 +97,22 @@ public final class StandbyRebuilder {
   }
 
   /**
-   * Frees the space of abandoned copies. Call it only while the node streams and no effect runs.
+   * Frees the space of abandoned copies while the node streams. The runner must rest during
+   * effects.
    */
-  public void deleteRemainsIfDue() {
+  public void addTo(UpkeepRunner upkeep) {
     CloneRemains remains = new CloneRemains(instance);
-    cleanup.start(
-        CLEANUP_INTERVAL,
-        () -> {
+    upkeep.addCheck(
+        turn ->
+            Schedule.every(CLEANUP_INTERVAL)
+                .onlyIf(turn.goal() instanceof Goal.BeStandby || turn.goal().followsOtherSite())
+                .onlyIf(turn.standby().filter(ObservedServer.Standby::receiving).isPresent()),
+        _ -> {
           if (remains.exist() && instance.gate().run(ChangeKind.ROLE, remains::delete)) {
             LOGGER.info("the files that an unfinished clone or rewind had left were deleted");
           }
-        });
+        },
+        new TaskWorker(cleanup));
   }
 
   /** The cleanup would delete the new copy too. */

@@ -242,6 +242,12 @@ public enum Safeguard {
    */
   SENTINEL_RULE_ON_STANDBY,
 
+  /** The agent restores the settings that Primacy owns on a running server. */
+  OWNED_SETTINGS_ARE_REVERTED,
+
+  /** The agent resumes a paused replay that keeps its standby from getting WAL. */
+  PAUSED_REPLAY_IS_RESUMED,
+
   /** A WAL position counts only when all local WAL is replayed. */
   REPLAY_BEFORE_COUNTING,
 

@@ -30,6 +30,11 @@ public record Turn(LocalFacts facts, Goal goal, MonoTime now, boolean closed) {
         : Optional.empty();
   }
 
+  /** Whether an operator has paused this node. */
+  public boolean isPaused() {
+    return goal instanceof Goal.Paused;
+  }
+
   /** Whether the server answers queries. */
   public boolean answers() {
     return primary().isPresent() || standby().isPresent();

@@ -41,6 +41,11 @@ public final class UpkeepRunner {
     addCheck(plan::schedule, turn -> runRound(plan, subject, turn), worker);
   }
 
+  /** Adds a check that is cheap enough for each turn. */
+  public void addCheck(Check check) {
+    addCheck(_ -> Schedule.EACH_TURN, check);
+  }
+
   /** Adds a check whose rounds end within the turn. */
   public void addCheck(Function<Turn, Schedule> schedule, Check check) {
     jobs.add(new Job(schedule, check, null));

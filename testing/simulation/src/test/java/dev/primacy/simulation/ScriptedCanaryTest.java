@@ -43,6 +43,8 @@ public final class ScriptedCanaryTest {
           Safeguard.AGENT_CONFIRMS_PRIMARY,
           Safeguard.LEASE_OUTLASTS_ELECTION,
           Safeguard.FENCE_COMMAND_BEFORE_LEASE,
+          Safeguard.OWNED_SETTINGS_ARE_REVERTED, // these two are in UpkeepCanaryTest
+          Safeguard.PAUSED_REPLAY_IS_RESUMED,
           Safeguard.RULE_NAMES_OTHER_ZONES,
           Safeguard.ADOPTION_BEGINS_IN_DOUBT,
           Safeguard.DISCARD_VOIDS_DATA);

@@ -6,6 +6,9 @@ import dev.primacy.core.id.Address;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.upkeep.ChangeKind;
+import dev.primacy.core.upkeep.Schedule;
+import dev.primacy.core.upkeep.UpkeepRunner;
+import dev.primacy.core.upkeep.Worker;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
@@ -13,6 +16,7 @@ import dev.primacy.core.wal.Timeline;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.FailureText;
 import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.gate.TaskWorker;
 import dev.primacy.postgres.session.KeptSession;
 import dev.primacy.postgres.session.OwnDatabase;
 import dev.primacy.postgres.session.ServerState;
@@ -50,6 +54,7 @@ public final class BacklogKeeper implements AutoCloseable {
   private volatile List<String> nodes = List.of();
   private volatile long withoutArchive; // an incarnation
   private Optional<Situation> last = Optional.empty();
+  private volatile Worker.Round round = () -> {};
 
   /** The work in the background begins anew when any of this changes. */
   private record Situation(
@@ -77,8 +82,21 @@ public final class BacklogKeeper implements AutoCloseable {
     return incarnation != withoutArchive;
   }
 
-  /** Begins a round if one is due. Is called with each observation, while no effect runs. */
-  public void startRoundIfDue(LocalFacts facts) {
+  /** Runs the rounds in the background. The runner must rest during effects. */
+  public void addTo(UpkeepRunner upkeep) {
+    upkeep.addCheck(turn -> recordServer(turn.facts()));
+    upkeep.addCheck(
+        turn ->
+            Schedule.every(INTERVAL)
+                .anewWhen(last)
+                .onlyIf(
+                    mayArchive(turn.facts().incarnation())
+                        && (turn.answers() || turn.server() instanceof ObservedServer.Standby)),
+        _ -> round.run(),
+        new TaskWorker(rounds));
+  }
+
+  private void recordServer(LocalFacts facts) {
     long incarnation = facts.incarnation();
     if (incarnation == 0) {
       store.invalidateViews();
@@ -89,7 +107,7 @@ public final class BacklogKeeper implements AutoCloseable {
       return;
     }
     if (facts.server() instanceof ObservedServer.Primary primary) {
-      startRound(
+      prepareRound(
           new Situation(incarnation, true, Optional.empty(), false),
           primary.lineage(),
           primary.flushed());
@@ -99,7 +117,7 @@ public final class BacklogKeeper implements AutoCloseable {
               .followedUpstream()
               .filter(_ -> standby.receiving())
               .flatMap(u -> Address.parse(u.primaryAddress()));
-      startRound(
+      prepareRound(
           new Situation(
               incarnation,
               false,
@@ -110,14 +128,13 @@ public final class BacklogKeeper implements AutoCloseable {
     }
   }
 
-  private void startRound(Situation now, Lineage lineage, Lsn end) {
+  private void prepareRound(Situation now, Lineage lineage, Lsn end) {
     if (!last.equals(Optional.of(now))) {
       last = Optional.of(now);
       store.invalidateViews();
-      rounds.postpone(Duration.ZERO);
     }
-    long generation = store.generation();
-    rounds.start(INTERVAL, () -> runRound(now, generation, lineage, end));
+    long generation = store.generation(); // now, so that a later effect makes the round void
+    round = () -> runRound(now, generation, lineage, end);
   }
 
   private void runRound(Situation now, long generation, Lineage lineage, Lsn end)

@@ -1,13 +1,14 @@
 package dev.primacy.agent.archive.health;
 
 import dev.primacy.api.v1.Archiver;
-import dev.primacy.core.node.ObservedServer;
-import dev.primacy.os.BackgroundTask;
+import dev.primacy.core.upkeep.Schedule;
+import dev.primacy.core.upkeep.UpkeepRunner;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.TaskSupervisor;
 import dev.primacy.os.WallClock;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.datadir.DrillNote;
+import dev.primacy.postgres.gate.TaskWorker;
 import dev.primacy.postgres.process.Postmaster;
 import dev.primacy.postgres.session.KeptSession;
 import java.io.IOException;
@@ -26,7 +27,6 @@ public final class ArchiverWatch implements AutoCloseable {
 
   private final LocalInstance instance;
   private final TrialFetch trial;
-  private final BackgroundTask rounds = BackgroundTask.create("archiver-watch");
   private volatile Optional<Archiver> figures = Optional.empty();
   private volatile boolean closed;
 
@@ -41,13 +41,24 @@ public final class ArchiverWatch implements AutoCloseable {
     this.trial = new TrialFetch(instance);
   }
 
-  /** Begins the checks that are due, and returns the last figures at once. */
-  public Optional<Archiver> checkIfDue(ObservedServer server) {
+  /** Checks the archiver and the archive in the background. */
+  public void addTo(UpkeepRunner upkeep) {
+    upkeep.addCheck(_ -> schedule(), _ -> check(), new TaskWorker("archiver-watch"));
+    upkeep.addCheck(
+        _ -> trial.schedule(),
+        turn -> trial.runRound(turn.server()),
+        new TaskWorker("trial-fetch"));
+  }
+
+  private Schedule schedule() {
     long interval = Math.clamp(maxDelay().toMillis() / 10, 100, INTERVAL_MILLIS);
     long forLongQueue =
         figures.map(Archiver::getWaitingFiles).orElse(0L) / FILES_PER_MILLI_OF_INTERVAL;
-    rounds.start(Duration.ofMillis(interval + forLongQueue), this::check);
-    trial.startIfDue(server);
+    return Schedule.every(Duration.ofMillis(interval + forLongQueue));
+  }
+
+  /** Returns the figures of the last checks. */
+  public Optional<Archiver> figures() {
     return figures.map(trial::addTo);
   }
 

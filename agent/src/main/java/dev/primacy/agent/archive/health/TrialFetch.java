@@ -8,7 +8,7 @@ import dev.primacy.api.v1.Archiver;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.node.ObservedServer;
-import dev.primacy.os.BackgroundTask;
+import dev.primacy.core.upkeep.Schedule;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.FailureText;
 import dev.primacy.postgres.Findings;
@@ -67,7 +67,7 @@ final class TrialFetch {
 
   private final LocalInstance instance;
   private final WalArchive archive;
-  private final BackgroundTask rounds = BackgroundTask.create("trial-fetch");
+  private volatile boolean answered; // whether the last round needs no retry
   private volatile Optional<String> testedCommand = Optional.empty();
   private volatile Optional<Fetched> fetched = Optional.empty();
   private volatile boolean closed;
@@ -86,11 +86,9 @@ final class TrialFetch {
     this.archive = WalArchive.of(instance);
   }
 
-  void startIfDue(ObservedServer server) {
-    if (!restoreCommand().equals(testedCommand)) {
-      rounds.postpone(Duration.ZERO);
-    }
-    rounds.start(interval().dividedBy(RETRIES_PER_INTERVAL), () -> runRound(server));
+  Schedule schedule() {
+    return Schedule.every(interval().dividedBy(answered ? 1 : RETRIES_PER_INTERVAL))
+        .anewWhen(restoreCommand());
   }
 
   Archiver addTo(Archiver figures) {
@@ -114,7 +112,8 @@ final class TrialFetch {
     return maxDelay.compareTo(MINUTE) < 0 ? maxDelay : MINUTE;
   }
 
-  private void runRound(ObservedServer server) throws SQLException, IOException {
+  void runRound(ObservedServer server) throws SQLException, IOException {
+    answered = false;
     boolean followsOtherSite =
         server instanceof ObservedServer.Standby follower
             && follower.upstream().filter(ObservedServer.Upstream::isOfStandbyCluster).isPresent();
@@ -201,7 +200,7 @@ final class TrialFetch {
             .filter(_ -> isOverdue && !closed)
             .map(why -> buildFinding(next.getKey(), why, last));
       }
-      rounds.postpone(interval());
+      answered = true;
     }
     return Optional.empty();
   }
@@ -212,7 +211,7 @@ final class TrialFetch {
             && last.file().compareTo(file) > 0
             && (isFresh(last.file()) || fetch(last.file(), last).isEmpty());
     if (isHole) {
-      rounds.postpone(interval());
+      answered = true;
     }
     return isHole
         ? Findings.problem(

@@ -8,13 +8,15 @@ import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.upkeep.ChangeKind;
+import dev.primacy.core.upkeep.Schedule;
+import dev.primacy.core.upkeep.UpkeepRunner;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Position;
-import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.gate.ChangeGate;
+import dev.primacy.postgres.gate.TaskWorker;
 import dev.primacy.postgres.session.SuperuserSession;
 import dev.primacy.postgres.wal.HistoryFiles;
 import java.io.IOException;
@@ -25,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -60,8 +63,9 @@ public final class TimelineWatch {
 
   private final LocalInstance instance;
   private final ArchivedHistories archive;
-  private final BackgroundTask search = BackgroundTask.create("archived-timelines");
-  private final BackgroundTask upkeep = BackgroundTask.create("history-files");
+  private final AtomicInteger runs = new AtomicInteger();
+  private volatile Run newest = new Run(0, false, Lineage.FIRST); // stays when the run has ended
+  private volatile boolean urgent;
   private volatile Optional<Run> current = Optional.empty();
 
   // Only the upkeep task uses these.
@@ -89,8 +93,25 @@ public final class TimelineWatch {
     return archive.highestFound();
   }
 
-  /** Begins the work that is due, and does not wait for it. */
-  public void checkIfDue(LocalFacts facts) {
+  /** Searches the archive and looks after the history files, each in its own thread. */
+  public void addTo(UpkeepRunner upkeep) {
+    upkeep.addCheck(turn -> recordRun(turn.facts()));
+    upkeep.addCheck(
+        _ -> schedule(current.filter(Run::primary).isPresent() ? INTERVAL : ON_STANDBY),
+        _ -> searchArchive(newest),
+        new TaskWorker("archived-timelines"));
+    upkeep.addCheck(
+        _ -> schedule(urgent ? SOON : INTERVAL),
+        _ -> maintainHistoryFiles(newest),
+        new TaskWorker("history-files"));
+  }
+
+  /** In a new run, the failover needs the processors first. */
+  private Schedule schedule(Duration interval) {
+    return Schedule.every(interval).anewWhen(runs.get(), SOON).onlyIf(current.isPresent());
+  }
+
+  private void recordRun(LocalFacts facts) {
     switchToRun(
         switch (facts.server()) {
           case ObservedServer.Primary p ->
@@ -101,20 +122,15 @@ public final class TimelineWatch {
           case ObservedServer.Down _, ObservedServer.Absent _, ObservedServer.Unusable _ ->
               Optional.empty();
         });
-    current.ifPresent(run -> {
-      search.start(run.primary() ? INTERVAL : ON_STANDBY, () -> searchArchive(run));
-      upkeep.start(INTERVAL, () -> maintainHistoryFiles(run));
-    });
   }
 
   private synchronized void switchToRun(Optional<Run> run) {
     if (!run.equals(current)) {
       current = run;
+      newest = run.orElse(newest);
       instance.findings().publish(FOREIGN, List.of());
       instance.findings().publish(SKIPPED, List.of());
-      // The failover needs the processors first.
-      search.postpone(SOON);
-      upkeep.postpone(SOON);
+      runs.incrementAndGet();
     }
   }
 
@@ -159,6 +175,7 @@ public final class TimelineWatch {
   }
 
   private void maintainHistoryFiles(Run run) throws IOException, SQLException {
+    urgent = false;
     if (!kept.equals(Optional.of(run))
         && instance.gate().run(ChangeKind.ARCHIVE, () -> restoreOriginals(run.lineage()))) {
       skipped.clear();
@@ -208,7 +225,7 @@ public final class TimelineWatch {
                 ChangeKind.ARCHIVE,
                 () -> file.advance(run.timeline(), archiver.getFirst(), whileAllowed))
             && file.isUrgent()) {
-          upkeep.postpone(SOON);
+          urgent = true;
         }
       }
       file.findProblem().ifPresent(found::add);

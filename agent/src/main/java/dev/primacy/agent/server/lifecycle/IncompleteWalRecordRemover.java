@@ -1,6 +1,5 @@
 package dev.primacy.agent.server.lifecycle;
 
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
 import dev.primacy.monitor.IncarnationObservations;
@@ -14,8 +13,6 @@ import dev.primacy.postgres.wal.WholeRecords;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.Optional;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Removes the last WAL record of a standby if the record is incomplete and continues in the next
@@ -27,13 +24,11 @@ import org.slf4j.LoggerFactory;
  * that it does not have, and PostgreSQL 15 panics. Without the record, PostgreSQL asks for all the
  * WAL that it lacks. The server must be stopped for this; the agent then starts it again.
  */
-public final class IncompleteWalRecordRemover {
-
-  private static final Logger LOGGER = LoggerFactory.getLogger(IncompleteWalRecordRemover.class);
+final class IncompleteWalRecordRemover {
 
   private final LocalInstance instance;
 
-  public IncompleteWalRecordRemover(LocalInstance instance) {
+  IncompleteWalRecordRemover(LocalInstance instance) {
     this.instance = instance;
   }
 
@@ -63,24 +58,5 @@ public final class IncompleteWalRecordRemover {
       instance.directory().segments().removeIncomplete(start, new WalOriginals(instance)::saveCopy);
     }
     return stopped;
-  }
-
-  /**
-   * Removes such a record from a standby that already asks for the wrong segment. The end of its
-   * WAL was not known when it began to follow the primary.
-   */
-  public void removeIfNeeded(ObservedServer.Standby standby) throws SQLException, IOException {
-    if (standby.upstream().isEmpty()
-        || instance.directory().historyFiles().findNewestNumber()
-            == standby.end().timeline().number()) {
-      return;
-    }
-    Lsn awaited = instance.readState().received().orElse(Lsn.ZERO);
-    if (instance.directory().segments().isStartSkipped(standby.end(), awaited)) {
-      LOGGER.warn(
-          "the last record of the WAL is incomplete; PostgreSQL starts again without that record");
-      // If the server cannot be stopped now, the next observation tries again.
-      EffectOutcome _ = remove(standby.end(), Deadline.after(instance.config().times().effect()));
-    }
   }
 }

@@ -1,7 +1,8 @@
 package dev.primacy.agent.server.lifecycle;
 
-import dev.primacy.core.node.ObservedServer;
-import dev.primacy.os.Deadline;
+import dev.primacy.core.upkeep.ReplayPlan;
+import dev.primacy.core.upkeep.Subject;
+import dev.primacy.core.upkeep.Turn;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.config.StandbyLimits;
 import dev.primacy.postgres.process.EffectOutcome;
@@ -9,18 +10,16 @@ import dev.primacy.postgres.session.ReplayBlockReason;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.sql.SQLException;
-import java.time.Duration;
+import java.util.EnumSet;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Lets replay go on if a pause or a reader keeps the standby from getting WAL. PostgreSQL connects
- * to an upstream only when it has replayed all local WAL, and commits may wait for this standby. If
- * PostgreSQL has paused the replay itself, because a setting is lower than on the primary, the
- * server ends, and the agent starts it with the primary's value.
- */
-public final class ReplayUnblocker {
+/** Reads the facts of the {@link ReplayPlan} from the real server, and makes its changes. */
+public record ReplayUnblocker(LocalInstance instance, BooleanSupplier acknowledges)
+    implements Subject<ReplayPlan.Facts, ReplayPlan.Step> {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(ReplayUnblocker.class);
   // A receiver that has got a whole timeline waits until replay asks it for the next one.
@@ -48,52 +47,39 @@ public final class ReplayUnblocker {
                 on (h.locktype, h.database, h.relation) = (w.locktype, w.database, w.relation)
             where w.pid = s.pid and not w.granted and h.granted and h.pid = r.pid))
       """;
-  private static final Duration INTERVAL = Duration.ofSeconds(1);
 
-  private final LocalInstance instance;
-  private volatile boolean acknowledges;
-  private Deadline next = Deadline.after(Duration.ZERO);
-
-  /**
-   * @param acknowledges whether the node may be a synchronous standby; otherwise its readers stay
-   */
-  public ReplayUnblocker(LocalInstance instance, boolean acknowledges) {
-    this.instance = instance;
-    this.acknowledges = acknowledges;
-  }
-
-  public boolean acknowledges() {
-    return acknowledges;
-  }
-
-  public void mayAcknowledge(boolean may) {
-    acknowledges = may;
-  }
-
-  /** Removes what blocks the replay if it has to, at once if no WAL receiver runs. */
-  public void unblockIfNeeded(ObservedServer.Standby standby) throws SQLException, IOException {
-    // Without an upstream, it has to replay only until the end of its WAL is known.
-    boolean mayRest = standby.upstream().isEmpty() && standby.settled();
-    if (mayRest || (standby.receiving() && !next.hasPassed())) {
-      return;
-    }
-    next = Deadline.after(INTERVAL);
+  @Override
+  public ReplayPlan.Facts read(Turn turn) throws SQLException, IOException {
     SuperuserSession session = instance.session();
-    // That pause would never end, and commits with remote_apply would wait for it.
-    if (session.queryOne(IS_PAUSED, row -> row.getBoolean(1))
-        && StandbyLimits.areTooLow(session, instance.config())) {
-      LOGGER.warn(
-          "PostgreSQL is restarted: it replays no WAL, because the primary has a higher max_connections or a similar limit");
-      EffectOutcome _ = new ServerStopper(instance).beginCleanStop();
-      return;
+    Set<ReplayPlan.Obstacle> found = EnumSet.noneOf(ReplayPlan.Obstacle.class);
+    if (session.queryOne(IS_PAUSED, row -> row.getBoolean(1))) {
+      found.add(
+          StandbyLimits.areTooLow(session, instance.config())
+              ? ReplayPlan.Obstacle.LOW_LIMIT
+              : ReplayPlan.Obstacle.PAUSE);
     }
-    if (!session.queryOne(GETS_NO_WAL, row -> row.getBoolean(1))) {
-      return;
-    }
-    resume(session);
-    if (acknowledges
+    boolean getsWal = !session.queryOne(GETS_NO_WAL, row -> row.getBoolean(1));
+    if (!getsWal
         && instance.readState().heldUp().equals(Optional.of(ReplayBlockReason.IN_CONFLICT))) {
-      terminateBlockingSessions(session);
+      found.add(ReplayPlan.Obstacle.READER);
+    }
+    if (instance.config().source().isConfigured()) {
+      found.add(ReplayPlan.Obstacle.RESTORE_COMMAND);
+    }
+    return new ReplayPlan.Facts(found, getsWal, acknowledges.getAsBoolean());
+  }
+
+  @Override
+  public void apply(ReplayPlan.Step step) throws SQLException, IOException {
+    switch (step) {
+      case RESUME -> resume(instance.session());
+      case TERMINATE_READERS -> terminateBlockingSessions(instance.session());
+      case TERMINATE_RESTORE_COMMAND -> new SourceArchive(instance).terminateCommand();
+      case STOP_FOR_RESTART -> {
+        LOGGER.warn(
+            "PostgreSQL is restarted: it replays no WAL, because the primary has a higher max_connections or a similar limit");
+        EffectOutcome _ = new ServerStopper(instance).beginCleanStop();
+      }
     }
   }
 

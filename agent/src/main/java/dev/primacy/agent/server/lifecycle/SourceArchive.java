@@ -1,6 +1,10 @@
 package dev.primacy.agent.server.lifecycle;
 
+import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.ObservedServer.Upstream;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.upkeep.ChangeKind;
+import dev.primacy.core.upkeep.Turn;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
@@ -10,6 +14,7 @@ import dev.primacy.postgres.process.EffectOutcome;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /** Gives the standby leader its {@code restore_command}, while {@code source.archive} is set. */
@@ -38,8 +43,15 @@ public record SourceArchive(LocalInstance instance) {
     return "'" + text.replace("'", "'\"'\"'") + "'";
   }
 
-  /** Applies a changed configuration. The node's goal must be to follow the source. */
-  public void refresh(Upstream upstream) throws IOException, SQLException {
+  /** Applies a changed configuration while the node follows the source. */
+  public void refresh(Turn turn) throws IOException, SQLException {
+    Optional<Upstream> upstream = turn.standby().flatMap(ObservedServer.Standby::upstream);
+    if (turn.goal() instanceof Goal.FollowSource && upstream.isPresent()) {
+      instance.gate().run(ChangeKind.SETTINGS, () -> writeSettings(upstream.get()));
+    }
+  }
+
+  private void writeSettings(Upstream upstream) throws IOException, SQLException {
     Map<String, String> wanted =
         OwnedSettings.buildDetachedSettings(instance.config(), Integer.MAX_VALUE);
     wanted.keySet().retainAll(Set.of(OwnedSettings.RESTORE_COMMAND, RETRY_INTERVAL));
@@ -51,11 +63,8 @@ public record SourceArchive(LocalInstance instance) {
     }
   }
 
-  /**
-   * Terminates the last command of a detached standby. If the archive was lost with the other site,
-   * a promotion would wait for it.
-   */
-  public void terminateCommand() throws IOException, SQLException {
+  /** Terminates the last command of a detached standby. */
+  void terminateCommand() throws IOException, SQLException {
     instance
         .session()
         .query(

@@ -106,7 +106,9 @@ public final class StandbyAttacher {
             effect,
             upstream.isEmpty()
                 ? ""
-                : ipAddress.addTo(buildConninfo(effect, upstream.get()), upstream.get()).format());
+                : ipAddress
+                    .addAddress(buildConninfo(effect, upstream.get()), upstream.get())
+                    .format());
     slot.ifPresent(name -> settings.put(OwnedSettings.PRIMARY_SLOT, name));
     if (upstream.isEmpty()
         || !state

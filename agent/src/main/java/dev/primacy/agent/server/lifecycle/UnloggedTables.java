@@ -4,14 +4,17 @@ import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNLOGGED_
 
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.upkeep.ChangeKind;
+import dev.primacy.core.upkeep.Schedule;
+import dev.primacy.core.upkeep.UpkeepRunner;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
-import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.FailureText;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.SettingsWriter;
 import dev.primacy.postgres.disk.UnloggedFiles;
+import dev.primacy.postgres.gate.ChangeGate;
+import dev.primacy.postgres.gate.TaskWorker;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -44,7 +47,10 @@ public final class UnloggedTables {
 
   private final LocalInstance instance;
   private final UnloggedFiles files;
-  private final BackgroundTask task = BackgroundTask.create("unlogged-tables");
+  private volatile Optional<Unneeded> unneeded = Optional.empty();
+
+  /** Files that are restored or outdated, and the WAL end at which they were kept. */
+  private record Unneeded(Optional<Lsn> kept, boolean onPrimary) {}
 
   public UnloggedTables(LocalInstance instance) {
     this.instance = instance;
@@ -54,7 +60,6 @@ public final class UnloggedTables {
   /** Must be called before each start, when all processes of the server have ended. */
   public synchronized void prepareStart() throws IOException, SQLException {
     instance.findings().publish(SUBJECT, List.of());
-    task.postpone(Duration.ZERO);
     files.allowRestore(false);
     Optional<Position> cleanEnd = instance.directory().findCleanWalEnd();
     if (cleanEnd.isPresent()) {
@@ -94,11 +99,24 @@ public final class UnloggedTables {
     files.allowRestore(false);
   }
 
-  /** Frees the space of files that are restored or outdated. Is called with each observation. */
-  public void cleanUpIfDue(ObservedServer server) throws IOException, SQLException {
+  /** Frees the space of files that are restored or outdated. */
+  public void addTo(UpkeepRunner upkeep) {
+    ChangeGate gate = instance.gate();
+    upkeep.addCheck(turn ->
+        unneeded =
+            gate.call(ChangeKind.UNLOGGED_TABLES, () -> prepareCleanUp(turn.server()))
+                .orElse(Optional.empty()));
+    upkeep.addCheck(
+        _ -> Schedule.every(AFTER_FAILURE).anewWhen(unneeded).onlyIf(unneeded.isPresent()),
+        _ -> gate.run(ChangeKind.UNLOGGED_TABLES, () -> unneeded.ifPresent(this::cleanUp)),
+        new TaskWorker("unlogged-tables"));
+  }
+
+  private Optional<Unneeded> prepareCleanUp(ObservedServer server)
+      throws IOException, SQLException {
     if (!files.hasLinks()) {
       instance.findings().publish(SUBJECT, List.of());
-      return;
+      return Optional.empty();
     }
     Optional<Lsn> kept = files.readWalEnd();
     boolean isPrimary = server instanceof ObservedServer.Primary;
@@ -112,19 +130,18 @@ public final class UnloggedTables {
       } finally {
         instance.setQueryTimeout(instance.config().times().observation());
       }
-      task.start(
-          AFTER_FAILURE,
-          () -> instance.gate().run(ChangeKind.UNLOGGED_TABLES, () -> cleanUp(kept, isPrimary)));
+      return Optional.of(new Unneeded(kept, isPrimary));
     }
+    return Optional.empty();
   }
 
-  private void cleanUp(Optional<Lsn> kept, boolean isPrimary) {
+  private void cleanUp(Unneeded found) {
     try {
-      if (isPrimary) {
+      if (found.onPrimary()) {
         rebuildIndexes();
       }
       synchronized (this) {
-        if (files.readWalEnd().equals(kept)) { // otherwise the server was stopped again meanwhile
+        if (files.readWalEnd().equals(found.kept())) { // otherwise it was stopped again meanwhile
           files.discard();
         }
       }

@@ -1,6 +1,9 @@
 package dev.primacy.agent.server.lifecycle;
 
 import dev.primacy.core.id.Address;
+import dev.primacy.core.upkeep.ChangeKind;
+import dev.primacy.core.upkeep.Schedule;
+import dev.primacy.core.upkeep.UpkeepRunner;
 import dev.primacy.monitor.HostNames;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
@@ -14,7 +17,6 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the upstream's IP address in {@code primary_conninfo}, so that the WAL receiver never looks
@@ -27,7 +29,6 @@ public final class UpstreamIpAddress {
 
   private final LocalInstance instance;
   private final HostNames names;
-  private @Nullable Deadline due;
 
   public UpstreamIpAddress(LocalInstance instance, HostNames names) {
     this.instance = instance;
@@ -35,7 +36,7 @@ public final class UpstreamIpAddress {
   }
 
   /** Adds the address. If the name has none in time, the receiver has to look it up after all. */
-  ConnInfo addTo(ConnInfo conninfo, Address upstream) {
+  ConnInfo addAddress(ConnInfo conninfo, Address upstream) {
     return addHostAddress(
         conninfo,
         upstream,
@@ -53,16 +54,19 @@ public final class UpstreamIpAddress {
         .orElse(conninfo);
   }
 
+  /** Keeps a standby's connection string up to date. */
+  public void addTo(UpkeepRunner upkeep) {
+    upkeep.addCheck(
+        turn -> Schedule.every(INTERVAL).onlyIf(turn.standby().isPresent()),
+        _ -> instance.gate().run(ChangeKind.SETTINGS, this::refresh));
+  }
+
   /**
    * Follows the name to a new address, but does not interrupt a stream for it. Only a stream that
    * is not verified yet, and should be, begins again. It reads the file, not the loaded setting, so
    * that it never undoes the first half of a detachment.
    */
-  public void refreshIfDue() throws IOException, SQLException {
-    if (due != null && !due.hasPassed()) {
-      return;
-    }
-    due = Deadline.after(INTERVAL);
+  private void refresh() throws IOException, SQLException {
     String text =
         instance.directory().readAutoConf().getValue(OwnedSettings.PRIMARY_CONNINFO).orElse("");
     Optional<Address> upstream =

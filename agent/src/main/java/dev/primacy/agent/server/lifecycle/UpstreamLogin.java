@@ -2,18 +2,24 @@ package dev.primacy.agent.server.lifecycle;
 
 import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.core.id.Address;
+import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.ObservedServer.Upstream;
-import dev.primacy.os.BackgroundTask;
-import dev.primacy.os.Deadline;
+import dev.primacy.core.upkeep.ChangeKind;
+import dev.primacy.core.upkeep.Schedule;
+import dev.primacy.core.upkeep.Turn;
+import dev.primacy.core.upkeep.UpkeepRunner;
 import dev.primacy.os.FailureText;
+import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.config.HostOwnedFiles;
 import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.gate.ChangeGate;
+import dev.primacy.postgres.gate.TaskWorker;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Tests now and then whether a standby could log in to its upstream. A standby that streams does
@@ -34,36 +40,52 @@ public final class UpstreamLogin {
   private static final String WRONG_PASSWORD = "28P01";
 
   private final LocalServerSettings config;
-  private final BackgroundTask tests = BackgroundTask.create("upstream-login");
+  private final ChangeGate gate;
   private volatile Optional<String> refusal = Optional.empty();
-  private Optional<Upstream> tested = Optional.empty();
-  private @Nullable Deadline fileDue;
+  private volatile Optional<Upstream> tested = Optional.empty();
+  private int passwordChanges;
 
-  public UpstreamLogin(LocalServerSettings config) {
-    this.config = config;
+  public UpstreamLogin(LocalInstance instance) {
+    this.config = instance.config();
+    this.gate = instance.gate();
   }
 
-  /**
-   * Begins the next test if it is due and none is in progress.
-   *
-   * @return why the upstream refused the last login, and what to do, in words for operators
-   */
-  public Optional<String> testIfDue(Optional<Upstream> upstream) throws IOException {
+  /** Keeps a standby's password file up to date, and tests its login in the background. */
+  public void addTo(UpkeepRunner upkeep) {
+    upkeep.addCheck(turn -> turn.standby().ifPresent(this::recordUpstream));
+    upkeep.addCheck(
+        turn -> Schedule.every(FILE_INTERVAL).onlyIf(applies(turn)),
+        _ -> gate.run(ChangeKind.SETTINGS, this::refreshPassFile));
+    upkeep.addCheck(
+        turn ->
+            Schedule.every(refusal.isPresent() ? INTERVAL_AFTER_REFUSAL : INTERVAL)
+                .anewWhen(List.of(tested, passwordChanges), AFTER_ATTACH)
+                .onlyIf(applies(turn)),
+        _ -> tested.flatMap(upstream -> Address.parse(upstream.address())).ifPresent(this::test),
+        new TaskWorker("upstream-login"));
+  }
+
+  /** Returns why the upstream refused the last login, and what to do, in words for operators. */
+  public Optional<String> findTrouble(Turn turn) {
+    return refusal.filter(_ -> applies(turn));
+  }
+
+  private static boolean applies(Turn turn) {
+    return turn.standby().isPresent() && !turn.isPaused();
+  }
+
+  private void recordUpstream(ObservedServer.Standby standby) {
+    Optional<Upstream> upstream = standby.upstream().filter(found -> !found.isSource());
     if (!upstream.equals(tested)) {
       tested = upstream;
-      tests.postpone(AFTER_ATTACH);
       refusal = Optional.empty();
     }
-    if (fileDue == null || fileDue.hasPassed()) {
-      fileDue = Deadline.after(FILE_INTERVAL);
-      if (new HostOwnedFiles(config).refreshPassFile()) {
-        tests.postpone(Duration.ZERO);
-      }
+  }
+
+  private void refreshPassFile() throws IOException {
+    if (new HostOwnedFiles(config).refreshPassFile()) {
+      passwordChanges++;
     }
-    Optional<Address> address = upstream.flatMap(u -> Address.parse(u.address()));
-    address.ifPresent(
-        to -> tests.start(refusal.isPresent() ? INTERVAL_AFTER_REFUSAL : INTERVAL, () -> test(to)));
-    return refusal;
   }
 
   private void test(Address upstream) {

@@ -2,13 +2,17 @@ package dev.primacy.agent.server.settings;
 
 import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.core.id.Epoch;
+import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.upkeep.ChangeKind;
-import dev.primacy.os.BackgroundTask;
+import dev.primacy.core.upkeep.Schedule;
+import dev.primacy.core.upkeep.Turn;
+import dev.primacy.core.upkeep.UpkeepRunner;
 import dev.primacy.postgres.EpochMarkerTable;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.gate.ChangeGate;
+import dev.primacy.postgres.gate.TaskWorker;
 import dev.primacy.postgres.session.OwnDatabase;
 import dev.primacy.postgres.session.SqlText;
 import dev.primacy.postgres.session.SuperuserSession;
@@ -18,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -68,7 +73,7 @@ public final class CatalogReconciler implements AutoCloseable {
   private final ReplicationLoginCheck role;
   private final Findings findings;
   private final ChangeGate gate;
-  private final BackgroundTask checks = BackgroundTask.create("catalog-watch");
+  private final AtomicInteger promotions = new AtomicInteger();
   private volatile @Nullable SuperuserSession session;
   private volatile Optional<String> trouble = Optional.empty();
   private volatile long incarnation;
@@ -83,21 +88,29 @@ public final class CatalogReconciler implements AutoCloseable {
     this.role = new ReplicationLoginCheck(config);
   }
 
-  /**
-   * Begins the next check of a primary if it is due and none is in progress.
-   *
-   * @param forIncarnation the incarnation of the server
-   * @return what the last check has found, in words for operators
-   */
-  public Optional<String> checkIfDue(long forIncarnation) {
-    recordIncarnation(forIncarnation);
-    checks.start(INTERVAL, () -> check(forIncarnation));
-    return trouble;
+  /** Checks a primary in the background. */
+  public void addTo(UpkeepRunner upkeep) {
+    upkeep.addCheck(
+        turn -> turn.primary().ifPresent(_ -> recordIncarnation(turn.facts().incarnation())));
+    upkeep.addCheck(
+        turn ->
+            Schedule.every(INTERVAL)
+                .anewWhen(promotions.get(), promotions.get() == 0 ? Duration.ZERO : INTERVAL)
+                .onlyIf(turn.primary().isPresent()),
+        turn -> check(turn.facts().incarnation()),
+        new TaskWorker("catalog-watch"));
   }
 
-  /** Takes back the findings of a server that is no longer the primary. */
-  public void clearFindings() {
-    findings.publish(WRITERS, List.of());
+  /** Returns what the last check of this primary has found, in words for operators. */
+  public Optional<String> findTrouble(Turn turn) {
+    return turn.primary().flatMap(_ -> trouble);
+  }
+
+  /** Takes back the findings if the server is no longer the primary. */
+  public void clearOldFindings(Turn turn) {
+    if (turn.server() instanceof ObservedServer.Standby || turn.facts().incarnation() == 0) {
+      findings.publish(WRITERS, List.of());
+    }
   }
 
   private void recordIncarnation(long current) {
@@ -115,7 +128,7 @@ public final class CatalogReconciler implements AutoCloseable {
 
   /** Leaves the processor to the first commits of a new primary. */
   public void postpone() {
-    checks.postpone(INTERVAL);
+    promotions.incrementAndGet();
   }
 
   private void check(long forIncarnation) {

@@ -6,7 +6,10 @@ import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_HOST_FILE
 import dev.primacy.agent.server.systemd.FormerUnits;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.core.node.LocalFacts;
-import dev.primacy.os.Deadline;
+import dev.primacy.core.upkeep.ChangeKind;
+import dev.primacy.core.upkeep.Schedule;
+import dev.primacy.core.upkeep.Turn;
+import dev.primacy.core.upkeep.UpkeepRunner;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.SettingsWriter;
 import dev.primacy.postgres.config.ClientRulesFile;
@@ -65,7 +68,7 @@ public final class HostSettingsWatch {
   private final List<CompletableFuture<List<ServerFinding>>> reloading = new ArrayList<>();
   private long loadedTlsChange;
   private @Nullable LocalServerSettings loaded;
-  private Deadline next = Deadline.after(Duration.ZERO);
+  private int reloadCount;
   private volatile Optional<String> refused = Optional.empty();
 
   public HostSettingsWatch(LocalInstance instance, RevertedSettings reverted) {
@@ -83,34 +86,53 @@ public final class HostSettingsWatch {
     refused = problem;
   }
 
-  /** Brings the running server up to date from time to time, and reviews it. */
-  public void reconcile(LocalFacts facts) throws SQLException, IOException {
+  /** Brings the running server up to date from time to time. In a pause, it is only reviewed. */
+  public void addTo(UpkeepRunner upkeep) {
+    upkeep.addCheck(
+        this::schedule,
+        turn -> {
+          if (!instance.gate().run(ChangeKind.SETTINGS, () -> reconcile(turn.facts()))) {
+            reviewPaused(turn.facts());
+          }
+        });
+  }
+
+  private Schedule schedule(Turn turn) {
+    Schedule schedule =
+        !isReviewed(turn.facts()) || (!turn.isPaused() && isOutdated())
+            ? Schedule.EACH_TURN.anewWhen(reloadCount)
+            : Schedule.every(INTERVAL).anewWhen(reloadCount, AFTER_RELOAD);
+    return schedule.onlyIf(turn.answers());
+  }
+
+  private boolean isOutdated() {
+    return mustReload
+        || !requested.isEmpty()
+        || readTlsChange() != loadedTlsChange
+        || !instance.config().equals(loaded);
+  }
+
+  private long readTlsChange() {
+    return instance.config().tlsDirectory().path().toFile().lastModified();
+  }
+
+  private void reconcile(LocalFacts facts) throws SQLException, IOException {
     LocalServerSettings wanted = instance.config();
-    long tlsChange = wanted.tlsDirectory().path().toFile().lastModified();
+    long tlsChange = readTlsChange();
     for (var request = requested.poll(); request != null; request = requested.poll()) {
       reloading.add(request);
       mustReload = true;
     }
-    if (mustReload
-        || next.hasPassed()
-        || tlsChange != loadedTlsChange
-        || !wanted.equals(loaded)
-        || reviewedIncarnation != facts.incarnation()) {
-      next = Deadline.after(INTERVAL);
-      boolean reloads = writeAndReload(wanted);
-      LostAndFound.makeReadable(wanted.directory());
-      if (reloads) {
-        next = Deadline.after(AFTER_RELOAD);
-      }
-      review(wanted);
-      loaded = wanted;
-      loadedTlsChange = tlsChange;
-      reviewedIncarnation = facts.incarnation();
-      if (!reloads) {
-        loadedVersion = wanted.cluster().version();
-        reloading.forEach(request -> request.complete(listFindings(facts)));
-        reloading.clear();
-      }
+    boolean reloads = writeAndReload(wanted);
+    LostAndFound.makeReadable(wanted.directory());
+    review(wanted);
+    loaded = wanted;
+    loadedTlsChange = tlsChange;
+    reviewedIncarnation = facts.incarnation();
+    if (!reloads) {
+      loadedVersion = wanted.cluster().version();
+      reloading.forEach(request -> request.complete(listFindings(facts)));
+      reloading.clear();
     }
   }
 
@@ -138,15 +160,11 @@ public final class HostSettingsWatch {
         : instance.config().cluster().version();
   }
 
-  /** Reviews the running server from time to time, and changes nothing. */
-  public void reviewIfDue(LocalFacts facts) throws SQLException, IOException {
-    if (next.hasPassed() || reviewedIncarnation != facts.incarnation()) {
-      next = Deadline.after(INTERVAL);
-      // Later versions wait for the end of the pause.
-      loadedVersion = loadedVersion > 0 ? loadedVersion : instance.config().cluster().version();
-      review(instance.config());
-      reviewedIncarnation = facts.incarnation();
-    }
+  private void reviewPaused(LocalFacts facts) throws SQLException, IOException {
+    // Later versions wait for the end of the pause.
+    loadedVersion = loadedVersion > 0 ? loadedVersion : instance.config().cluster().version();
+    review(instance.config());
+    reviewedIncarnation = facts.incarnation();
   }
 
   private void review(LocalServerSettings wanted) throws SQLException, IOException {
@@ -218,6 +236,7 @@ public final class HostSettingsWatch {
     mustReload = false;
     if (changed) {
       new SettingsWriter(instance).reload();
+      reloadCount++;
     }
     return changed;
   }

@@ -2,66 +2,83 @@ package dev.primacy.agent.server.settings;
 
 import dev.primacy.agent.replication.logical.SynchronizedStandbySlots;
 import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.upkeep.SettingsChange;
+import dev.primacy.core.upkeep.SettingsPlan;
+import dev.primacy.core.upkeep.Subject;
+import dev.primacy.core.upkeep.Turn;
 import dev.primacy.monitor.IncarnationObservations;
 import dev.primacy.os.Deadline;
+import dev.primacy.postgres.ApplyDelay;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.SettingsWriter;
-import dev.primacy.postgres.process.EffectOutcome;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.sql.SQLException;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Notices changes by others to Primacy's own settings of a running server, and reverts them. */
-public final class OwnedSettingsWatch {
+/** Reads the facts of the {@link SettingsPlan} from the real server, and makes its changes. */
+public final class OwnedSettingsWatch implements Subject<SettingsPlan.Facts, SettingsChange> {
 
   private final LocalInstance instance;
   private final IncarnationObservations observations;
   private final RevertedSettings reverted;
-  private @Nullable Checked checked;
+  private final BooleanSupplier acknowledges;
+  private Optional<SettingsPlan.Settings> settings = Optional.empty();
+  private @Nullable Version version;
+  private boolean loaded;
+  private boolean signalRemoved;
 
-  /** The file as it was at the last check, and for which role the settings were right then. */
-  private record Checked(FileTime changed, boolean asStandby, boolean remoteApply) {}
+  /** The settings are read again only when any of this changes. */
+  private record Version(FileTime file, boolean standby, boolean remoteApply) {}
 
   public OwnedSettingsWatch(
-      LocalInstance instance, IncarnationObservations observations, RevertedSettings reverted) {
+      LocalInstance instance,
+      IncarnationObservations observations,
+      RevertedSettings reverted,
+      BooleanSupplier acknowledges) {
     this.instance = instance;
     this.observations = observations;
     this.reverted = reverted;
+    this.acknowledges = acknowledges;
   }
 
-  /** Carries out the {@link SettingsPlan}, if the file or the role has changed. */
-  public void revertChanges(ObservedServer server) throws SQLException, IOException {
+  @Override
+  public SettingsPlan.Facts read(Turn turn) throws SQLException, IOException {
+    return new SettingsPlan.Facts(
+        turn.answers() && !turn.isPaused()
+            ? readSettings(turn.standby().isPresent())
+            : Optional.empty(),
+        signalRemoved,
+        new ApplyDelay(instance).isSuspended(),
+        acknowledges.getAsBoolean());
+  }
+
+  private Optional<SettingsPlan.Settings> readSettings(boolean ofStandby)
+      throws SQLException, IOException {
     // A former primary that somebody has started again still has its durability rule, although
     // nobody has changed the file.
-    Checked now =
-        new Checked(
-            readModificationTime(),
-            server instanceof ObservedServer.Standby,
-            instance.config().cluster().policy().remoteApply());
-    if (now.equals(checked)) {
-      return;
+    Version now =
+        new Version(
+            readModificationTime(), ofStandby, instance.config().cluster().policy().remoteApply());
+    if (!now.equals(version)) {
+      loaded = loaded || isStartedByAgent();
+      settings =
+          Optional.of(
+              new SettingsPlan.Settings(
+                  instance.directory().readAutoConf().settings(),
+                  OwnedSettings.buildConstantSettings(instance.config()),
+                  findRuleSettings(ofStandby),
+                  !loaded));
+      version = now;
     }
-    var facts =
-        new SettingsPlan.Facts(
-            instance.directory().readAutoConf(),
-            now.asStandby(),
-            checked == null && !isStartedByAgent());
-    var wanted =
-        new SettingsPlan.Wanted(
-            OwnedSettings.buildConstantSettings(instance.config()),
-            findRuleSettings(now.asStandby()));
-    checked = null; // the attempt may fail between a change and its reload
-    for (SettingsPlan.Step step : SettingsPlan.compute(facts, wanted)) {
-      carryOut(step);
-    }
-    checked = now; // not the current time: the file may have changed since
+    return settings;
   }
 
   private Map<String, String> findRuleSettings(boolean ofStandby) throws SQLException, IOException {
@@ -77,28 +94,39 @@ public final class OwnedSettingsWatch {
     return settings;
   }
 
-  private void carryOut(SettingsPlan.Step step) throws SQLException, IOException {
+  @Override
+  public void apply(SettingsChange change) throws SQLException, IOException {
+    version = null;
     SettingsWriter writer = new SettingsWriter(instance);
-    switch (step) {
-      case SettingsPlan.Report(var name, var needed, var byHand) ->
+    switch (change) {
+      case SettingsChange.Report(var name, var needed, var byHand) ->
           reverted.add(name, needed, byHand);
-      case SettingsPlan.DropProof _ -> observations.forgetProvenRule();
-      case SettingsPlan.Write(var settings) -> {
-        EffectOutcome _ =
-            writer.writeAndReload(
-                settings, Deadline.after(instance.config().times().observation()));
+      case SettingsChange.DropProof _ -> observations.forgetProvenRule();
+      case SettingsChange.Write(var wanted) -> {
+        loaded = false; // it may fail between the change and the reload
+        writer.writeAndReload(wanted, Deadline.after(instance.config().times().observation()));
+        loaded = true;
       }
-      case SettingsPlan.Reload _ -> writer.reload();
+      case SettingsChange.Reload _ -> {
+        writer.reload();
+        loaded = true;
+      }
+      case SettingsChange.PrepareStandbyStart _ -> prepareStandbyStart();
+      case SettingsChange.RemoveStandbySignal _ -> {
+        instance.directory().removeStandbySignal();
+        signalRemoved = true;
+      }
+      case SettingsChange.RestoreStandbySignal _ -> {
+        instance.directory().putStandbySignal();
+        signalRemoved = false;
+      }
+      case SettingsChange.SuspendApplyDelay _ -> new ApplyDelay(instance).setSuspended(true);
+      case SettingsChange.RestoreApplyDelay _ -> new ApplyDelay(instance).setSuspended(false);
     }
   }
 
-  /**
-   * Ensures that the next start is a start as a standby, even by hand. PostgreSQL removes the
-   * signal file during a promotion. If the promotion was interrupted then, the next start would
-   * continue on the old timeline. The sentinel rule ensures that after a promotion by hand no
-   * commit is acknowledged.
-   */
-  public void ensureStandbyStart() throws IOException {
+  /** The sentinel rule ensures that after a promotion by hand no commit is acknowledged. */
+  private void prepareStandbyStart() throws IOException {
     instance.directory().putStandbySignal();
     Map<String, String> sentinels =
         new TreeMap<>(SynchronizedStandbySlots.buildStoppedServerSettings(instance));

@@ -8,8 +8,10 @@ import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.upkeep.ChangeKind;
-import dev.primacy.os.BackgroundTask;
-import dev.primacy.os.Deadline;
+import dev.primacy.core.upkeep.Schedule;
+import dev.primacy.core.upkeep.Turn;
+import dev.primacy.core.upkeep.UpkeepRunner;
+import dev.primacy.core.upkeep.Worker;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.FailureText;
 import dev.primacy.postgres.Findings;
@@ -20,6 +22,7 @@ import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.PostgresTls;
 import dev.primacy.postgres.datadir.TlsDirectory;
+import dev.primacy.postgres.gate.TaskWorker;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -28,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,11 +49,10 @@ public final class TlsWatch implements AutoCloseable {
   private static final String NO_ANSWER = ": it does not answer";
 
   private final LocalInstance instance;
-  private final BackgroundTask rounds = BackgroundTask.create("postgres-tls");
+  private final AtomicInteger requests = new AtomicInteger();
   private final ServerVerifier verifier = new ServerVerifier();
   private volatile Map<String, String> nodes = Map.of();
   private volatile List<ServerFinding> findings = List.of();
-  private Deadline withoutStream = Deadline.after(SHORT_INTERVAL);
   private boolean closed;
 
   public TlsWatch(LocalInstance instance) {
@@ -65,7 +68,7 @@ public final class TlsWatch implements AutoCloseable {
   }
 
   public void checkSoon() {
-    rounds.postpone(Duration.ZERO);
+    requests.incrementAndGet();
   }
 
   public List<ServerFinding> findings() {
@@ -121,24 +124,35 @@ public final class TlsWatch implements AutoCloseable {
             .contains(ServerTlsSettings.buildPlaintextRejectRule(config));
   }
 
-  /** Begins the next round if it is due. Nobody waits for it. */
-  public void checkIfDue(ObservedServer server) {
-    Optional<Address> unreached =
-        server instanceof ObservedServer.Standby standby && !standby.receiving()
-            ? standby
-                .upstream()
-                .filter(upstream -> !upstream.isSource())
-                .flatMap(upstream -> Address.parse(upstream.address()))
-            : Optional.empty();
-    if (unreached.isEmpty()) {
-      withoutStream = Deadline.after(SHORT_INTERVAL);
-    } else if (withoutStream.hasPassed()) {
-      withoutStream = Deadline.after(SHORT_INTERVAL);
-      checkSoon();
-    }
-    rounds.start(
-        findings.isEmpty() ? INTERVAL : SHORT_INTERVAL,
-        () -> instance.gate().run(ChangeKind.STATE_DIRECTORY, () -> check(unreached)));
+  /**
+   * Checks in the background, and more often while there is a finding or a standby gets no stream.
+   */
+  public void addTo(UpkeepRunner upkeep) {
+    Worker worker = new TaskWorker("postgres-tls");
+    UpkeepRunner.Check round =
+        turn -> instance.gate().run(ChangeKind.STATE_DIRECTORY, () -> check(findUnreached(turn)));
+    upkeep.addCheck(
+        _ ->
+            Schedule.every(findings.isEmpty() ? INTERVAL : SHORT_INTERVAL).anewWhen(requests.get()),
+        round,
+        worker);
+    upkeep.addCheck(
+        turn ->
+            findUnreached(turn)
+                .filter(_ -> findings.isEmpty())
+                .map(upstream -> Schedule.every(SHORT_INTERVAL).anewWhen(upstream, SHORT_INTERVAL))
+                .orElse(Schedule.NEVER),
+        round,
+        worker);
+  }
+
+  private static Optional<Address> findUnreached(Turn turn) {
+    return turn.server() instanceof ObservedServer.Standby standby && !standby.receiving()
+        ? standby
+            .upstream()
+            .filter(upstream -> !upstream.isSource())
+            .flatMap(upstream -> Address.parse(upstream.address()))
+        : Optional.empty();
   }
 
   private void check(Optional<Address> unreached) {
@@ -161,9 +175,6 @@ public final class TlsWatch implements AutoCloseable {
     found.stream()
         .filter(one -> !findings.contains(one))
         .forEach(one -> LOGGER.warn("{}", Findings.describe(one)));
-    if (findings.isEmpty() && !found.isEmpty() && !rounds.isDue()) {
-      rounds.postpone(SHORT_INTERVAL);
-    }
     findings = List.copyOf(found);
   }
 

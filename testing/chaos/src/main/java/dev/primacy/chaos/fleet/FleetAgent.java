@@ -185,7 +185,7 @@ final class FleetAgent {
   private void observe() {
     server.setGoal(loop.memory().goal());
     showServer();
-    take(new AgentEvent.ObservationFinished(server.observe()));
+    take(new AgentEvent.ObservationFinished(server.observeAndMaintain()));
   }
 
   private void advance(SimulatedEffectAttempt attempt) {

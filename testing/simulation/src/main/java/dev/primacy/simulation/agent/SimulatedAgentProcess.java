@@ -229,7 +229,7 @@ final class SimulatedAgentProcess {
         Math.min(takes, timeout),
         () -> {
           server.setGoal(memory().goal());
-          seen = takes > timeout ? server.observeWithoutAnswer() : server.observe();
+          seen = takes > timeout ? server.observeWithoutAnswer() : server.observeAndMaintain();
           AgentEvent answer = new AgentEvent.ObservationFinished(seen.withSource(source));
           if (world.random().chance(0.1)) {
             later(world.random().between(1, usual * 10), () -> answer(answer));

@@ -518,12 +518,7 @@ public final class SimulatedHost {
 
     /** Lets a primary acknowledge commits without a standby. */
     public void clearStandbyNames() {
-      running()
-          .filter(i -> !i.isFrozen() && !i.isRecovering())
-          .ifPresent(server -> {
-            server.disk().names = SimulatedSyncStandbyNames.EMPTY;
-            server.reload();
-          });
+      running().filter(i -> !i.isFrozen() && !i.isRecovering()).ifPresent(_ -> resetRule());
     }
 
     /**
@@ -646,7 +641,19 @@ public final class SimulatedHost {
           .filter(i ->
               safeguards.isOff(SENTINEL_RULE_ON_STANDBY)
                   || i.disk().names.equals(SimulatedSyncStandbyNames.SENTINEL))
-          .ifPresent(i -> i.recovery().promoteByHand());
+          .ifPresent(_ -> promoteWithAnyRule());
+    }
+
+    /** Removes the running server's rule, like {@code ALTER SYSTEM RESET ALL}, and reloads. */
+    public void resetRule() {
+      SimulatedInstance server = running().orElseThrow();
+      server.disk().names = SimulatedSyncStandbyNames.EMPTY;
+      server.reload();
+    }
+
+    /** Promotes the running standby, whatever its durability rule is. */
+    public void promoteWithAnyRule() {
+      running().orElseThrow().recovery().promoteByHand();
     }
   }
 }

@@ -3,7 +3,6 @@ package dev.primacy.simulation.postgres;
 import static dev.primacy.core.safeguard.Safeguard.DEAD_NEEDS_NO_PROCESSES;
 import static dev.primacy.core.safeguard.Safeguard.DETACH_ENDS_WAL_RECEIVER;
 import static dev.primacy.core.safeguard.Safeguard.REPLAY_BEFORE_COUNTING;
-import static dev.primacy.core.safeguard.Safeguard.SENTINEL_RULE_ON_STANDBY;
 
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.node.LocalEffect;
@@ -13,6 +12,12 @@ import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.ObservedServer.Loaded;
 import dev.primacy.core.node.ObservedServer.Walsender;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.upkeep.AgentMode;
+import dev.primacy.core.upkeep.ReplayPlan;
+import dev.primacy.core.upkeep.SettingsPlan;
+import dev.primacy.core.upkeep.Turn;
+import dev.primacy.core.upkeep.UpkeepRunner;
 import dev.primacy.core.wal.Lsn;
 import java.util.List;
 import java.util.Optional;
@@ -29,12 +34,12 @@ public final class SimulatedServer implements LocalServer {
 
   private final SimulatedHost host;
   private final SimulatedEffectSteps effects;
+  private final UpkeepRunner upkeep;
   private Optional<String> trouble = Optional.empty();
 
   // Number of the server's start in which a session was opened.
   private long connectedTo;
-  private boolean observing;
-  private boolean suspendsApplyDelay;
+  private Goal goal = new Goal.Detached();
   private boolean acting; // whether an attempt of the agent is in progress
 
   // The following facts were verified for one start of the server, and are void after the next.
@@ -48,81 +53,45 @@ public final class SimulatedServer implements LocalServer {
   public SimulatedServer(SimulatedHost host) {
     this.host = host;
     this.effects = new SimulatedEffectSteps(host, this);
+    upkeep =
+        new UpkeepRunner((kind, action) -> {
+          boolean allowed = kind.isAllowedIn(AgentMode.of(goal));
+          if (allowed) {
+            action.run();
+          }
+          return allowed;
+        });
+    upkeep.add(new SettingsPlan(host.safeguards()), new SimulatedSettings(host, this));
+    upkeep.add(new ReplayPlan(host.safeguards()), new SimulatedReplay(host));
   }
 
   @Override
   public void setGoal(Goal goal) {
-    observing = goal.isObserving();
-    suspendsApplyDelay =
-        goal.suspendsApplyDelay() || (goal instanceof Goal.Rebuild && host.acknowledges());
+    this.goal = goal;
   }
 
   @Override
   public LocalFacts observe() {
-    if (observing) {
+    if (goal.isObserving()) {
       forget(0);
       return currentFacts();
     }
 
-    Optional.ofNullable(host.instance())
-        .ifPresent(SimulatedInstance::endWalsendersIfShutdownStalls);
-    revertSettings();
-    LocalFacts facts = currentFacts().withRewindPending(isRewindPending());
-    if (facts.server() instanceof ObservedServer.Standby standby && !acting) {
-      keepSentinel();
-      if (standby.delayed()) {
-        setApplyDelay();
-      }
-      if ((standby.upstream().isPresent() || !standby.settled()) && !standby.receiving()) {
-        resumeReplay();
-      }
-    }
-    return facts;
+    return currentFacts().withRewindPending(isRewindPending());
   }
 
-  /** If the durability rule was changed, its proof is void, and the agent loads it again. */
-  private void revertSettings() {
-    SimulatedDataDirectory disk = host.disk();
-    if (disk != null && !acting) {
-      disk.synchronousCommit = true;
-      if (loadedNames.filter(names -> !names.equals(disk.names)).isPresent()) {
-        unproven();
-      }
+  @Override
+  public LocalFacts observeAndMaintain() {
+    if (!goal.isObserving()) {
+      Optional.ofNullable(host.instance())
+          .ifPresent(SimulatedInstance::endWalsendersIfShutdownStalls);
     }
-  }
-
-  private void setApplyDelay() {
-    SimulatedDataDirectory disk = host.disk();
-    SimulatedReplayBlockReason wanted =
-        suspendsApplyDelay
-            ? SimulatedReplayBlockReason.DELAY_SUSPENDED
-            : SimulatedReplayBlockReason.DELAYED;
-    if (disk != null && disk.hold != wanted) {
-      host.holdReplay(wanted);
+    LocalFacts facts = observe();
+    if (!goal.managesServer() || acting || facts.token().isEmpty()) {
+      return facts;
     }
-  }
-
-  /** A standby cannot connect to its upstream while a pause or a reader blocks its replay. */
-  private void resumeReplay() {
-    SimulatedDataDirectory disk = host.disk();
-    if (disk != null
-        && (disk.hold == SimulatedReplayBlockReason.PAUSED
-            || disk.hold == SimulatedReplayBlockReason.IN_CONFLICT)) {
-      host.holdReplay(SimulatedReplayBlockReason.NONE);
-    }
-  }
-
-  /** A standby acknowledges nothing if a person promotes it. */
-  private void keepSentinel() {
-    SimulatedDataDirectory disk = host.disk();
-    SimulatedInstance instance = host.instance();
-    if (disk != null
-        && instance != null
-        && host.safeguards().isOn(SENTINEL_RULE_ON_STANDBY)
-        && !disk.names.equals(SimulatedSyncStandbyNames.SENTINEL)) {
-      disk.names = SimulatedSyncStandbyNames.SENTINEL;
-      instance.reload();
-    }
+    Turn turn = new Turn(facts, goal, new MonoTime(host.clock().micros() * 1000), false);
+    return upkeep.run(turn).map(facts::withTrouble).orElse(facts);
   }
 
   /** A simulated rewind fails only for reasons that pass. */
@@ -140,12 +109,6 @@ public final class SimulatedServer implements LocalServer {
     }
     if (disk == null || disk.founding) {
       return nothing();
-    }
-    if (instance == null
-        && !observing
-        && disk.token.isPresent()
-        && host.safeguards().isOn(SENTINEL_RULE_ON_STANDBY)) {
-      disk.names = SimulatedSyncStandbyNames.SENTINEL; // in case a person starts and promotes it
     }
     LocalFacts facts =
         new LocalFacts(

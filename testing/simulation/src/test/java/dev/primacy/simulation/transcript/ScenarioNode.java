@@ -150,7 +150,7 @@ final class ScenarioNode {
     Optional<LocalEffect> last = Optional.empty();
     for (int i = 0; i < MOST_STEPS; i++) {
       server.setGoal(agent.memory().goal());
-      LocalFacts facts = server.observe();
+      LocalFacts facts = server.observeAndMaintain();
       NodeControllerResult step = agent.decideNextStep(facts, now);
       events.logReport(agent.buildReport(facts, now), step, now);
       if (speaks()) {

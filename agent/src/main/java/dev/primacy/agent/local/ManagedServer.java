@@ -1,0 +1,349 @@
+package dev.primacy.agent.local;
+
+import dev.primacy.agent.adoption.ServerAdoption;
+import dev.primacy.agent.archive.WalArchive;
+import dev.primacy.agent.archive.backlog.ArchiverHandover;
+import dev.primacy.agent.archive.backlog.BacklogKeeper;
+import dev.primacy.agent.archive.health.ArchiverWatch;
+import dev.primacy.agent.archive.timeline.TimelineWatch;
+import dev.primacy.agent.rebuild.StandbyRebuilder;
+import dev.primacy.agent.replication.copy.CloneSlots;
+import dev.primacy.agent.replication.copy.CopyProgress;
+import dev.primacy.agent.replication.logical.LogicalSlotWatch;
+import dev.primacy.agent.replication.slots.SlotKeeper;
+import dev.primacy.agent.server.lifecycle.ReplayUnblocker;
+import dev.primacy.agent.server.lifecycle.ShutdownSupervisor;
+import dev.primacy.agent.server.lifecycle.SourceArchive;
+import dev.primacy.agent.server.lifecycle.StreamGuard;
+import dev.primacy.agent.server.lifecycle.UnloggedTables;
+import dev.primacy.agent.server.lifecycle.UpstreamIpAddress;
+import dev.primacy.agent.server.lifecycle.UpstreamLogin;
+import dev.primacy.agent.server.settings.CatalogReconciler;
+import dev.primacy.agent.server.settings.HostSettingsWatch;
+import dev.primacy.agent.server.settings.OwnedSettingsWatch;
+import dev.primacy.agent.server.settings.ReceivedConfiguration;
+import dev.primacy.agent.server.settings.RevertedSettings;
+import dev.primacy.agent.server.tls.TlsWatch;
+import dev.primacy.api.v1.ServerDetails;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.LocalEffect;
+import dev.primacy.core.node.LocalFacts;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.safeguard.Safeguards;
+import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.upkeep.ChangeKind;
+import dev.primacy.core.upkeep.ReplayPlan;
+import dev.primacy.core.upkeep.Schedule;
+import dev.primacy.core.upkeep.SettingsPlan;
+import dev.primacy.core.upkeep.StreamPlan;
+import dev.primacy.core.upkeep.Turn;
+import dev.primacy.core.upkeep.UpkeepRunner;
+import dev.primacy.monitor.HostNames;
+import dev.primacy.monitor.IncarnationObservations;
+import dev.primacy.monitor.LocalFactsCollector;
+import dev.primacy.postgres.EpochMarkerTable;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.session.Checkpoints;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * Composes the observation, upkeep and effects of a server under Primacy. A release replaces this
+ * object, because the data may then be exchanged.
+ */
+final class ManagedServer implements AutoCloseable {
+  private final LocalInstance instance;
+  private final ReceivedConfiguration configuration;
+  private final IncarnationObservations observations = new IncarnationObservations();
+  private final CopyProgress copying = new CopyProgress();
+  private final EpochMarkerTable marker;
+  private final Checkpoints checkpoints;
+  private final LocalFactsCollector collector;
+  private final SlotKeeper slots;
+  private final LogicalSlotWatch logicalSlots;
+  private final HostSettingsWatch hostSettings;
+  private final CatalogReconciler catalog;
+  private final UpstreamLogin login;
+  private final TlsWatch tls;
+  private final ArchiverWatch archiver;
+  private final BacklogKeeper backlog;
+  private final TimelineWatch timelines;
+  private final ArchiverHandover handover;
+  private final StandbyRebuilder rebuilder;
+  private final EffectRunner effects;
+
+  // Rests in the middle of an effect, and on data that are not this node's.
+  private final UpkeepRunner repairs;
+  // Runs even then.
+  private final UpkeepRunner watches;
+  // Runs instead of both while commits wait in an adoption.
+  private final UpkeepRunner urgentRepairs;
+
+  private Optional<ShutdownSupervisor> shutdown = Optional.empty();
+  volatile long askedToStop;
+
+  ManagedServer(
+      LocalInstance instance,
+      ReceivedConfiguration configuration,
+      Supplier<ServerAdoption> adoption,
+      BooleanSupplier acknowledges,
+      Runnable observeSoon,
+      Consumer<Duration> committed,
+      HostNames names) {
+    this.instance = instance;
+    this.configuration = configuration;
+    var reverted = new RevertedSettings();
+    var settings = new OwnedSettingsWatch(instance, observations, reverted, acknowledges);
+    var replay = new ReplayUnblocker(instance, acknowledges);
+    var ipAddress = new UpstreamIpAddress(instance, names);
+    var cloneSlots = new CloneSlots(instance::config);
+    var unlogged = new UnloggedTables(instance);
+    WalArchive archive = WalArchive.of(instance);
+    marker = new EpochMarkerTable(instance);
+    checkpoints = new Checkpoints(instance.config(), observeSoon);
+    collector =
+        new LocalFactsCollector(
+            instance, observations, marker, checkpoints, observeSoon, committed);
+    slots = new SlotKeeper(instance, observeSoon);
+    logicalSlots = new LogicalSlotWatch(instance);
+    hostSettings = new HostSettingsWatch(instance, reverted);
+    catalog = new CatalogReconciler(instance, marker);
+    login = new UpstreamLogin(instance);
+    tls = new TlsWatch(instance);
+    archiver = new ArchiverWatch(instance);
+    backlog = new BacklogKeeper(instance, archive);
+    timelines = new TimelineWatch(instance, archive);
+    handover = new ArchiverHandover(instance, archive);
+    rebuilder =
+        new StandbyRebuilder(
+            instance, observations, cloneSlots, done -> copying.record(done, System.nanoTime()));
+    effects =
+        new EffectRunner(
+            instance,
+            observations,
+            configuration,
+            adoption,
+            marker,
+            checkpoints,
+            tls,
+            ipAddress,
+            unlogged,
+            catalog,
+            slots,
+            backlog,
+            timelines,
+            handover,
+            rebuilder,
+            incarnation -> askedToStop = incarnation);
+
+    // A failure ends the turn, so what only begins background work comes first.
+    repairs = new UpkeepRunner(instance.gate());
+    backlog.addTo(repairs);
+    timelines.addTo(repairs);
+    rebuilder.addTo(repairs);
+    repairs.addCheck(turn ->
+        turn.standby()
+            .map(s -> s.end().lsn())
+            .or(() -> turn.primary().map(p -> p.flushed()))
+            .ifPresent(end -> cloneSlots.releaseIfDue(end, instance.gate())));
+    repairs.add(new SettingsPlan(Safeguards.ALL), settings);
+    repairs.add(new ReplayPlan(Safeguards.ALL), replay);
+    ipAddress.addTo(repairs);
+    repairs.addCheck(new SourceArchive(instance)::refresh);
+    repairs.add(new StreamPlan(), new StreamGuard(instance, collector));
+    login.addTo(repairs);
+    catalog.addTo(repairs);
+    hostSettings.addTo(repairs);
+    repairs.addCheck(this::maintainSlots);
+    unlogged.addTo(repairs);
+
+    watches = new UpkeepRunner(instance.gate());
+    watches.addCheck(catalog::clearOldFindings);
+    tls.addTo(watches);
+    archiver.addTo(watches);
+
+    // An adopted standby gets its settings when it is detached.
+    urgentRepairs = new UpkeepRunner(instance.gate());
+    urgentRepairs.addCheck(
+        turn -> Schedule.EACH_TURN.onlyIf(turn.primary().isPresent()),
+        turn -> urgentRepairs.runRound(new SettingsPlan(Safeguards.ALL), settings, turn));
+    urgentRepairs.add(new ReplayPlan(Safeguards.ALL), replay);
+    urgentRepairs.addCheck(this::maintainSlots);
+  }
+
+  /** Only reads. The caller holds the lock. */
+  LocalFacts observe() {
+    return addEffectResults(collector.collect());
+  }
+
+  /**
+   * Observes, and saves what the facts rest on. The caller holds the lock until the upkeep has run.
+   */
+  Turn beginTurn(Goal goal) {
+    LocalFacts facts = addEffectResults(collector.saveNotes(collector.collect()));
+    collector.startProbes(facts);
+    return new Turn(facts, goal, new MonoTime(System.nanoTime()), isClosedStandby());
+  }
+
+  private boolean isClosedStandby() {
+    try {
+      return instance.recentPostmaster().flatMap(observations::findClosedStandbyWalEnd).isPresent();
+    } catch (IOException e) {
+      return false; // the observation reports that
+    }
+  }
+
+  /** Runs the upkeep that is due, and returns the facts with what it has found. */
+  LocalFacts runUpkeep(Turn turn) {
+    LocalFacts facts = turn.facts();
+    if (!instance.lock().isEffectWaiting() && facts.token().isPresent()) {
+      facts =
+          repairs
+              .run(turn)
+              .map("cannot check or restore the PostgreSQL settings that Primacy needs: "::concat)
+              .or(facts::trouble)
+              .or(() -> catalog.findTrouble(turn))
+              .or(() -> login.findTrouble(turn))
+              .map(facts::withTrouble)
+              .orElse(facts);
+      facts = superviseShutdown(facts);
+    }
+    facts = watches.run(turn).map(facts::withTrouble).orElse(facts);
+    return hostSettings
+        .addLimits(logicalSlots.observe(facts))
+        .withAddedFailoverSlots(
+            facts.server() instanceof ObservedServer.Standby ? slots.usableCopies() : List.of())
+        .withRefusedServers(tls.listRefusedServers())
+        .withArchivedTimeline(timelines.archivedTimeline());
+  }
+
+  LocalFacts runUrgentUpkeep(Turn turn) {
+    return urgentRepairs
+        .run(turn)
+        .map(cause -> turn.facts().withTrouble("cannot check the adopted server: " + cause))
+        .orElse(turn.facts());
+  }
+
+  private void maintainSlots(Turn turn) throws IOException, SQLException {
+    if (!turn.closed()) {
+      slots.startRoundIfDue(turn.facts());
+    }
+  }
+
+  /** Notices a shutdown, helps it to its end, and reports it until the next start. */
+  private LocalFacts superviseShutdown(LocalFacts facts) {
+    try {
+      return instance.gate().call(ChangeKind.ROLE, () -> advanceShutdown(facts)).orElse(facts);
+    } catch (IOException | SQLException e) {
+      return facts.withTrouble("cannot read postmaster.pid: " + e.getMessage());
+    }
+  }
+
+  private LocalFacts advanceShutdown(LocalFacts facts) throws IOException {
+    long incarnation = facts.incarnation();
+    if (incarnation != 0 && shutdown.filter(s -> s.incarnation() == incarnation).isEmpty()) {
+      boolean asked = askedToStop == incarnation; // a frozen postmaster would not say so
+      shutdown =
+          instance
+              .recentPostmaster()
+              .filter(p -> asked || p.status().equals("stopping"))
+              .map(p ->
+                  new ShutdownSupervisor(
+                      instance,
+                      p,
+                      asked,
+                      collector.listLostWalsenderPids(),
+                      logicalSlots.listResumableSenders(incarnation)));
+    }
+    return shutdown.map(s -> s.advance(facts)).orElse(facts);
+  }
+
+  private LocalFacts addEffectResults(LocalFacts seen) {
+    // While the next attempt copies, the cause of the last failure is gone.
+    boolean copies =
+        copying
+            .getProgressAt(System.nanoTime())
+            .filter(copy -> copy.getDoneBytes() > 0)
+            .isPresent();
+    return rebuilder.addRewindState(
+        effects.lastFailure().filter(_ -> !copies).map(seen::withTrouble).orElse(seen));
+  }
+
+  ServerDetails.Builder collectBasicDetails(LocalFacts facts) {
+    return collector.details().toBuilder()
+        .setConfigurationVersion(hostSettings.configurationVersion(facts));
+  }
+
+  ServerDetails collectDetails(LocalFacts facts) {
+    ServerDetails.Builder found = collectBasicDetails(facts);
+    found.addAllFindings(tls.findings()).addAllFindings(instance.findings().all());
+    archiver.figures().ifPresent(found::setArchiver);
+    found.addAllSlots(slots.keptWal());
+    copying.getProgressAt(System.nanoTime()).ifPresent(found::setCopying);
+    configuration.describeRefusal().ifPresent(found::addFindings);
+    return found.addAllFindings(hostSettings.listFindings(facts)).build();
+  }
+
+  boolean perform(LocalEffect effect) {
+    try {
+      return effects.perform(effect);
+    } finally {
+      copying.clear();
+    }
+  }
+
+  void recordGoal(Goal goal) {
+    handover.recordGoal(goal);
+    rebuilder.recordGoal(goal);
+  }
+
+  void setOwnNode(NodeId node) {
+    slots.setOwnNode(node);
+  }
+
+  void setNodes(Map<String, String> addresses) {
+    slots.setNodes(addresses.keySet());
+    tls.setNodes(addresses);
+    backlog.setNodes(addresses.values());
+  }
+
+  void setRemoteApply(Optional<Boolean> wanted) {
+    catalog.setRemoteApply(wanted);
+  }
+
+  EffectRunner effects() {
+    return effects;
+  }
+
+  HostSettingsWatch hostSettings() {
+    return hostSettings;
+  }
+
+  TlsWatch tls() {
+    return tls;
+  }
+
+  /** Ends all tasks and sessions. */
+  @Override
+  public void close() {
+    tls.close();
+    logicalSlots.close();
+    slots.close();
+    collector.close();
+    catalog.close();
+    marker.close();
+    archiver.close();
+    checkpoints.close();
+    backlog.close();
+    timelines.stop();
+    instance.close();
+  }
+}
