@@ -20,13 +20,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.SQLException;
 import org.assertj.core.api.ThrowingConsumer;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests nodes whose timeline 2 was begun by hand, at the same position as the cluster's own. */
 @ExtendWith(OrdinaryUser.class)
-@Tag("nightly")
 class TwinTimelinesIT {
   @Test
   void aStandbyThatChangedFromOneTwinToTheOtherIsDiverged() throws Exception {

@@ -41,7 +41,6 @@ class LateVolumeIT {
   }
 
   @Test
-  @Tag("nightly")
   void afterAPowerCutOfAllHostsEveryNodeRemembersItsData() throws IOException {
     List<PlannedNode> nodes = cluster.plan().nodes();
     List<ManagerId> managers =
@@ -65,7 +64,6 @@ class LateVolumeIT {
    * Without their state files, the agents are evidence for no commit, so no node could be primary.
    */
   @Test
-  @Tag("nightly")
   void afterAPowerCutOfAllHostsEveryAgentFindsItsStateFile() throws IOException {
     List<PlannedNode> nodes = cluster.plan().nodes();
     long epoch = CLUSTER.epoch();

@@ -21,7 +21,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** All hosts lose power, and one of them returns with an older copy of its disk. */
 @Tag(RealCluster.SHARING)
-@Tag("nightly")
 class OldDiskIT {
 
   @RegisterExtension static final RealCluster CLUSTER = RealCluster.SHARED;
