@@ -7,6 +7,14 @@ on:
   schedule:
     - cron: "17 2 * * *"
   workflow_dispatch:
+    inputs:
+      level:
+        description: The level of tests
+        type: choice
+        options: [full, nightly]
+      postgresql:
+        description: The major version of PostgreSQL; empty for Debian's own
+        type: string
 
 permissions:
   contents: read
@@ -17,14 +25,16 @@ concurrency:
 
 jobs:
   full:
-    name: full${{ matrix.postgresql && format(' on PostgreSQL {0}', matrix.postgresql) }}
+    name: ${{ inputs.level || github.event_name == 'schedule' && 'nightly' || 'full' }}${{ matrix.postgresql && format(' on PostgreSQL {0}', matrix.postgresql) }}
     strategy:
       fail-fast: false
       matrix:
         # The empty value stands for Debian's own version, which is 15.
-        postgresql: ${{ fromJSON(github.event_name == 'schedule' && '["", "16", "17", "18"]' || '[""]') }}
+        postgresql: ${{ fromJSON(github.event_name == 'schedule' && '["", "16", "17", "18"]' || format('["{0}"]', inputs.postgresql)) }}
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ github.event_name == 'schedule' && 150 || 60 }}
+    timeout-minutes: ${{ (github.event_name == 'schedule' || inputs.level == 'nightly') && 240 || 90 }}
+    env:
+      POSTGRESQL: ${{ matrix.postgresql }}
     steps:
       - uses: actions/checkout@v5
         with:
@@ -49,7 +59,7 @@ jobs:
             --volume "$JAVA_HOME:/usr/lib/jvm/temurin-25:ro" \
             --volume "$RUNNER_TEMP/bin/micromamba:/usr/local/bin/micromamba:ro" \
             --volume "$PWD:/src" --workdir /src --env LANG=C.UTF-8 \
-            debian:12 .ci/run -Dpostgresql=${{ matrix.postgresql }} ${{ github.event_name == 'schedule' && '-Pnightly' || '' }}
+            debian:12 .ci/run -Dpostgresql="$POSTGRESQL" ${{ (github.event_name == 'schedule' || inputs.level == 'nightly') && '-Pnightly' || '' }}
 
       - name: Keep the test reports
         if: failure()
@@ -62,7 +72,7 @@ jobs:
 
   rocky:
     name: the RPM and Ansible on Rocky 9
-    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    if: github.event_name == 'schedule' || inputs.level == 'nightly'
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
