@@ -275,10 +275,6 @@ public final class World implements GlobalObserver {
     check(i -> i.performs(this, agent, effect, before));
   }
 
-  public void decided(SimulatedManager manager) {
-    check(i -> i.decided(manager));
-  }
-
   @Override
   public void acknowledged(SimulatedHost host, SimulatedWalRecord record, boolean asked) {
     if (record.content() instanceof SimulatedWalRecord.Payload.Commit(long number)) {

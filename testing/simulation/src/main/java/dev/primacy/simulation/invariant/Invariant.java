@@ -59,8 +59,6 @@ public interface Invariant {
   /** New managers have taken the cluster over. */
   default void recovered(ClusterState state) {}
 
-  default void decided(SimulatedManager manager) {}
-
   /** The run has ended, after all faults had ended. */
   default void ended(World world) {}
 }

@@ -5,8 +5,6 @@ import dev.primacy.core.cluster.LossPolicy;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
-import dev.primacy.core.decision.Decision;
-import dev.primacy.core.decision.DecisionMaker;
 import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.durability.SyncStandbyGrant;
@@ -29,7 +27,6 @@ import dev.primacy.core.operation.OperationRecord;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.order.OrderStamp;
-import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.simulation.World;
@@ -52,8 +49,9 @@ import java.util.TreeSet;
  * The protocol's invariants that the simulator checks, with their numbers from {@code
  * docs/design/protocol.md}.
  *
- * <p>Two are not checked here. An epoch in the log grows only by one, by construction. I10 concerns
- * the stream of topology changes, which the simulator does not contain.
+ * <p>Three are not checked here. An epoch in the log grows only by one, by construction. I10
+ * concerns the stream of topology changes, which the simulator does not contain. {@code
+ * CoreArchitectureTest} checks I13, because one process cannot show what differs between two.
  */
 public final class Invariants {
 
@@ -82,7 +80,6 @@ public final class Invariants {
         new SimulatedPauses.PausesHold(),
         new ObserversOnlyObserve(),
         new DiscardedCommitsStayAway(),
-        new SameViewSameDecision(),
         new NothingReadVanishes(),
         new TimelinesAreUnique(),
         new LateDataAreNotReplaced(),
@@ -359,24 +356,6 @@ public final class Invariants {
         World world, ClusterState before, ReplicatedCommand command, ClusterState after) {
       if (command instanceof ReplicatedCommand.BeginEpoch && ++begun > MOST_EPOCHS) {
         throw new InvariantViolation(getClass(), "yet another " + command);
-      }
-    }
-  }
-
-  /** I13: the same view gives the same decision. */
-  static final class SameViewSameDecision implements Invariant {
-    private int asked;
-
-    @Override
-    public void decided(SimulatedManager manager) {
-      if (++asked % 128 != 0) {
-        return;
-      }
-      ClusterView view = manager.controller().buildView(manager.now());
-      Decision one = DecisionMaker.decide(view);
-      Decision other = DecisionMaker.decide(manager.controller().buildView(manager.now()));
-      if (!one.equals(other)) {
-        throw new InvariantViolation(getClass(), one + " and " + other);
       }
     }
   }

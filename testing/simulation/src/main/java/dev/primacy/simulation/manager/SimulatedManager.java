@@ -278,7 +278,6 @@ public final class SimulatedManager {
     for (ControllerOutput output : controller.computeOutputs(now())) {
       carryOut(output);
     }
-    world.decided(this);
   }
 
   private void carryOut(ControllerOutput output) {
