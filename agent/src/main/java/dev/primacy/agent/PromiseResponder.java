@@ -3,9 +3,7 @@ package dev.primacy.agent;
 import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.EpochPromise;
-import dev.primacy.core.order.Goal;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.datadir.LocalServerSettings;
@@ -45,28 +43,8 @@ final class PromiseResponder implements AutoCloseable {
    */
   void onReport(AgentReport report, Optional<Address> lastHeard) {
     promise = Optional.of(report.memory().toPromise(report.node()));
-    primary =
-        settings
-            .get()
-            .cluster()
-            .policy()
-            .lease()
-            .flatMap(_ -> findPrimaryToAnswer(report, lastHeard));
+    primary = report.findPrimaryToAnswer(settings.get().cluster().policy(), lastHeard);
     primary.ifPresent(address -> task.start(RECONNECT_BACKOFF, () -> answerAt(address)));
-  }
-
-  private static Optional<Address> findPrimaryToAnswer(
-      AgentReport report, Optional<Address> lastHeard) {
-    return switch (report.memory().goal()) {
-      case Goal.BeStandby _
-          when report.server() instanceof ObservedServer.Standby standby && standby.receiving() ->
-          Optional.empty();
-      case Goal.BeStandby goal -> Address.parse(goal.primary().orElse(goal.upstream()));
-      case Goal.Rebuild goal -> Address.parse(goal.source());
-      case Goal.Detached _, Goal.Stopped _, Goal.CatchUp _ -> lastHeard;
-      case Goal.Paused _ when !(report.server() instanceof ObservedServer.Primary) -> lastHeard;
-      default -> Optional.empty();
-    };
   }
 
   private void answerAt(Address address) {

@@ -2,6 +2,8 @@ package dev.primacy.core.node;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.NodeSettings;
+import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.id.Address;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.id.RecoveryGeneration;
@@ -9,6 +11,7 @@ import dev.primacy.core.operation.Operation;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.time.MonoTime;
+import java.util.Optional;
 
 /**
  * An agent's report on itself and its server. The agent reads the facts only after it has saved the
@@ -117,6 +120,31 @@ public record AgentReport(
     return memory.enrolled()
         && memory.accepted().epoch().equals(epoch)
         && memory.accepted().index() >= index;
+  }
+
+  /**
+   * Returns the primary whose lease this agent confirms in place of its server, which cannot.
+   *
+   * @param lastHeard the primary that the managers last named to this process
+   */
+  public Optional<Address> findPrimaryToAnswer(Policy policy, Optional<Address> lastHeard) {
+    Goal goal = memory.goal();
+    if (policy.lease().isEmpty()) {
+      return Optional.empty();
+    }
+    if (goal instanceof Goal.BeStandby standby
+        && !(server() instanceof ObservedServer.Standby own && own.receiving())) {
+      return Address.parse(standby.primary().orElse(standby.upstream()));
+    }
+    if (goal instanceof Goal.Rebuild rebuild) {
+      return Address.parse(rebuild.source());
+    }
+    boolean waits =
+        goal instanceof Goal.Detached
+            || goal instanceof Goal.Stopped
+            || goal instanceof Goal.CatchUp
+            || (goal instanceof Goal.Paused && !(server() instanceof ObservedServer.Primary));
+    return lastHeard.filter(_ -> waits);
   }
 
   /** Whether this report differs from {@code earlier} in more than the time. */

@@ -2,6 +2,8 @@ package dev.primacy.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.cluster.Pauses;
+import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.evidence.Verdict;
@@ -12,8 +14,11 @@ import dev.primacy.core.safeguard.Safeguard;
 import dev.primacy.simulation.agent.SimulatedAgent;
 import dev.primacy.simulation.invariant.InvariantViolation;
 import dev.primacy.simulation.manager.SimulatedManager;
+import dev.primacy.simulation.operator.SimulatedOperator;
 import dev.primacy.simulation.scenario.ScenarioDraft;
 import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -84,6 +89,28 @@ final class LeaseOutageTest {
                 stage.restartManagers();
               });
         });
+  }
+
+  /** A paused node's goal names no primary, and a new process has heard of none. */
+  @Test
+  void anAgentThatKnowsNoPrimaryConfirmsNothing() {
+    Stage stage = start(leased());
+    SimulatedAgent standby = stage.agent(stage.standbys().getLast());
+    new SimulatedOperator(stage.world())
+        .inject(
+            new ReplicatedCommand.BeginPause(
+                Optional.of(standby.node()),
+                new Pauses.Pause("an operator", "", 0, OptionalLong.empty())));
+    stage.until("it is paused", () -> standby.stateFile().isPaused());
+    stage.crashManagers();
+    standby.host().killServer();
+    stage.pass(3 * LEASE);
+    stage.commits(5);
+
+    standby.crash();
+    standby.start();
+    stage.pass(3 * LEASE);
+    assertThat(stage.agent(stage.primary()).host().takesWrites()).isFalse();
   }
 
   @Test

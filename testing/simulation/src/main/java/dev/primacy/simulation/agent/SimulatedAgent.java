@@ -1,16 +1,22 @@
 package dev.primacy.simulation.agent;
 
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.control.ControllerInput;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.id.Address;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentEvent;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.observation.ProbeResult;
+import dev.primacy.core.order.EpochPromise;
 import dev.primacy.core.order.Lease;
 import dev.primacy.core.order.NodeToAsk;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.safeguard.Safeguard;
+import dev.primacy.simulation.Network;
 import dev.primacy.simulation.World;
 import dev.primacy.simulation.manager.SimulatedManager;
 import dev.primacy.simulation.postgres.SimulatedHost;
@@ -45,11 +51,15 @@ public final class SimulatedAgent {
   private boolean slowLooks;
   private long reportedAt;
   private long reportsSince;
+  private Policy policy; // the last one received, which outlasts the process
+  private Optional<NodeId> heardPrimary = Optional.empty();
+  private Optional<AgentReport> lastReport = Optional.empty();
 
   public SimulatedAgent(World world, SimulatedHost host) {
     this.world = world;
     this.node = host.id();
     this.host = host;
+    this.policy = world.scenario().policy();
     this.clock = new SimulatedAgentClock(world, node);
     host.onEnd(() ->
         process.ifPresent(p ->
@@ -78,6 +88,8 @@ public final class SimulatedAgent {
     process.ifPresent(p -> {
       world.trace().say(() -> "agent " + node + " ends");
       p.end();
+      heardPrimary = Optional.empty();
+      lastReport = Optional.empty();
       process = Optional.empty();
       streams.values().forEach(SimulatedAgentConnection::end);
     });
@@ -138,7 +150,18 @@ public final class SimulatedAgent {
     return world.scenario().safeguards().isOn(Safeguard.AGENT_CONFIRMS_PRIMARY)
         && asked.process.filter(p -> !p.isFrozen()).isPresent()
         && SimulatedConnectionResults.of(world, this, other.node().name()).isFromServer()
-        && asked.memory().toPromise(other.node()).equals(other.toExpectedPromise(accepted));
+        && asked.findPromiseFor(node).equals(Optional.of(other.toExpectedPromise(accepted)));
+  }
+
+  private Optional<EpochPromise> findPromiseFor(NodeId primary) {
+    Optional<Address> heard = heardPrimary.flatMap(SimulatedAgent::toAddress);
+    return lastReport
+        .filter(report -> report.findPrimaryToAnswer(policy, heard).equals(toAddress(primary)))
+        .map(report -> report.memory().toPromise(node));
+  }
+
+  private static Optional<Address> toAddress(NodeId node) {
+    return Address.parse(Network.address(node.name()));
   }
 
   public boolean lacksLease() {
@@ -268,10 +291,16 @@ public final class SimulatedAgent {
   }
 
   /** A manager that knows a leader has answered a report. */
-  void managerHeard(long connection) {
-    process
-        .filter(p -> p.incarnation() == connection)
-        .ifPresent(p -> p.post(new AgentEvent.ManagerHeard()));
+  void managerHeard(long connection, ClusterState state) {
+    if (isIncarnation(connection)) {
+      policy = state.policy();
+      heardPrimary =
+          state
+              .lastConfirmedEpoch()
+              .filter(last -> last.epoch().equals(state.epoch()))
+              .map(PrimaryEpoch::primary);
+      process.orElseThrow().post(new AgentEvent.ManagerHeard());
+    }
   }
 
   /** Delivers an old order once more, as if the network had delayed it. */
@@ -281,6 +310,7 @@ public final class SimulatedAgent {
 
   void publish(AgentReport report) {
     world.reported(this, report);
+    lastReport = Optional.of(report);
     if (!reportsInTime()) {
       reportsSince = world.clock().micros();
     }

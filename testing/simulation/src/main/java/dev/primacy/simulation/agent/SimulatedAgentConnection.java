@@ -1,5 +1,6 @@
 package dev.primacy.simulation.agent;
 
+import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.order.Order;
@@ -121,7 +122,8 @@ final class SimulatedAgentConnection {
     carryUp(() -> {
       manager.arrive(new ControllerInput.Reported(report));
       if (world.raft().knowsLeader(manager)) {
-        down.add(() -> agent.managerHeard(incarnation));
+        ClusterState state = manager.controller().state();
+        down.add(() -> agent.managerHeard(incarnation, state));
         pumpDown();
       }
     });
