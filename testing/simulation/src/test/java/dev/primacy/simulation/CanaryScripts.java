@@ -2,13 +2,17 @@ package dev.primacy.simulation;
 
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.evidence.EpochCause;
 import dev.primacy.core.evidence.PrimaryChoice;
+import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.ForcedFailover;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.safeguard.Safeguard;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.simulation.invariant.InvariantViolation;
+import dev.primacy.simulation.manager.SimulatedManager;
 import dev.primacy.simulation.operator.SimulatedOperator;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.postgres.SimulatedReplayBlockReason;
@@ -17,6 +21,7 @@ import dev.primacy.simulation.scenario.SimulatedFault;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -109,6 +114,23 @@ final class CanaryScripts {
     all.put(
         Safeguard.RECOVERY_FENCES_OLD_MANAGERS,
         new Script(CanaryScripts::deliverOrdersAfterRecovery));
+    all.put(
+        Safeguard.ALIVE_IF_ONE_MANAGER_CONNECTS,
+        new Script(draft -> draft.managers(3), CanaryScripts::cutFromAllButLeader));
+    all.put(Safeguard.STANDBY_DATA_INTACT, new Script(CanaryScripts::restoreOnlyHolder));
+    all.put(Safeguard.PROVE_EVERY_EPOCH, new Script(CanaryScripts::loseUnfollowedSuccessor));
+    all.put(
+        Safeguard.MARKER_NEEDS_ACKNOWLEDGEMENT, new Script(CanaryScripts::loseUnfollowedSuccessor));
+    all.put(
+        Safeguard.LEASE_KNOWN_TO_PRIMARY,
+        new Script(draft -> draft.required(0).lossBound(1 << 30), CanaryScripts::setLeaseUnheard));
+    all.put(
+        Safeguard.WAIT_FOR_LONGEST_LEASE,
+        new Script(
+            draft -> draft.required(0).lossBound(1 << 30).leaseMillis(3000),
+            CanaryScripts::setLeaseUnheard));
+    all.put(
+        Safeguard.FORCE_NEEDS_PRIMARY_DOWN, new Script(CanaryScripts::forceBesideWorkingPrimary));
     return Collections.unmodifiableSortedMap(all);
   }
 
@@ -263,6 +285,63 @@ final class CanaryScripts {
         .forEach(node -> stage.agent(node).receiveAgain(stage.world().pastOrders(node).getLast()));
     stage.pass(500);
     leaveOnlyOldPrimary();
+  }
+
+  /** The primary has no agent, and only the leader reaches its server. */
+  private void cutFromAllButLeader() {
+    stage.pass(1000);
+    SimulatedManager leader = stage.world().raft().leader().orElseThrow();
+    stage.agent(a).crash();
+    stage.world().managers().stream()
+        .filter(other -> other != leader)
+        .forEach(other -> network.cut(a.name(), other.name()));
+    holdBackWalFrom(b);
+    holdBackWalFrom(c);
+  }
+
+  /** The only standby with the last commits is restored from an image without them. */
+  private void restoreOnlyHolder() {
+    stage.backUp(b);
+    commitWithout(c);
+    stage.pass(200); // the managers see how far it has come
+    powerOff(a);
+    stage.restore(b);
+    stage.agent(b).start();
+  }
+
+  /** The only standby with the last commits is promoted, and fails before it has passed them on. */
+  private void loseUnfollowedSuccessor() {
+    commitWithout(c);
+    network.cut(b.name(), c.name());
+    failOver();
+    stage.until("it is promoted", stage.agent(b).host()::isPrimary);
+    stage.pass(100);
+    powerOff(b);
+  }
+
+  /** An operator sets a short lease just as the primary is cut off. */
+  private void setLeaseUnheard() {
+    stage.pass(1000);
+    stage.inject(SimulatedFault.CUT_NODE, a);
+    new SimulatedOperator(stage.world())
+        .inject(
+            new ReplicatedCommand.ChangeConfiguration(
+                stage.state().policy().withLease(ScenarioDraft.leaseOf(300)),
+                stage.state().configuration().postgres()));
+  }
+
+  /** An operator accepts a loss, while a and c go on where nobody sees them. */
+  private void forceBesideWorkingPrimary() {
+    stage.inject(SimulatedFault.CUT_FROM_MANAGERS, a);
+    stage.inject(SimulatedFault.CUT_FROM_MANAGERS, c);
+    holdBackWalFrom(b);
+    stage.pass(500);
+    var loss = Optional.of(new ForcedFailover.Accepted(1 << 30, Optional.empty()));
+    new SimulatedOperator(stage.world())
+        .inject(
+            new ReplicatedCommand.BeginForcedFailover(
+                new ForcedFailover(stage.state().epoch().next(), a, b, false, loss, "an operator"),
+                new EpochCause(a, Verdict.SUSPECTED, List.of())));
   }
 
   private void recoverWithoutHearingNodes() {

@@ -29,6 +29,7 @@ public final class ScriptedCanaryTest {
   private static final List<Safeguard> SAFEGUARDS =
       List.of(
           Safeguard.REBUILD_VOIDS_GRANTS,
+          Safeguard.STANDBY_HOLDS_ACKNOWLEDGED,
           Safeguard.CHECK_HISTORY_BEFORE_ATTACH,
           Safeguard.HOST_OFF_IS_CONFIRMED,
           Safeguard.LEASE_COUNTS_FROM_DETACH, // these five are in LeaseWithoutManagersTest

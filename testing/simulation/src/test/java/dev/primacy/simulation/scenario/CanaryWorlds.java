@@ -17,6 +17,7 @@ import static dev.primacy.simulation.scenario.SimulatedFault.FREEZE_SERVER;
 import static dev.primacy.simulation.scenario.SimulatedFault.KILL_POSTMASTER;
 import static dev.primacy.simulation.scenario.SimulatedFault.KILL_SERVER;
 import static dev.primacy.simulation.scenario.SimulatedFault.LATE_VOLUME;
+import static dev.primacy.simulation.scenario.SimulatedFault.LOSE_MANAGERS;
 import static dev.primacy.simulation.scenario.SimulatedFault.LOSE_STATE_FILE;
 import static dev.primacy.simulation.scenario.SimulatedFault.OVERLOAD_SERVER;
 import static dev.primacy.simulation.scenario.SimulatedFault.POWER_OFF;
@@ -65,7 +66,7 @@ public final class CanaryWorlds {
     manager(worlds);
     nodes(worlds);
     leases(worlds);
-
+    shell(worlds);
     host(worlds);
     return worlds;
   }
@@ -79,11 +80,32 @@ public final class CanaryWorlds {
                 .lateProposals(0.8)
                 .unawareForMillis(2000));
     worlds.put(
+        Safeguard.ONE_CHOICE_PER_EPOCH,
+        s ->
+            tight(s, CHANGE_LEADER, FALSE_SUSPICION, KILL_SERVER, CUT_NODE)
+                .managers(3)
+                .lateProposals(0.8)
+                .unawareForMillis(2000));
+    worlds.put(
         Safeguard.UNIQUE_GRANTS,
         s -> tight(s, WIPE_DATA, REPLACE_HOST, KILL_SERVER, FALSE_SUSPICION));
     worlds.put(
         Safeguard.FORCE_LASTS_ONE_EPOCH,
         s -> tight(s, FORCED_FAILOVER, FALSE_SUSPICION, POWER_OFF, CUT_NODE, KILL_SERVER));
+  }
+
+  private static void shell(SortedMap<Safeguard, LongFunction<ScenarioDraft>> worlds) {
+    worlds.put(Safeguard.ORDER_CARRIES_RECORD, CanaryWorlds::withLostRaftLog);
+    worlds.put(
+        Safeguard.RECOVERY_FENCES_OLD_MANAGERS,
+        s -> withLostRaftLog(s).managers(3).targetedFaults(0.5));
+    worlds.put(Safeguard.RECOVERY_WAITS_FOR_MISSING_NODES, CanaryWorlds::withLostRaftLog);
+  }
+
+  /** The managers lose all their data again and again, while failovers are under way. */
+  private static ScenarioDraft withLostRaftLog(long seed) {
+    return tight(
+        seed, LOSE_MANAGERS, FREEZE_AGENT, CRASH_AGENT, FALSE_SUSPICION, KILL_SERVER, POWER_OFF);
   }
 
   /** The fault is in the processes that watch the primary, not in the primary. */
@@ -100,9 +122,27 @@ public final class CanaryWorlds {
             tight(s, CUT_FROM_MANAGERS, FREEZE_AGENT)
                 .commitsEveryMillis(1000)
                 .faultsLastMillis(2000));
+    worlds.put(
+        Safeguard.UNREACHABLE_NEEDS_MAJORITY,
+        s ->
+            tight(s, CUT_ONE_WAY, CUT_ONE_WAY, OVERLOAD_SERVER, FREEZE_AGENT)
+                .managers(3)
+                .faultsLastMillis(2000));
   }
 
   private static void manager(SortedMap<Safeguard, LongFunction<ScenarioDraft>> worlds) {
+    worlds.put(
+        Safeguard.BARRIER_BEFORE_ACTIVATION,
+        s -> tight(s, CUT_ONE_WAY, FREEZE_SERVER, KILL_SERVER, POWER_OFF).degradesAfterMillis(30));
+    worlds.put(
+        Safeguard.ASYNC_FLOOR,
+        s ->
+            tight(s, FREEZE_SERVER, CUT_NODE, KILL_SERVER, FALSE_SUSPICION)
+                .degradesAfterMillis(20)
+                .lossBound(1_000_000));
+    worlds.put(
+        Safeguard.PROVE_PENDING_RULES,
+        s -> tight(s, CUT_ONE_WAY, FREEZE_AGENT, KILL_SERVER, FREEZE_SERVER));
     worlds.put(Safeguard.PROVE_EVERY_EPOCH, CanaryWorlds::everything);
     worlds.put(
         Safeguard.STANDBY_DATA_INTACT,
@@ -139,6 +179,7 @@ public final class CanaryWorlds {
                 .targetedFaults(0.5));
     worlds.put(Safeguard.CHOOSE_HIGHEST_POSITION, CanaryWorlds::everything);
     worlds.put(Safeguard.COMPLETENESS_BEFORE_CHOICE, CanaryWorlds::everything);
+    worlds.put(Safeguard.FENCE_BEFORE_CHOICE, CanaryWorlds::unheard);
     // The primary goes on, but nobody hears its agent.
     worlds.put(
         Safeguard.FORCE_NEEDS_PRIMARY_DOWN,
@@ -163,6 +204,18 @@ public final class CanaryWorlds {
     worlds.put(
         Safeguard.ORDER_NEEDS_PROVEN_LEADER,
         s -> tight(s, RESTORE_HOST, RESTORE_HOST, KILL_SERVER, FALSE_SUSPICION).setUpMillis(0));
+    worlds.put(
+        Safeguard.PROMOTE_ONCE_PER_EPOCH,
+        s ->
+            tight(
+                    s,
+                    RESTORE_DATA,
+                    RESTORE_DATA,
+                    RESTORE_DATA,
+                    CRASH_AGENT,
+                    CUT_FROM_MANAGERS,
+                    FALSE_SUSPICION)
+                .targetedFaults(0.2));
     worlds.put(
         Safeguard.SAVE_BEFORE_ACTING,
         s -> tight(s, CRASH_AGENT, POWER_OFF, FALSE_SUSPICION, KILL_SERVER, CUT_NODE));
@@ -231,6 +284,12 @@ public final class CanaryWorlds {
     worlds.put(
         Safeguard.START_AS_STANDBY,
         s -> tight(s, KILL_SERVER, FALSE_SUSPICION, CUT_NODE, CUT_ONE_WAY));
+    worlds.put(
+        Safeguard.PROVE_RULE_LOADED,
+        s ->
+            tight(s, CUT_ONE_WAY, KILL_SERVER, FREEZE_SERVER)
+                .reloadsInMillis(60)
+                .degradesAfterMillis(30));
     worlds.put(Safeguard.SKIP_ORDERED_TIMELINES, CanaryWorlds::lostPromotions);
     worlds.put(Safeguard.SKIP_ARCHIVED_TIMELINES, s -> lostPromotions(s).withArchive());
     worlds.put(
@@ -257,11 +316,28 @@ public final class CanaryWorlds {
         s ->
             tight(
                 s, PROMOTE_BY_HAND, PROMOTE_BY_HAND, CUT_FROM_MANAGERS, KILL_SERVER, FREEZE_AGENT));
+    // Managers that remember a standby's last position do not accept a lower one.
+    worlds.put(
+        Safeguard.REPLAY_BEFORE_COUNTING,
+        s -> tight(s, POWER_OFF, BLOCK_REPLAY, KILL_SERVER, CRASH_MANAGER).forgetfulManagers());
     worlds.put(Safeguard.MARKER_NEEDS_ACKNOWLEDGEMENT, CanaryWorlds::everything);
+    worlds.put(
+        Safeguard.ONE_STREAM_PER_STANDBY,
+        s ->
+            tight(s, POWER_OFF, CUT_NODE, KILL_SERVER)
+                .required(2)
+                .senderTimeoutMillis(20_000)
+                .faultsLastMillis(400));
   }
 
   private static ScenarioDraft lostPromotions(long seed) {
     return tight(seed, KILL_SERVER, FALSE_SUSPICION, CUT_NODE);
+  }
+
+  /** No server fails, but the managers receive no reports. */
+  private static ScenarioDraft unheard(long seed) {
+    return tight(
+        seed, FALSE_SUSPICION, FALSE_SUSPICION, FREEZE_AGENT, CUT_FROM_MANAGERS, KILL_SERVER);
   }
 
   /** Operators order failovers while synchronous standbys are missing. */

@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * safeguards must then break the invariant that its {@link Canary} names. Without such a seed,
  * nothing shows that the safeguard is necessary.
  *
- * <p>Random scenarios ({@link CanaryWorlds}) find most missing safeguards. The others need a
+ * <p>Random scenarios ({@link CanaryWorlds}) find many missing safeguards. The others need a
  * scripted schedule ({@link ScriptedCanaryTest}).
  *
  * <p>Two are noticed only because a cluster does not recover: without {@code
@@ -81,7 +81,7 @@ final class CanaryTest {
   }
 
   @ParameterizedTest
-  @MethodSource("worlds")
+  @MethodSource("drawn")
   void isMissedWhenItIsTakenOut(Safeguard safeguard) throws InterruptedException {
     Canary canary = Canary.of(safeguard);
     Search search = new Search(seed -> missing(canary, seed), true);
@@ -130,13 +130,20 @@ final class CanaryTest {
     return WITH_ALL_SAFEGUARDS.computeIfAbsent(scenario, Simulation::run);
   }
 
+  /**
+   * A world that shows its damage too rarely has a script too, and runs only with all safeguards.
+   */
+  static List<Safeguard> drawn() {
+    return worlds().stream().filter(s -> !ScriptedCanaryTest.listSafeguards().contains(s)).toList();
+  }
+
   static SortedSet<Safeguard> worlds() {
     return CanaryWorlds.safeguards();
   }
 
   @Test
   void everySafeguardHasACanary() {
-    List<Safeguard> canaries = new ArrayList<>(CanaryWorlds.safeguards());
+    List<Safeguard> canaries = new ArrayList<>(drawn());
     canaries.addAll(ScriptedCanaryTest.listSafeguards());
     canaries.addAll(UNIT_TESTED);
     assertThat(canaries).containsExactlyInAnyOrder(Safeguard.values());
@@ -146,7 +153,7 @@ final class CanaryTest {
   @Test
   void everySafeguardIsInTheDocument() {
     List<String> kept = new ArrayList<>();
-    CanaryWorlds.safeguards().forEach(safeguard -> kept.add(safeguard + " drawn"));
+    drawn().forEach(safeguard -> kept.add(safeguard + " drawn"));
     ScriptedCanaryTest.listSafeguards().forEach(safeguard -> kept.add(safeguard + " written"));
     UNIT_TESTED.forEach(safeguard -> kept.add(safeguard + " unit"));
     assertThat(Canary.ALL)
