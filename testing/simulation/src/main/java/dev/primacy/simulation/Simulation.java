@@ -6,10 +6,11 @@ import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;
-import dev.primacy.simulation.invariant.InvariantViolation;
+import dev.primacy.simulation.cluster.InvariantViolation;
+import dev.primacy.simulation.cluster.SimulatedManager;
+import dev.primacy.simulation.cluster.World;
+import dev.primacy.simulation.fault.FaultScheduler;
 import dev.primacy.simulation.invariant.Invariants;
-import dev.primacy.simulation.manager.SimulatedManager;
-import dev.primacy.simulation.operator.Drill;
 import dev.primacy.simulation.operator.SimulatedOperator;
 import dev.primacy.simulation.operator.SimulatedPauses;
 import dev.primacy.simulation.operator.UnavoidableOutageCheck;
@@ -41,9 +42,14 @@ public final class Simulation {
 
   private Simulation(Scenario scenario, int traced) {
     this.scenario = scenario;
-    this.world = new World(scenario, traced);
+    this.world = createWorld(scenario, traced);
     this.outages = new UnavoidableOutageCheck(world);
     this.pauses = scenario.pauses() ? Optional.of(new SimulatedPauses(world)) : Optional.empty();
+  }
+
+  /** Creates a cluster in which all invariants are checked. */
+  public static World createWorld(Scenario scenario, int traced) {
+    return new World(scenario, traced, Invariants::all, FaultScheduler::new);
   }
 
   /** Runs a scenario. If it fails, it is run again with a trace. */

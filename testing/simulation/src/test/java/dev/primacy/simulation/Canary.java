@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.primacy.core.safeguard.Safeguard;
 import dev.primacy.core.safeguard.Safeguards;
-import dev.primacy.simulation.invariant.InvariantViolation;
+import dev.primacy.simulation.cluster.InvariantViolation;
 import dev.primacy.simulation.search.SimulationResult;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -14,6 +14,8 @@ import dev.primacy.core.operation.ForcedFailover;
 import dev.primacy.core.preflight.SitePreflight;
 import dev.primacy.core.safeguard.Safeguard;
 import dev.primacy.core.safeguard.Safeguards;
+import dev.primacy.simulation.cluster.Network;
+import dev.primacy.simulation.cluster.World;
 import dev.primacy.simulation.operator.SimulatedOperator;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.scenario.ScenarioDraft;

@@ -8,6 +8,7 @@ import dev.primacy.core.node.ContractWorld;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalServer;
 import dev.primacy.core.safeguard.Safeguards;
+import dev.primacy.simulation.cluster.Network;
 import dev.primacy.simulation.engine.EventScheduler;
 import dev.primacy.simulation.engine.SeededRandom;
 import dev.primacy.simulation.engine.Trace;

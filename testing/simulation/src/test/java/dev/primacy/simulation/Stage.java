@@ -8,9 +8,10 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.safeguard.Safeguards;
-import dev.primacy.simulation.agent.SimulatedAgent;
+import dev.primacy.simulation.cluster.SimulatedAgent;
+import dev.primacy.simulation.cluster.SimulatedManager;
+import dev.primacy.simulation.cluster.World;
 import dev.primacy.simulation.fault.FaultInjector;
-import dev.primacy.simulation.manager.SimulatedManager;
 import dev.primacy.simulation.operator.SimulatedOperator;
 import dev.primacy.simulation.scenario.Scenario;
 import dev.primacy.simulation.scenario.ScenarioDraft;
@@ -50,7 +51,7 @@ public final class Stage {
   }
 
   public Stage(Scenario scenario, int tracedLines) {
-    world = new World(scenario, tracedLines);
+    world = Simulation.createWorld(scenario, tracedLines);
     world.start();
     until("all are admitted", this::isWell);
   }

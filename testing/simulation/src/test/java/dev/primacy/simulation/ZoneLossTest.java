@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.simulation.cluster.SimulatedManager;
 import dev.primacy.simulation.fault.FaultInjector;
-import dev.primacy.simulation.manager.SimulatedManager;
 import dev.primacy.simulation.scenario.Scenario;
 import dev.primacy.simulation.scenario.ScenarioDraft;
 import java.util.List;

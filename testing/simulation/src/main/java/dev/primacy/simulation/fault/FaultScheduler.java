@@ -3,13 +3,14 @@ package dev.primacy.simulation.fault;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.simulation.World;
+import dev.primacy.simulation.cluster.Faults;
+import dev.primacy.simulation.cluster.World;
 import dev.primacy.simulation.engine.SeededRandom;
 import dev.primacy.simulation.scenario.SimulatedFault;
 import java.util.List;
 
 /** Decides when a simulated fault occurs, which one, and on which node. */
-public final class FaultScheduler {
+public final class FaultScheduler implements Faults {
 
   private final World world;
   private final SeededRandom random;
@@ -22,12 +23,14 @@ public final class FaultScheduler {
     this.injector = new FaultInjector(world);
   }
 
+  @Override
   public void startFaults() {
     injectsFaults = true;
     next();
   }
 
   /** Ends all faults, except permanent losses. */
+  @Override
   public void calm() {
     injectsFaults = false;
     injector.repairAll();
@@ -36,16 +39,19 @@ public final class FaultScheduler {
   /**
    * Whether data or an agent's memory was lost. The cluster may then rightly wait for an operator.
    */
+  @Override
   public boolean hasDestroyed() {
     return injector.hasDestroyed();
   }
 
   /** Whether another program has streamed under the name of this grant. */
+  @Override
   public boolean wasNameTaken(SyncStandbyGrant grant) {
     return injector.wasNameTaken(grant);
   }
 
   /** Called after each change of the log. Sometimes injects a fault right after it. */
+  @Override
   public void appended() {
     if (isTargeted()) {
       world.clock().after(random.between(1, 30_000), () -> strike(victim()));
@@ -56,6 +62,7 @@ public final class FaultScheduler {
    * Called when an agent writes its state file or performs an effect. Sometimes injects a fault
    * during it.
    */
+  @Override
   public void working(NodeId node) {
     if (isTargeted()) {
       long steps = world.scenario().pace().step() + world.scenario().fsync();

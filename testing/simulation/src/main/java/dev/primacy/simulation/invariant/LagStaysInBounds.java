@@ -8,8 +8,10 @@ import dev.primacy.core.evidence.PrimaryChoice;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.wal.Lsn;
-import dev.primacy.simulation.World;
-import dev.primacy.simulation.manager.SimulatedManager;
+import dev.primacy.simulation.cluster.Invariant;
+import dev.primacy.simulation.cluster.InvariantViolation;
+import dev.primacy.simulation.cluster.SimulatedManager;
+import dev.primacy.simulation.cluster.World;
 import java.util.ArrayList;
 import java.util.List;
 

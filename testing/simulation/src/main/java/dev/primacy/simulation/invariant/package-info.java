@@ -1,4 +1,4 @@
-/** What must hold in every simulated run, and the history by which it is judged. */
+/** What must hold in every simulated run. */
 @NullMarked
 package dev.primacy.simulation.invariant;
 

@@ -9,7 +9,7 @@ import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.wal.Position;
-import dev.primacy.simulation.World;
+import dev.primacy.simulation.cluster.World;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.postgres.SimulatedWalRecord;
 import dev.primacy.simulation.scenario.HostSettings;
@@ -59,7 +59,7 @@ public final class UnavoidableOutageCheck {
    * Whether too few standbys are left to acknowledge a commit, and the policy does not allow
    * commits to wait for fewer.
    */
-  boolean areTooFew(Set<NodeId> present) {
+  public boolean areTooFew(Set<NodeId> present) {
     ClusterState state = world.raft().state();
     ZonePromise zones = new ZonePromise(state);
     long left =

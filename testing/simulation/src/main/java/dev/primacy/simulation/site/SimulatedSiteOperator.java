@@ -8,7 +8,7 @@ import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.preflight.SitePreflight;
 import dev.primacy.core.view.OtherSite;
 import dev.primacy.core.wal.Position;
-import dev.primacy.simulation.World;
+import dev.primacy.simulation.cluster.World;
 import dev.primacy.simulation.engine.SeededRandom;
 import dev.primacy.simulation.operator.SimulatedOperator;
 import dev.primacy.simulation.operator.UnavoidableOutageCheck;

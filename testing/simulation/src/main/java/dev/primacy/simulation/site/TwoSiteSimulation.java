@@ -7,12 +7,12 @@ import dev.primacy.core.cluster.SourceSettings;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Operation;
-import dev.primacy.simulation.Network;
 import dev.primacy.simulation.Simulation;
-import dev.primacy.simulation.World;
-import dev.primacy.simulation.invariant.Invariant;
-import dev.primacy.simulation.invariant.InvariantViolation;
-import dev.primacy.simulation.manager.SimulatedManager;
+import dev.primacy.simulation.cluster.Invariant;
+import dev.primacy.simulation.cluster.InvariantViolation;
+import dev.primacy.simulation.cluster.Network;
+import dev.primacy.simulation.cluster.SimulatedManager;
+import dev.primacy.simulation.cluster.World;
 import dev.primacy.simulation.operator.SimulatedOperator;
 import dev.primacy.simulation.operator.SimulatedPauses;
 import dev.primacy.simulation.operator.UnavoidableOutageCheck;
@@ -49,7 +49,7 @@ public final class TwoSiteSimulation implements Invariant {
 
   public TwoSiteSimulation(Scenario scenario, int traced) {
     this.scenario = scenario;
-    first = new World(scenario, traced);
+    first = Simulation.createWorld(scenario, traced);
     second = first.addSecondSite();
     sites = List.of(first, second);
     invariants = new SiteInvariants(sites);

@@ -9,7 +9,7 @@ import dev.primacy.simulation.Canary;
 import dev.primacy.simulation.LowestPriority;
 import dev.primacy.simulation.ScriptedCanaryTest;
 import dev.primacy.simulation.Simulation;
-import dev.primacy.simulation.invariant.InvariantViolation;
+import dev.primacy.simulation.cluster.InvariantViolation;
 import dev.primacy.simulation.scenario.CanaryWorlds;
 import dev.primacy.simulation.scenario.Scenario;
 import java.io.IOException;

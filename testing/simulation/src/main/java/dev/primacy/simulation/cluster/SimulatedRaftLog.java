@@ -1,4 +1,4 @@
-package dev.primacy.simulation.manager;
+package dev.primacy.simulation.cluster;
 
 import static dev.primacy.core.safeguard.Safeguard.COMMAND_BOUND_TO_TERM;
 
@@ -8,7 +8,6 @@ import dev.primacy.core.cluster.Entry;
 import dev.primacy.core.cluster.Entry.Change;
 import dev.primacy.core.cluster.Entry.Change.InCluster;
 import dev.primacy.core.id.ClusterId;
-import dev.primacy.simulation.World;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

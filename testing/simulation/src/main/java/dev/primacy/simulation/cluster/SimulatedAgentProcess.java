@@ -1,4 +1,4 @@
-package dev.primacy.simulation.agent;
+package dev.primacy.simulation.cluster;
 
 import static dev.primacy.core.safeguard.Safeguard.STOP_AT_LEASE_EXPIRY;
 
@@ -16,8 +16,6 @@ import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.core.order.Lease;
 import dev.primacy.core.order.NodeToAsk;
 import dev.primacy.core.time.MonoTime;
-import dev.primacy.simulation.Network;
-import dev.primacy.simulation.World;
 import dev.primacy.simulation.engine.SimulatedProcess;
 import dev.primacy.simulation.postgres.SimulatedEffectAttempt;
 import dev.primacy.simulation.postgres.SimulatedServer;

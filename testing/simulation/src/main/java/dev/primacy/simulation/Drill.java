@@ -1,4 +1,4 @@
-package dev.primacy.simulation.operator;
+package dev.primacy.simulation;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.durability.LeaseTerms;
@@ -7,11 +7,13 @@ import dev.primacy.core.operation.Operation;
 import dev.primacy.core.preflight.FailoverReadiness;
 import dev.primacy.core.preflight.SwitchoverPreflight;
 import dev.primacy.core.view.ClusterView;
-import dev.primacy.simulation.World;
+import dev.primacy.simulation.cluster.InvariantViolation;
+import dev.primacy.simulation.cluster.SimulatedManager;
+import dev.primacy.simulation.cluster.World;
 import dev.primacy.simulation.engine.SeededRandom;
 import dev.primacy.simulation.fault.FaultInjector;
-import dev.primacy.simulation.invariant.InvariantViolation;
-import dev.primacy.simulation.manager.SimulatedManager;
+import dev.primacy.simulation.operator.SimulatedOperator;
+import dev.primacy.simulation.operator.UnavoidableOutageCheck;
 import dev.primacy.simulation.postgres.SimulatedDurations;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.scenario.SimulatedFault;

@@ -1,4 +1,4 @@
-package dev.primacy.simulation.invariant;
+package dev.primacy.simulation.cluster;
 
 /** Thrown when an invariant does not hold in a simulated run. It ends the run. */
 public final class InvariantViolation extends RuntimeException {

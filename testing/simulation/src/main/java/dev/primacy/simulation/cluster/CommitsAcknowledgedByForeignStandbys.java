@@ -1,4 +1,4 @@
-package dev.primacy.simulation.invariant;
+package dev.primacy.simulation.cluster;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.durability.DurabilityRule;
@@ -6,8 +6,6 @@ import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Operation;
-import dev.primacy.simulation.World;
-import dev.primacy.simulation.manager.SimulatedManager;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.postgres.SimulatedWalRecord;
 import java.util.ArrayList;

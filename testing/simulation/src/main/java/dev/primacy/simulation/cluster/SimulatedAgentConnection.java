@@ -1,11 +1,9 @@
-package dev.primacy.simulation.agent;
+package dev.primacy.simulation.cluster;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.order.Order;
-import dev.primacy.simulation.World;
-import dev.primacy.simulation.manager.SimulatedManager;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;

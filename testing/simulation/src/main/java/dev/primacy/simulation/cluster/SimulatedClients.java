@@ -1,4 +1,4 @@
-package dev.primacy.simulation;
+package dev.primacy.simulation.cluster;
 
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.postgres.SimulatedWalRecord;

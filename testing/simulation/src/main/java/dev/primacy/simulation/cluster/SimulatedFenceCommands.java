@@ -1,12 +1,10 @@
-package dev.primacy.simulation.manager;
+package dev.primacy.simulation.cluster;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.control.ControllerOutput.SwitchOff;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;
-import dev.primacy.simulation.World;
-import dev.primacy.simulation.agent.SimulatedAgent;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;

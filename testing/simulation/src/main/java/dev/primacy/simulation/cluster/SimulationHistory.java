@@ -1,4 +1,4 @@
-package dev.primacy.simulation.invariant;
+package dev.primacy.simulation.cluster;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ReplicatedCommand;
@@ -10,7 +10,6 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
-import dev.primacy.simulation.World;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.postgres.SimulatedWalRecord;
 import java.util.ArrayList;
@@ -46,7 +45,7 @@ public final class SimulationHistory {
       boolean lossAccepted) {}
 
   /** A commit that was acknowledged without waiting for a standby. */
-  record Unasked(long number, long at) {}
+  public record Unasked(long number, long at) {}
 
   private final List<Chosen> choices = new ArrayList<>();
   private final BitSet acknowledged = new BitSet();
@@ -66,7 +65,7 @@ public final class SimulationHistory {
   // rule with W = 0.
   private final SortedMap<Epoch, Boolean> mayAskNobody = new TreeMap<>();
 
-  static BitSet commits(@Nullable SimulatedWalRecord wal) {
+  public static BitSet commits(@Nullable SimulatedWalRecord wal) {
     BitSet found = new BitSet();
     for (SimulatedWalRecord r = wal; r != null; r = r.parent()) {
       if (r.content() instanceof SimulatedWalRecord.Payload.Commit(long number)) {
@@ -171,11 +170,11 @@ public final class SimulationHistory {
     positions.putAll(source.positions);
   }
 
-  BitSet everAcknowledged() {
+  public BitSet everAcknowledged() {
     return everAcknowledged;
   }
 
-  BitSet discarded() {
+  public BitSet discarded() {
     return discarded;
   }
 
@@ -233,11 +232,11 @@ public final class SimulationHistory {
     return choice.completeness().stream().anyMatch(c -> c instanceof Completeness.LossAccepted);
   }
 
-  BitSet givenUp() {
+  public BitSet givenUp() {
     return givenUp;
   }
 
-  Position positionOf(int number) {
+  public Position positionOf(int number) {
     Position at = positions.get((long) number);
     if (at == null) {
       throw new IllegalStateException("nobody has seen commit " + number);
@@ -246,7 +245,7 @@ public final class SimulationHistory {
   }
 
   /** Returns how many lost bytes were on {@code timeline} beyond {@code kept}. */
-  long lostBeyond(Timeline timeline, Lsn kept) {
+  public long lostBeyond(Timeline timeline, Lsn kept) {
     return lost.stream()
             .mapToObj(this::positionOf)
             .filter(p -> p.timeline().equals(timeline) && p.lsn().isAfter(kept))
@@ -350,7 +349,7 @@ public final class SimulationHistory {
    * Returns the newest choice of this node whose timeline its WAL continues. A node that is
    * promoted by hand continues its last epoch, on a timeline that no choice names.
    */
-  Optional<Chosen> lastPrimaryEpoch(NodeId node, SimulatedWalRecord record) {
+  public Optional<Chosen> lastPrimaryEpoch(NodeId node, SimulatedWalRecord record) {
     Optional<Chosen> found = Optional.empty();
     for (Chosen c : choices) {
       if (c.node().equals(node)
@@ -365,17 +364,17 @@ public final class SimulationHistory {
     return choices;
   }
 
-  BitSet acknowledged() {
+  public BitSet acknowledged() {
     return acknowledged;
   }
 
   /** The commits acknowledged on this timeline without waiting for a standby, oldest first. */
-  List<Unasked> unasked(Timeline timeline) {
+  public List<Unasked> unasked(Timeline timeline) {
     return loose.getOrDefault(timeline, List.of());
   }
 
   /** The commits that a client has read on a confirmed primary. */
-  BitSet read() {
+  public BitSet read() {
     return read;
   }
 }

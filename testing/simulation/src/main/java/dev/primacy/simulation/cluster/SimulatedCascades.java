@@ -1,13 +1,10 @@
-package dev.primacy.simulation.agent;
+package dev.primacy.simulation.cluster;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Order;
-import dev.primacy.simulation.World;
 import dev.primacy.simulation.engine.SeededRandom;
-import dev.primacy.simulation.invariant.Invariant;
-import dev.primacy.simulation.invariant.InvariantViolation;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;

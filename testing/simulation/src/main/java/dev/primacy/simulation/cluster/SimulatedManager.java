@@ -1,4 +1,4 @@
-package dev.primacy.simulation.manager;
+package dev.primacy.simulation.cluster;
 
 import static dev.primacy.core.safeguard.Safeguard.ORDER_CARRIES_RECORD;
 
@@ -13,8 +13,6 @@ import dev.primacy.core.order.Order;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.view.NoActionReason;
 import dev.primacy.core.wal.Position;
-import dev.primacy.simulation.World;
-import dev.primacy.simulation.agent.SimulatedConnectionResults;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

@@ -1,4 +1,4 @@
-package dev.primacy.simulation.agent;
+package dev.primacy.simulation.cluster;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Policy;
@@ -16,9 +16,6 @@ import dev.primacy.core.order.NodeToAsk;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.safeguard.Safeguard;
-import dev.primacy.simulation.Network;
-import dev.primacy.simulation.World;
-import dev.primacy.simulation.manager.SimulatedManager;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,4 +1,4 @@
-package dev.primacy.simulation;
+package dev.primacy.simulation.cluster;
 
 import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.simulation.engine.EventScheduler;
@@ -32,7 +32,7 @@ public final class Network implements SimulatedServerNetwork {
   private final SortedSet<String> shutPorts = new TreeSet<>();
   private final Map<String, Long> portsOpenedAt = new HashMap<>();
 
-  Network(EventScheduler clock, SeededRandom random, long latency, double loss) {
+  public Network(EventScheduler clock, SeededRandom random, long latency, double loss) {
     this.clock = clock;
     this.random = random;
     this.latency = latency;
@@ -43,7 +43,7 @@ public final class Network implements SimulatedServerNetwork {
     return node + ":5432";
   }
 
-  void add(SimulatedHost host) {
+  public void add(SimulatedHost host) {
     hosts.put(address(host.id().name()), host);
   }
 

@@ -1,4 +1,4 @@
-package dev.primacy.simulation;
+package dev.primacy.simulation.cluster;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Entry.Change.CreateCluster;
@@ -16,22 +16,9 @@ import dev.primacy.core.observation.NodeHighWaterMark;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.view.ClusterView;
-import dev.primacy.simulation.agent.SimulatedAgent;
-import dev.primacy.simulation.agent.SimulatedCascades;
-import dev.primacy.simulation.agent.SimulatedHistoryArchive;
 import dev.primacy.simulation.engine.EventScheduler;
 import dev.primacy.simulation.engine.SeededRandom;
 import dev.primacy.simulation.engine.Trace;
-import dev.primacy.simulation.fault.FaultScheduler;
-import dev.primacy.simulation.invariant.CommitsAcknowledgedByForeignStandbys;
-import dev.primacy.simulation.invariant.Invariant;
-import dev.primacy.simulation.invariant.InvariantViolation;
-import dev.primacy.simulation.invariant.Invariants;
-import dev.primacy.simulation.invariant.SimulationHistory;
-import dev.primacy.simulation.manager.SimulatedFenceCommands;
-import dev.primacy.simulation.manager.SimulatedManager;
-import dev.primacy.simulation.manager.SimulatedRaftLog;
-import dev.primacy.simulation.manager.SimulatedRecordCopies;
 import dev.primacy.simulation.postgres.GlobalObserver;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.postgres.SimulatedWalRecord;
@@ -48,6 +35,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** Contains all parts of one simulated run, and passes each event to the invariants. */
 public final class World implements GlobalObserver {
@@ -63,7 +52,9 @@ public final class World implements GlobalObserver {
   private final Trace trace;
   private final Network network;
   private final SimulationHistory history = new SimulationHistory();
-  private final List<Invariant> invariants = new ArrayList<>(Invariants.all());
+  private final List<Invariant> invariants = new ArrayList<>();
+  private final Supplier<List<Invariant>> newInvariants;
+  private final Function<World, Faults> newFaults;
   private final SortedMap<NodeId, SimulatedAgent> agents = new TreeMap<>();
   private final SortedMap<NodeId, List<Order>> pastOrders = new TreeMap<>();
   private final List<SimulatedManager> managers = new ArrayList<>();
@@ -74,17 +65,28 @@ public final class World implements GlobalObserver {
   private Optional<World> otherSite;
   private final Optional<SimulatedCascades> cascades;
   private final SimulatedClients clients;
-  private final FaultScheduler faultScheduler;
+  private final Faults faultScheduler;
   private final CommitsAcknowledgedByForeignStandbys foreignStandbys =
       new CommitsAcknowledgedByForeignStandbys(this);
   private final RunStatistics tally = new RunStatistics();
 
-  public World(Scenario scenario, int traced) {
-    this(scenario, traced, Optional.empty());
+  public World(
+      Scenario scenario,
+      int traced,
+      Supplier<List<Invariant>> newInvariants,
+      Function<World, Faults> newFaults) {
+    this(scenario, traced, newInvariants, newFaults, Optional.empty());
   }
 
-  private World(Scenario scenario, int traced, Optional<World> first) {
+  private World(
+      Scenario scenario,
+      int traced,
+      Supplier<List<Invariant>> newInvariants,
+      Function<World, Faults> newFaults,
+      Optional<World> first) {
     this.scenario = scenario;
+    this.newInvariants = newInvariants;
+    this.newFaults = newFaults;
     otherSite = first;
     clock = first.map(World::clock).orElseGet(EventScheduler::new);
     random = first.map(World::random).orElse(new SeededRandom(scenario.seed()));
@@ -96,7 +98,8 @@ public final class World implements GlobalObserver {
     raft =
         new SimulatedRaftLog(this, new CreateCluster(SimulatedRaftLog.CLUSTER, scenario.policy()));
     clients = new SimulatedClients(this, first.isEmpty() ? 0 : COMMITS_PER_SITE);
-    faultScheduler = new FaultScheduler(this);
+    faultScheduler = newFaults.apply(this);
+    invariants.addAll(newInvariants.get());
     cascades = scenario.cascades() ? Optional.of(new SimulatedCascades(this)) : Optional.empty();
     cascades.ifPresent(invariants::add);
     for (int i = 1; i <= scenario.nodes(); i++) {
@@ -132,7 +135,7 @@ public final class World implements GlobalObserver {
    * Adds a site with its own log, the nodes s1, s2 and so on, and the managers k1, k2 and so on.
    */
   public World addSecondSite() {
-    otherSite = Optional.of(new World(scenario, 0, Optional.of(this)));
+    otherSite = Optional.of(new World(scenario, 0, newInvariants, newFaults, Optional.of(this)));
     return otherSite.get();
   }
 
@@ -154,7 +157,7 @@ public final class World implements GlobalObserver {
   }
 
   /** Lets the run go on when another invariant breaks, which would hide the damage that follows. */
-  void checkOnly(String invariant) {
+  public void checkOnly(String invariant) {
     onlyChecked = Optional.of(invariant);
   }
 
@@ -315,7 +318,7 @@ public final class World implements GlobalObserver {
     check(i -> i.opened(visible));
   }
 
-  void ended() {
+  public void ended() {
     check(i -> i.ended(this));
   }
 
@@ -371,7 +374,7 @@ public final class World implements GlobalObserver {
     return clients;
   }
 
-  public FaultScheduler faultScheduler() {
+  public Faults faultScheduler() {
     return faultScheduler;
   }
 

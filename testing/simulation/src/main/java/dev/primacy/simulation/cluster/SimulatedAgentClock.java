@@ -1,8 +1,7 @@
-package dev.primacy.simulation.agent;
+package dev.primacy.simulation.cluster;
 
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.time.MonoTime;
-import dev.primacy.simulation.World;
 import dev.primacy.simulation.engine.SeededRandom;
 
 /**

@@ -1,4 +1,4 @@
-package dev.primacy.simulation.manager;
+package dev.primacy.simulation.cluster;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.order.RecordCopy;

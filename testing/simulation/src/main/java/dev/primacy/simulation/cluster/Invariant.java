@@ -1,4 +1,4 @@
-package dev.primacy.simulation.invariant;
+package dev.primacy.simulation.cluster;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ReplicatedCommand;
@@ -8,9 +8,6 @@ import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.order.Order;
-import dev.primacy.simulation.World;
-import dev.primacy.simulation.agent.SimulatedAgent;
-import dev.primacy.simulation.manager.SimulatedManager;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.postgres.SimulatedWalRecord;
 

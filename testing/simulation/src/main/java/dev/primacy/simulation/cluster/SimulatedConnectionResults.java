@@ -1,7 +1,6 @@
-package dev.primacy.simulation.agent;
+package dev.primacy.simulation.cluster;
 
 import dev.primacy.core.observation.ProbeResult;
-import dev.primacy.simulation.World;
 import dev.primacy.simulation.postgres.SimulatedHost;
 
 /** Determines how a simulated PostgreSQL server answers a new connection. */

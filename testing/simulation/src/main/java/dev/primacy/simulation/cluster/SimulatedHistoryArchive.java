@@ -1,4 +1,4 @@
-package dev.primacy.simulation.agent;
+package dev.primacy.simulation.cluster;
 
 import static dev.primacy.core.safeguard.Safeguard.ARCHIVE_SKIPPED_TIMELINES;
 import static dev.primacy.core.safeguard.Safeguard.SKIPPED_HISTORY_IS_EXACT;
@@ -12,10 +12,7 @@ import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.OrderedTimeline;
 import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
-import dev.primacy.simulation.World;
 import dev.primacy.simulation.engine.SeededRandom;
-import dev.primacy.simulation.invariant.Invariant;
-import dev.primacy.simulation.invariant.InvariantViolation;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.postgres.SimulatedWalRecord;
 import java.util.Optional;
