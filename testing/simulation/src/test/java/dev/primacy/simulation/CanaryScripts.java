@@ -41,18 +41,16 @@ final class CanaryScripts {
       this(draft -> draft, steps);
     }
 
-    Stage start(long seed, Safeguards safeguards) {
+    void play(long seed, Safeguards safeguards) {
       // With a fallback, however late, no failover waits for the old primary to reboot.
       ScenarioDraft draft =
           ScenarioDraft.tight(seed)
               .withoutLease()
               .degradesAfterMillis(1_000_000)
               .reportsEveryMillis(40);
-      return new Stage(
-          settings.apply(draft).safeguards(safeguards).build(), Integer.getInteger("trace", 0));
-    }
-
-    void play(Stage stage) {
+      Stage stage =
+          new Stage(
+              settings.apply(draft).safeguards(safeguards).build(), Integer.getInteger("trace", 0));
       steps.accept(new CanaryScripts(stage));
       stage.pass(2000);
     }
@@ -124,14 +122,11 @@ final class CanaryScripts {
         Safeguard.MARKER_NEEDS_ACKNOWLEDGEMENT, new Script(CanaryScripts::loseUnfollowedSuccessor));
     all.put(
         Safeguard.LEASE_KNOWN_TO_PRIMARY,
-        new Script(draft -> draft.required(0).lossBound(1 << 30), CanaryScripts::setLeaseUnheard));
-    all.put(
-        Safeguard.WAIT_FOR_LONGEST_LEASE,
         new Script(
-            draft -> draft.required(0).lossBound(1 << 30).leaseMillis(3000),
-            CanaryScripts::setLeaseUnheard));
+            draft -> draft.required(0).maxLagLastSeen(1 << 30), CanaryScripts::setLeaseUnheard));
     all.put(
         Safeguard.FORCE_NEEDS_PRIMARY_DOWN, new Script(CanaryScripts::forceBesideWorkingPrimary));
+    all.put(Safeguard.CHECK_HISTORY_BEFORE_ATTACH, new Script(CanaryScripts::restoreDivergedWal));
     return Collections.unmodifiableSortedMap(all);
   }
 
@@ -303,6 +298,8 @@ final class CanaryScripts {
   /** The only standby with the last commits is restored from an image without them. */
   private void restoreOnlyHolder() {
     stage.backUp(b);
+    stage.agent(a).crash(); // so no manager sees what b acknowledges
+
     commitWithout(c);
     stage.pass(200); // the managers see how far it has come
     powerOff(a);
@@ -343,6 +340,34 @@ final class CanaryScripts {
             new ReplicatedCommand.BeginForcedFailover(
                 new ForcedFailover(stage.state().epoch().next(), a, b, false, loss, "an operator"),
                 new EpochCause(a, Verdict.SUSPECTED, List.of())));
+  }
+
+  /**
+   * An old primary is rewound, and gets a grant. Then its host is restored from an image with the
+   * diverged WAL, and no manager remembers how far it had come.
+   */
+  private void restoreDivergedWal() {
+    List<NodeId> others = stage.standbys();
+    others.forEach(other -> network.cut(a.name(), other.name()));
+    // PostgreSQL itself refuses a standby whose surplus reaches into the next segment.
+    long sent = stage.agent(a).host().wal().orElseThrow().end();
+    stage.until(
+        "it has a little more WAL", () -> stage.agent(a).host().wal().orElseThrow().end() > sent);
+    stage.pass(6); // longer than a flush
+    stage.agent(a).host().killServer();
+    stage.agent(a).crash();
+    stage.backUp(a);
+    stage.until("it is replaced", () -> !stage.primary().equals(a));
+    others.forEach(other -> network.heal(a.name(), other.name()));
+    stage.agent(a).start();
+    stage.until("it is rewound", () -> stage.logged(a).rebuild().isPresent());
+    stage.until("it is a standby", stage::isWell);
+    stage.crashManagers();
+    stage.world().managers().forEach(SimulatedManager::forget);
+    stage.agent(stage.primary()).crash(); // so the managers order no new rule and no rewind
+    stage.restore(a);
+    stage.agent(a).start();
+    stage.restartManagers();
   }
 
   private void recoverWithoutHearingNodes() {

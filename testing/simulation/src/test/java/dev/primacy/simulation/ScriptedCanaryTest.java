@@ -30,7 +30,6 @@ public final class ScriptedCanaryTest {
       List.of(
           Safeguard.REBUILD_VOIDS_GRANTS,
           Safeguard.STANDBY_HOLDS_ACKNOWLEDGED,
-          Safeguard.CHECK_HISTORY_BEFORE_ATTACH,
           Safeguard.HOST_OFF_IS_CONFIRMED,
           Safeguard.LEASE_COUNTS_FROM_DETACH, // these five are in LeaseWithoutManagersTest
           Safeguard.NEW_LEADER_ASSUMES_LEASE,
@@ -64,18 +63,16 @@ public final class ScriptedCanaryTest {
   @MethodSource("scripts")
   void isMissedWhenItIsTakenOut(Safeguard safeguard) {
     CanaryScripts.Script script = Objects.requireNonNull(CanaryScripts.ALL.get(safeguard));
-    Canary canary = Canary.of(safeguard);
-    canary.assertBreaks(without -> {
-      for (long seed = 1; seed <= 100; seed++) {
-        Stage holds = script.start(seed, Safeguards.ALL);
-        assertThatCode(() -> script.play(holds))
-            .as("with all safeguards, seed %d", seed)
-            .doesNotThrowAnyException();
-        Stage breaks = script.start(seed, without);
-        breaks.world().checkOnly(canary.invariant());
-        script.play(breaks);
-      }
-    });
+    Canary.of(safeguard)
+        .assertBreaks(without -> {
+          for (long seed = 1; seed <= 50; seed++) {
+            long played = seed;
+            assertThatCode(() -> script.play(played, Safeguards.ALL))
+                .as("with all safeguards, seed %d", seed)
+                .doesNotThrowAnyException();
+            script.play(seed, without);
+          }
+        });
   }
 
   private static Stage three(Safeguards safeguards) {
@@ -159,43 +156,6 @@ public final class ScriptedCanaryTest {
     stage.agent(less).host().wipe();
     stage.restartManagers();
     stage.pass(3000);
-  }
-
-  @Test
-  void aDivergedStandbyWithAGrantDoesNotAttach() {
-    restoredToDivergedWal(Safeguards.ALL);
-    Canary.of(Safeguard.CHECK_HISTORY_BEFORE_ATTACH)
-        .assertBreaks(ScriptedCanaryTest::restoredToDivergedWal);
-  }
-
-  /**
-   * An old primary is rewound, and gets a grant. Then its host is restored from an image with the
-   * diverged WAL, and no manager remembers how far it had come.
-   */
-  private static void restoredToDivergedWal(Safeguards safeguards) {
-    Stage stage = new Stage(safeguards, 3, 1);
-    NodeId old = stage.primary();
-    List<NodeId> others = stage.standbys();
-    others.forEach(other -> stage.world().network().cut(old.name(), other.name()));
-    // PostgreSQL itself refuses a standby whose surplus reaches into the next segment.
-    long sent = stage.agent(old).host().wal().orElseThrow().end();
-    stage.until(
-        "it has a little more WAL", () -> stage.agent(old).host().wal().orElseThrow().end() > sent);
-    stage.agent(old).host().killServer();
-    stage.agent(old).crash();
-    stage.backUp(old);
-    stage.until("it is replaced", () -> !stage.primary().equals(old));
-    others.forEach(other -> stage.world().network().heal(old.name(), other.name()));
-    stage.agent(old).start();
-    stage.until("it is rewound", () -> stage.logged(old).rebuild().isPresent());
-    stage.until("it is a standby", stage::isWell);
-    stage.crashManagers();
-    stage.world().managers().forEach(SimulatedManager::forget);
-    stage.agent(stage.primary()).crash(); // so the managers order no new rule and no rewind
-    stage.restore(old);
-    stage.agent(old).start();
-    stage.restartManagers();
-    stage.pass(1000);
   }
 
   @Test

@@ -23,7 +23,7 @@ import java.util.function.BooleanSupplier;
 
 /**
  * A simulated cluster in which only the scripted faults occur, for schedules that are too long for
- * random scenarios. The invariants are checked as always.
+ * random scenarios. All invariants are checked; without a safeguard, only that of its canary.
  */
 public final class Stage {
 
@@ -52,6 +52,9 @@ public final class Stage {
 
   public Stage(Scenario scenario, int tracedLines) {
     world = Simulation.createWorld(scenario, tracedLines);
+    Canary.ALL.stream()
+        .filter(canary -> scenario.safeguards().isOff(canary.safeguard()))
+        .forEach(canary -> world.checkOnly(canary.invariant()));
     world.start();
     until("all are admitted", this::isWell);
   }

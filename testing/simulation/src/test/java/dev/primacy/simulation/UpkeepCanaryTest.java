@@ -3,8 +3,8 @@ package dev.primacy.simulation;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.safeguard.Safeguard;
 import dev.primacy.core.safeguard.Safeguards;
-import dev.primacy.simulation.agent.SimulatedAgent;
-import dev.primacy.simulation.invariant.InvariantViolation;
+import dev.primacy.simulation.cluster.InvariantViolation;
+import dev.primacy.simulation.cluster.SimulatedAgent;
 import dev.primacy.simulation.postgres.SimulatedReplayBlockReason;
 import org.junit.jupiter.api.Test;
 
