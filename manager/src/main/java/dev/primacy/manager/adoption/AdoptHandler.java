@@ -172,7 +172,7 @@ public record AdoptHandler(ReplicatedClusters clusters, AgentStreams agents) {
                 .setPrimaryAddress(
                     state.nodes().find(primary).orElseThrow().settings().replicationAddress()));
     return agents
-        .configurations()
+        .questions()
         .requestAdoptionPlan(state.id(), id, question.build())
         .orElse(AdoptionPlans.UNANSWERED);
   }

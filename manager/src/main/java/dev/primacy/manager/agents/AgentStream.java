@@ -1,10 +1,8 @@
 package dev.primacy.manager.agents;
 
 import dev.primacy.api.Refusal;
-import dev.primacy.api.v1.ActivityFound;
 import dev.primacy.api.v1.AgentMessage;
 import dev.primacy.api.v1.CertificateStatus;
-import dev.primacy.api.v1.KeptRecord;
 import dev.primacy.api.v1.ManagerMessage;
 import dev.primacy.api.v1.PeerProbed;
 import dev.primacy.consensus.LogStatus;
@@ -127,11 +125,11 @@ final class AgentStream implements StreamObserver<AgentMessage> {
       }
       case REPORT, UPDATE -> reports.decode(message).ifPresent(this::onReport);
       case ANSWERED -> onProbeAnswer(message.getAnswered());
-      case INSPECTED -> onActivityAnswer(message.getInspected());
-      case RECORD -> onRecordReceived(message.getRecord());
-      case CHECKED, RELOADED, PLANNED ->
-          Optional.ofNullable(key)
-              .ifPresent(from -> streams.configurations().onAnswer(from, message));
+      case INSPECTED -> onAnswer(message.getInspected().getQuestion(), message);
+      case RECORD -> onAnswer(message.getRecord().getQuestion(), message);
+      case CHECKED -> onAnswer(message.getChecked().getQuestion(), message);
+      case RELOADED -> onAnswer(message.getReloaded().getQuestion(), message);
+      case PLANNED -> onAnswer(message.getPlanned().getQuestion(), message);
       case CERTIFICATE -> onCertificateReceived(message.getCertificate());
       case KIND_NOT_SET -> {} // from a newer build
     }
@@ -192,10 +190,10 @@ final class AgentStream implements StreamObserver<AgentMessage> {
     }
   }
 
-  private void onActivityAnswer(ActivityFound message) {
+  private void onAnswer(long question, AgentMessage message) {
     AgentStreams.Key from = key;
     if (from != null) {
-      streams.inspections().onAnswer(from, message);
+      streams.questions().onAnswer(from, question, message);
     }
   }
 
@@ -205,13 +203,6 @@ final class AgentStream implements StreamObserver<AgentMessage> {
     if (from != null) {
       var holder = new CertificateHolder(CertificateRole.AGENT, from.cluster() + "/" + from.node());
       certificate = Optional.of(status.toBuilder().setHolder(holder.toString()).build());
-    }
-  }
-
-  private void onRecordReceived(KeptRecord record) {
-    AgentStreams.Key from = key;
-    if (from != null) {
-      streams.onRecordReceived(from, record);
     }
   }
 

@@ -8,7 +8,6 @@ import dev.primacy.api.v1.AgentServiceGrpc;
 import dev.primacy.api.v1.CertificateStatus;
 import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.Hello;
-import dev.primacy.api.v1.KeptRecord;
 import dev.primacy.api.v1.ManagerMessage;
 import dev.primacy.api.v1.NodeStanding;
 import dev.primacy.api.v1.PeerProbed;
@@ -16,7 +15,6 @@ import dev.primacy.api.v1.ProbePeer;
 import dev.primacy.api.v1.ReportsReceived;
 import dev.primacy.api.v1.RestartServer;
 import dev.primacy.api.v1.ServerDetails;
-import dev.primacy.api.v1.TellRecord;
 import dev.primacy.api.v1.Verification;
 import dev.primacy.api.v1.Welcome;
 import dev.primacy.consensus.LogStatus;
@@ -36,7 +34,6 @@ import dev.primacy.core.id.RecoveryGeneration;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.order.OrderStamp;
-import dev.primacy.core.order.RecordCopy;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.manager.config.OtherManagers;
 import dev.primacy.manager.diagnostics.Diagnostics;
@@ -101,10 +98,7 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
   private final Inbox inbox;
   private final Metrics metrics;
   private final Supplier<LogStatus> group;
-  private final PendingActivityQueries inspections = new PendingActivityQueries(this::send);
-  private final ConfigurationQuestions configurations = new ConfigurationQuestions(this::send);
-  private final QuestionsToAgents<RecordCopy> records =
-      new QuestionsToAgents<>(this::send, QuestionsToAgents.TIMEOUT);
+  private final QuestionsToAgents questions = new QuestionsToAgents(this::send);
   // Guarded by this; the newest stream of a node is the last of its list.
   private final Map<ClusterId, SortedMap<NodeId, List<AgentStream>>> streams = new HashMap<>();
   // Guarded by this. Like the last report, they outlast the stream that brought them.
@@ -227,13 +221,8 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
     return found;
   }
 
-  public ConfigurationQuestions configurations() {
-    return configurations;
-  }
-
-  /** Returns the queries for other activity on the agents' servers. */
-  public PendingActivityQueries inspections() {
-    return inspections;
+  public QuestionsToAgents questions() {
+    return questions;
   }
 
   /**
@@ -285,24 +274,6 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
 
   private List<AgentStream> streamsOf(Key key) {
     return streamsOf(key.cluster()).getOrDefault(key.node(), List.of());
-  }
-
-  /**
-   * Asks agents for their copies of the cluster's record. The result is in the order of {@code
-   * nodes}, and empty for an agent that does not answer in time.
-   */
-  public List<Optional<RecordCopy>> fetchRecordCopies(ClusterId cluster, List<NodeId> nodes) {
-    return records.ask(
-        cluster,
-        nodes,
-        number ->
-            ManagerMessage.newBuilder()
-                .setTellRecord(TellRecord.newBuilder().setQuestion(number))
-                .build());
-  }
-
-  void onRecordReceived(Key from, KeptRecord record) {
-    records.onAnswer(from, record.getQuestion(), Optional.of(new RecordCopy(record.getRecord())));
   }
 
   /**

@@ -1,94 +1,154 @@
 package dev.primacy.manager.agents;
 
+import dev.primacy.api.v1.AgentMessage;
+import dev.primacy.api.v1.CheckConfiguration;
+import dev.primacy.api.v1.ConfigurationChecked;
 import dev.primacy.api.v1.ManagerMessage;
+import dev.primacy.api.v1.NodeAdoptionPlan;
+import dev.primacy.api.v1.NodeReload;
+import dev.primacy.api.v1.PlanAdoption;
+import dev.primacy.api.v1.ServerActivity;
+import dev.primacy.core.cluster.ClusterConfiguration;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.order.RecordCopy;
+import dev.primacy.wire.ConfigurationMapper;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.LongFunction;
+import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 
 /**
- * Sends questions to agents, and waits a short time for the answers.
- *
- * @param <A> the type of an answer
+ * Sends a question to several agents at once, and waits a short time. The answers are in the order
+ * of the nodes, and empty for a node that does not answer in time.
  */
-final class QuestionsToAgents<A> {
+public final class QuestionsToAgents {
 
   // Shorter than the time that an operator's command waits for one answer.
   static final Duration TIMEOUT = Duration.ofMillis(1_200);
+  // The agents run PostgreSQL's programs for these answers.
+  private static final Duration PROGRAM_TIMEOUT = Duration.ofSeconds(8);
+  // Shorter than the time for which a manager waits when it has forwarded a request.
+  private static final Duration PLAN_TIMEOUT = Duration.ofSeconds(12);
 
-  /** Sends a message to the agent of a node, if it has a stream here. */
-  interface Sender {
-    void send(AgentStreams.Key node, ManagerMessage message);
+  private record Asked(AgentStreams.Key node, long number) {}
+
+  private final BiConsumer<AgentStreams.Key, ManagerMessage> sender;
+  private final SecureRandom numbers = new SecureRandom();
+  private final Map<Asked, CompletableFuture<AgentMessage>> open = new ConcurrentHashMap<>();
+
+  QuestionsToAgents(BiConsumer<AgentStreams.Key, ManagerMessage> sender) {
+    this.sender = sender;
   }
 
-  private record PendingQuestion<A>(AgentStreams.Key node, CompletableFuture<Optional<A>> answer) {}
+  /** Asks whether the nodes' PostgreSQL accepts a configuration. */
+  public List<Optional<ConfigurationChecked>> requestCheck(
+      ClusterId cluster, List<NodeId> nodes, ClusterConfiguration proposed) {
+    var check =
+        CheckConfiguration.newBuilder().setConfiguration(ConfigurationMapper.write(proposed));
+    return ask(
+            cluster, nodes, PROGRAM_TIMEOUT, (m, number) -> m.setCheck(check.setQuestion(number)))
+        .map(answer -> Optional.of(answer.getChecked()).filter(_ -> answer.hasChecked()))
+        .toList();
+  }
 
-  private final Sender sender;
-  private final Duration timeout;
-  private final SecureRandom numbers = new SecureRandom();
-  private final ConcurrentMap<Long, PendingQuestion<A>> open = new ConcurrentHashMap<>();
+  /** Lets the agents read their hosts' files again, and reload PostgreSQL. */
+  public List<Optional<NodeReload>> requestReload(ClusterId cluster, List<NodeId> nodes) {
+    return ask(
+            cluster,
+            nodes,
+            PROGRAM_TIMEOUT,
+            (m, number) -> m.getReloadBuilder().setQuestion(number))
+        .map(answer ->
+            Optional.of(answer.getReloaded().getResult()).filter(_ -> answer.hasReloaded()))
+        .toList();
+  }
 
-  QuestionsToAgents(Sender sender, Duration timeout) {
-    this.sender = sender;
-    this.timeout = timeout;
+  /** Asks what an adoption would change on the node. */
+  public Optional<NodeAdoptionPlan> requestAdoptionPlan(
+      ClusterId cluster, NodeId node, PlanAdoption question) {
+    var plan = question.toBuilder();
+    return ask(
+            cluster,
+            List.of(node),
+            PLAN_TIMEOUT,
+            (m, number) -> m.setPlan(plan.setQuestion(number)))
+        .filter(AgentMessage::hasPlanned)
+        .map(answer -> answer.getPlanned().getPlan())
+        .findFirst();
+  }
+
+  /** Asks for backups, long transactions and other activity on the nodes' servers. */
+  public List<Optional<ServerActivity>> queryActivity(ClusterId cluster, List<NodeId> nodes) {
+    return ask(cluster, nodes, TIMEOUT, (m, number) -> m.getInspectBuilder().setQuestion(number))
+        .map(AgentMessage::getInspected)
+        .map(answer -> Optional.of(answer.getFound()).filter(_ -> answer.hasFound()))
+        .toList();
+  }
+
+  /** Asks for the agents' copies of the cluster's record. */
+  public List<Optional<RecordCopy>> fetchRecordCopies(ClusterId cluster, List<NodeId> nodes) {
+    return ask(cluster, nodes, TIMEOUT, (m, number) -> m.getTellRecordBuilder().setQuestion(number))
+        .map(answer -> Optional.of(answer).filter(AgentMessage::hasRecord))
+        .map(answer -> answer.map(kept -> new RecordCopy(kept.getRecord().getRecord())))
+        .toList();
   }
 
   /**
-   * Asks all nodes at once. The answers are in the order of {@code nodes}, and empty for a node
-   * that does not answer in time.
+   * Returns an empty message for each node that does not answer.
    *
-   * @param question creates the question with the given number; the agent repeats that number in
-   *     its answer
+   * @param question writes the question with the given number, which the agent repeats
    */
-  List<Optional<A>> ask(
-      ClusterId cluster, List<NodeId> nodes, LongFunction<ManagerMessage> question) {
+  private Stream<AgentMessage> ask(
+      ClusterId cluster,
+      List<NodeId> nodes,
+      Duration timeout,
+      BiConsumer<ManagerMessage.Builder, Long> question) {
     long deadline = System.nanoTime() + timeout.toNanos();
-    List<CompletableFuture<Optional<A>>> answers =
-        nodes.stream().map(node -> ask(new AgentStreams.Key(cluster, node), question)).toList();
-    List<Optional<A>> found = new ArrayList<>();
-    answers.forEach(answer -> found.add(await(answer, deadline)));
-    return List.copyOf(found);
+    Map<Asked, CompletableFuture<AgentMessage>> answers = new LinkedHashMap<>();
+    for (NodeId node : nodes) {
+      Asked asked = new Asked(new AgentStreams.Key(cluster, node), numbers.nextLong());
+      answers.put(asked, new CompletableFuture<>());
+    }
+    open.putAll(answers);
+    try {
+      for (Asked asked : answers.keySet()) {
+        ManagerMessage.Builder message = ManagerMessage.newBuilder();
+        question.accept(message, asked.number());
+        sender.accept(asked.node(), message.build());
+      }
+      List<AgentMessage> found = answers.values().stream().map(a -> await(a, deadline)).toList();
+      return found.stream();
+    } finally {
+      answers.keySet().forEach(open::remove);
+    }
   }
 
-  private CompletableFuture<Optional<A>> ask(
-      AgentStreams.Key node, LongFunction<ManagerMessage> question) {
-    long number = numbers.nextLong();
-    CompletableFuture<Optional<A>> answer = new CompletableFuture<>();
-    open.put(number, new PendingQuestion<>(node, answer));
-    var _ =
-        answer
-            .completeOnTimeout(Optional.empty(), timeout.toMillis(), TimeUnit.MILLISECONDS)
-            .whenComplete((_, _) -> open.remove(number));
-    sender.send(node, question.apply(number));
-    return answer;
-  }
-
-  private static <A> Optional<A> await(CompletableFuture<Optional<A>> answer, long deadline) {
+  private static AgentMessage await(CompletableFuture<AgentMessage> answer, long deadline) {
     try {
       return answer.get(Math.max(0, deadline - System.nanoTime()), TimeUnit.NANOSECONDS);
     } catch (TimeoutException | ExecutionException e) {
-      return Optional.empty();
+      return AgentMessage.getDefaultInstance();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return Optional.empty();
+      return AgentMessage.getDefaultInstance();
     }
   }
 
   /** Takes an answer. It is ignored unless it comes from the node that was asked. */
-  void onAnswer(AgentStreams.Key from, long number, Optional<A> answer) {
-    PendingQuestion<A> waiting = open.get(number);
-    if (waiting != null && waiting.node().equals(from)) {
-      waiting.answer().complete(answer);
+  void onAnswer(AgentStreams.Key from, long number, AgentMessage answer) {
+    CompletableFuture<AgentMessage> waiting = open.get(new Asked(from, number));
+    if (waiting != null) {
+      waiting.complete(answer);
     }
   }
 }

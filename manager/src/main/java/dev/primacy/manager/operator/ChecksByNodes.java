@@ -39,7 +39,7 @@ record ChecksByNodes(List<String> problems, List<String> notes, List<String> unr
             .filter(node -> connected.contains(node) && view.findReportEvenIfLate(node).isPresent())
             .toList();
     List<Optional<ConfigurationChecked>> found =
-        agents.configurations().requestCheck(state.id(), asked, next);
+        agents.questions().requestCheck(state.id(), asked, next);
     SortedMap<NodeId, ConfigurationChecked> answers = new TreeMap<>();
     asked.forEach(
         node -> found.get(asked.indexOf(node)).ifPresent(answer -> answers.put(node, answer)));

@@ -145,7 +145,7 @@ final class ClusterRecovery {
     SortedMap<NodeId, AgentReport> heard = agents.collectLastReports(cluster);
     heard.values().removeIf(report -> !report.memory().enrolled() || !wanted.test(report));
     List<NodeId> nodes = List.copyOf(heard.keySet());
-    List<Optional<RecordCopy>> records = agents.fetchRecordCopies(cluster, nodes);
+    List<Optional<RecordCopy>> records = agents.questions().fetchRecordCopies(cluster, nodes);
     List<ClusterRecoverySource> sources = new ArrayList<>();
     for (int i = 0; i < nodes.size(); i++) {
       AgentReport report = Objects.requireNonNull(heard.get(nodes.get(i)));

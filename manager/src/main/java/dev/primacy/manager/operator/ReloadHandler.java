@@ -28,7 +28,7 @@ record ReloadHandler(ReplicatedClusters clusters, AgentStreams agents) {
             .filter(node -> !state.pauses().isNodePaused(node))
             .toList();
 
-    List<Optional<NodeReload>> answers = agents.configurations().requestReload(state.id(), asked);
+    List<Optional<NodeReload>> answers = agents.questions().requestReload(state.id(), asked);
     ReloadResponse.Builder response = ReloadResponse.newBuilder();
     for (NodeId node : nodes) {
       Optional<NodeReload> answer =

@@ -26,7 +26,7 @@ record ServerInspections(ReplicatedClusters clusters, AgentStreams agents)
 
   @Override
   public List<Optional<ServerActivity>> queryActivity(ClusterId cluster, List<NodeId> nodes) {
-    List<Optional<ServerActivity>> found = agents.inspections().queryNodes(cluster, nodes);
+    List<Optional<ServerActivity>> found = agents.questions().queryActivity(cluster, nodes);
     Deadline deadline = Deadline.after(FOR_REPORTS);
     for (int i = 0; i < nodes.size(); i++) {
       while (found.get(i).isPresent()

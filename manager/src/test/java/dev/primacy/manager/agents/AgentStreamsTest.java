@@ -167,7 +167,9 @@ final class AgentStreamsTest {
     agent("b", 1).report(ENROLLED, FactsBuilder.facts().build());
     assertThat(next()).isInstanceOf(ControllerInput.Connection.class);
     assertThat(
-            streams.inspections().queryNodes(state.id(), List.of(new NodeId("a"), new NodeId("b"))))
+            streams
+                .questions()
+                .queryActivity(state.id(), List.of(new NodeId("a"), new NodeId("b"))))
         .as("the agent of a has no stream here")
         .containsExactly(Optional.empty(), Optional.of(ServerActivity.getDefaultInstance()));
   }
@@ -280,7 +282,7 @@ final class AgentStreamsTest {
 
     assertThat(streams.listLostClusters().get(lost)).containsExactly(new NodeId("b"));
     assertThat(streams.collectLastReports(lost)).containsOnlyKeys(new NodeId("b"));
-    assertThat(streams.fetchRecordCopies(lost, List.of(new NodeId("b"))))
+    assertThat(streams.questions().fetchRecordCopies(lost, List.of(new NodeId("b"))))
         .containsExactly(Optional.of(CallingAgent.RECORD));
     assertThat(inbox).isEmpty();
   }
@@ -312,7 +314,7 @@ final class AgentStreamsTest {
     assertThat(streams.listConnectedNodes(state.id())).containsExactly(new NodeId("b"));
 
     all = FakeLog.afterDeleting(state, isCreatedAgain);
-    assertThat(streams.fetchRecordCopies(state.id(), List.of(new NodeId("b"))))
+    assertThat(streams.questions().fetchRecordCopies(state.id(), List.of(new NodeId("b"))))
         .containsExactly(Optional.empty());
     agent.report(old, FactsBuilder.facts().build());
 
