@@ -5,13 +5,7 @@ import java.lang.reflect.Constructor;
 import picocli.CommandLine;
 
 /** Creates each command and gives it its context. */
-final class CommandFactory implements CommandLine.IFactory {
-
-  private final CommandContext context;
-
-  CommandFactory(CommandContext context) {
-    this.context = context;
-  }
+record CommandFactory(CommandContext context) implements CommandLine.IFactory {
 
   @Override
   public <K> K create(Class<K> type) throws Exception {

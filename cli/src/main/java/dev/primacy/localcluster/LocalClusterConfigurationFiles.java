@@ -22,19 +22,13 @@ import java.util.stream.Stream;
  * Writes the configuration files and passwords of a local cluster, in the format of a real
  * installation.
  */
-public final class LocalClusterConfigurationFiles {
+public record LocalClusterConfigurationFiles(LocalClusterLayout plan) {
 
   private static final String LETTERS = "abcdefghjkmnpqrstuvwxyzABCDEFGHJKMNPQRSTUVWXYZ23456789";
   private static final int PASSWORD_LENGTH = 24;
   private static final int CERTIFICATE_DAYS = 30;
   private static final List<String> SECRETS =
       List.of("replication", LocalClusterLayout.APPLICATION);
-
-  private final LocalClusterLayout plan;
-
-  public LocalClusterConfigurationFiles(LocalClusterLayout plan) {
-    this.plan = plan;
-  }
 
   /** Creates the directories of all managers and nodes, with their files. */
   public void write() throws IOException {

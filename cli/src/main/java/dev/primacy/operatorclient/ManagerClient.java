@@ -159,6 +159,11 @@ public final class ManagerClient implements AutoCloseable {
     return askLeader(channel -> question.apply(createOperatorStub(channel)));
   }
 
+  /** Asks the leader for the status of one cluster, or of all if the name is empty. */
+  public StatusResponse fetchStatus(String cluster) {
+    return queryLeader(o -> o.status(StatusRequest.newBuilder().setCluster(cluster).build()));
+  }
+
   private <T> T askLeader(Function<ManagedChannel, T> asked) {
     deadline = Deadline.after(timeout);
     return findLeaderAddress()

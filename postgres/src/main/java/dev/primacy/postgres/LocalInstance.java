@@ -14,7 +14,6 @@ import dev.primacy.postgres.session.ServerState;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -181,14 +180,7 @@ public final class LocalInstance implements AutoCloseable {
     if (memory != null) {
       return memory.isAttached();
     }
-    if (!Files.isDirectory(config.dataDir())) {
-      return false;
-    }
-    Path home = config.dataDir().toRealPath();
-    return RunningProcesses.listAll().stream()
-        .filter(p -> p.name().startsWith("post") && !p.isZombie())
-        .anyMatch(
-            p -> RunningProcesses.readWorkingDirectory(p.pid()).filter(home::equals).isPresent());
+    return Files.isDirectory(config.dataDir()) && RunningProcesses.hasPostgresIn(config.dataDir());
   }
 
   /** Describes the remaining processes of the last start to operators, as a {@code ps} command. */

@@ -8,6 +8,7 @@ import dev.primacy.api.v1.PromoteSiteRequest;
 import dev.primacy.api.v1.SiteChangeResponse;
 import dev.primacy.api.v1.SiteDrill;
 import dev.primacy.cli.command.CommandContext;
+import dev.primacy.manager.diagnostics.NodeStatuses;
 import java.util.Optional;
 
 /** Begins a drill for {@code site promote --drill}, and ends it for {@code site follow}. */
@@ -39,10 +40,7 @@ record DrillSteps(SiteClient site, SiteCommand.Consent consent, CommandContext c
   private Optional<String> findObstacle() {
     String name = site.status().getSite().getDrill().getNode();
     NodeStatus node =
-        site.status().getNodesList().stream()
-            .filter(one -> one.getName().equals(name))
-            .findFirst()
-            .orElse(NodeStatus.getDefaultInstance());
+        NodeStatuses.find(site.status(), name).orElse(NodeStatus.getDefaultInstance());
     return node.getState() == NODE_STATE_DRILL
         ? Optional.empty()
         : Optional.of(

@@ -13,10 +13,10 @@ import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.RestartServerRequest;
 import dev.primacy.api.v1.RestartServerResponse;
 import dev.primacy.api.v1.Role;
-import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
 import dev.primacy.cli.command.Poller;
 import dev.primacy.cli.output.OperationProblemText;
+import dev.primacy.manager.diagnostics.NodeStatuses;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
@@ -56,7 +56,7 @@ record NodeRestart(
         await(
             name,
             "the cluster is not steady",
-            status -> isSteady(status) ? findNode(status, name) : Optional.empty());
+            status -> isSteady(status) ? NodeStatuses.find(status, name) : Optional.empty());
     if (before.getRole() == Role.ROLE_PRIMARY && inPlace) {
       restartPrimary(before);
       return;
@@ -71,7 +71,7 @@ record NodeRestart(
             name,
             "it does not stream again yet",
             status -> {
-              Optional<NodeStatus> now = findNode(status, name);
+              Optional<NodeStatus> now = NodeStatuses.find(status, name);
               boolean isDue = System.nanoTime() - nextRequest.get() >= 0;
               if (isDue && isSame(before, now) && before.getRole() != Role.ROLE_PRIMARY) {
                 var _ = requestRestart(before, false);
@@ -171,12 +171,12 @@ record NodeRestart(
             name,
             "the cluster is not steady again",
             status ->
-                findNode(status, name)
+                NodeStatuses.find(status, name)
                     .filter(_ ->
                         isSteady(status)
                             && standbys.stream()
                                 .allMatch(s ->
-                                    findNode(status, s.getName())
+                                    NodeStatuses.find(status, s.getName())
                                         .filter(now -> isBack(s, now))
                                         .isPresent())));
     if (after.getRole() != Role.ROLE_PRIMARY) {
@@ -202,7 +202,8 @@ record NodeRestart(
               .filter(operation ->
                   operation != 0
                       || !isSame(
-                          primary, fetchStatus().flatMap(now -> findNode(now, primary.getName()))));
+                          primary,
+                          fetchStatus().flatMap(now -> NodeStatuses.find(now, primary.getName()))));
         })
         .orElseThrow(() ->
             new CommandFailure(
@@ -226,8 +227,7 @@ record NodeRestart(
   }
 
   private Optional<ClusterStatus> fetchStatus() {
-    StatusRequest request = StatusRequest.newBuilder().setCluster(cluster).build();
-    return tryQuery(() -> managers.queryLeader(o -> o.status(request)).getClusters(0));
+    return tryQuery(() -> managers.fetchStatus(cluster).getClusters(0));
   }
 
   private void movePrimaryAway(String primary) {
@@ -272,10 +272,5 @@ record NodeRestart(
       }
       throw e;
     }
-  }
-
-  private static Optional<NodeStatus> findNode(ClusterStatus status, String name) {
-    List<NodeStatus> nodes = status.getNodesList();
-    return nodes.stream().filter(n -> n.getName().equals(name)).findFirst();
   }
 }

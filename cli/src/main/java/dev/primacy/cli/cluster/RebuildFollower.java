@@ -8,11 +8,11 @@ import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.RebuildReason;
-import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.Poller;
 import dev.primacy.cli.output.StatusText;
 import dev.primacy.core.units.Amounts;
+import dev.primacy.manager.diagnostics.NodeStatuses;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
@@ -47,14 +47,10 @@ final class RebuildFollower {
   }
 
   NodeStatus fetchStatus() {
-    StatusRequest request = StatusRequest.newBuilder().setCluster(cluster).build();
-    ClusterStatus status =
-        managers.queryLeader(operator -> operator.status(request)).getClusters(0);
+    ClusterStatus status = managers.fetchStatus(cluster).getClusters(0);
     isStandbyCluster = status.getPhase() == Phase.PHASE_FOLLOWING;
     List<NodeStatus> nodes = status.getNodesList();
-    return nodes.stream()
-        .filter(each -> each.getName().equals(node))
-        .findFirst()
+    return NodeStatuses.find(status, node)
         .orElseThrow(() ->
             new CommandFailure(
                 Exit.FAILED,

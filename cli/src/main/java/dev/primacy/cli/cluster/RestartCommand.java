@@ -13,7 +13,6 @@ import dev.primacy.api.v1.Pause;
 import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
-import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.ConfirmationPrompt;
 import dev.primacy.cli.command.RemoteCommand;
@@ -85,8 +84,7 @@ public final class RestartCommand extends RemoteCommand {
   @Override
   public void run(ManagerClient managers) {
     String name = cluster.resolveName(managers);
-    StatusRequest request = StatusRequest.newBuilder().setCluster(name).build();
-    ClusterStatus status = managers.queryLeader(o -> o.status(request)).getClusters(0);
+    ClusterStatus status = managers.fetchStatus(name).getClusters(0);
     ManagedClusterCheck.requireManaged(status);
     List<NodeStatus> nodes = listInRestartOrder(status);
     requireNoPause(status);
@@ -118,7 +116,7 @@ public final class RestartCommand extends RemoteCommand {
         "Restart PostgreSQL on %s%s?"
             .formatted(String.join(", then ", steps), withPrimary ? primary : ""));
     restart(restart, steps);
-    ClusterStatus after = managers.queryLeader(o -> o.status(request)).getClusters(0);
+    ClusterStatus after = managers.fetchStatus(name).getClusters(0);
     if (!after.getPrimary().isEmpty() && !after.getPrimary().equals(status.getPrimary())) {
       context.out().println(after.getPrimary() + " is now the primary");
     }

@@ -1,5 +1,6 @@
 package dev.primacy.cli.cluster;
 
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNARCHIVED_WAL_NOT_KEPT;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.SOURCE_DIVERGED;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.SOURCE_FOREIGN;
 
@@ -7,7 +8,6 @@ import dev.primacy.api.v1.GetSiteResponse;
 import dev.primacy.api.v1.HandOverSiteRequest;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.PromoteSiteRequest;
-import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.SiteChangeResponse;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.Interruptions;
@@ -15,6 +15,7 @@ import dev.primacy.cli.command.RemoteOptions;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
 import dev.primacy.cli.command.Seconds;
 import dev.primacy.core.units.Amounts;
+import dev.primacy.manager.diagnostics.NodeStatuses;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
@@ -194,10 +195,7 @@ final class SiteSwitchoverCommand implements Runnable {
 
   private Stream<String> describeArchiveRisks(GetSiteResponse target) {
     return target.getStatus().getNodesList().stream()
-        .filter(node ->
-            node.getDetails().getFindingsList().stream()
-                .anyMatch(f ->
-                    f.getKind() == ServerFindingKind.SERVER_FINDING_KIND_UNARCHIVED_WAL_NOT_KEPT))
+        .filter(node -> NodeStatuses.hasFinding(node, SERVER_FINDING_KIND_UNARCHIVED_WAL_NOT_KEPT))
         .map(node ->
             "%s of %s lacks WAL that is not archived yet, so the archive may get a hole; let the archiver catch up first"
                 .formatted(node.getName(), toFile));

@@ -3,7 +3,6 @@ package dev.primacy.cli.cluster;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.Outcome;
 import dev.primacy.api.v1.Phase;
-import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.SwitchoverFinding;
 import dev.primacy.api.v1.SwitchoverResponse;
 import dev.primacy.cli.command.CommandContext;
@@ -170,8 +169,7 @@ public final class SwitchoverCommand extends FormattedCommand {
   }
 
   private static boolean isSteady(ManagerClient managers, String name) {
-    StatusRequest request = StatusRequest.newBuilder().setCluster(name).build();
-    return managers.queryLeader(operator -> operator.status(request)).getClustersList().stream()
+    return managers.fetchStatus(name).getClustersList().stream()
         .allMatch(status -> status.getPhase() == Phase.PHASE_STEADY);
   }
 

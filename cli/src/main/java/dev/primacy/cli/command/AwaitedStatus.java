@@ -1,7 +1,6 @@
 package dev.primacy.cli.command;
 
 import dev.primacy.api.v1.ClusterStatus;
-import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.operatorclient.ManagerClient;
 import java.time.Duration;
 import java.util.Optional;
@@ -11,8 +10,7 @@ import java.util.function.Predicate;
 public record AwaitedStatus(ManagerClient managers, String cluster, Duration limit) {
 
   public ClusterStatus fetch() {
-    StatusRequest request = StatusRequest.newBuilder().setCluster(cluster).build();
-    return managers.queryLeader(o -> o.status(request)).getClustersList().stream()
+    return managers.fetchStatus(cluster).getClustersList().stream()
         .findFirst()
         .orElse(ClusterStatus.getDefaultInstance());
   }

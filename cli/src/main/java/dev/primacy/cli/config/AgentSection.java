@@ -23,7 +23,11 @@ import java.util.Optional;
  * Reads an agent's settings from a host's configuration file: from its {@code agent} section, or
  * from one entry of its {@code agents} list.
  */
-final class AgentSection {
+record AgentSection(
+    Section section,
+    HostSections.Network network,
+    CertificateRole role,
+    ConfigurationProblems findings) {
 
   private static final Address DEFAULT_HTTP = new Address("127.0.0.1", 8008);
   private static final SettingType<Duration> TIMEOUT =
@@ -37,22 +41,6 @@ final class AgentSection {
           "write a time from 5s to 10min",
           WatchdogSettings.DEFAULT_TIMEOUT,
           text -> Units.parseTime(text).filter(t -> t.toSeconds() >= 5 && t.toSeconds() <= 600));
-
-  private final Section section;
-  private final HostSections.Network network;
-  private final CertificateRole role;
-  private final ConfigurationProblems findings;
-
-  AgentSection(
-      Section section,
-      HostSections.Network network,
-      CertificateRole role,
-      ConfigurationProblems findings) {
-    this.section = section;
-    this.network = network;
-    this.role = role;
-    this.findings = findings;
-  }
 
   AgentSettings read() {
     ClusterId cluster = new ClusterId(section.readRequired("cluster", SettingType.NAME));

@@ -17,7 +17,7 @@ import java.util.TreeMap;
  * Reads the settings of an agent's PostgreSQL server from the {@code postgres} subsection of the
  * agent's configuration.
  */
-final class PostgresSection {
+record PostgresSection(Section section, CertificateRole role, ConfigurationProblems findings) {
 
   private static final Path DEFAULT_SOCKET = Path.of("/var/run/postgresql");
   private static final int LONGEST_SOCKET_PATH = 107;
@@ -30,16 +30,6 @@ final class PostgresSection {
    * @param replicationAddress what the other nodes stream from
    */
   record Server(LocalServerSettings config, Address address, Address replicationAddress) {}
-
-  private final Section section;
-  private final CertificateRole role;
-  private final ConfigurationProblems findings;
-
-  PostgresSection(Section section, CertificateRole role, ConfigurationProblems findings) {
-    this.section = section;
-    this.role = role;
-    this.findings = findings;
-  }
 
   Server read(Path stateDir, Optional<Path> agentCertificate) {
     Path dataDir = section.readRequired("data_dir", SettingType.PATH);

@@ -2,7 +2,6 @@ package dev.primacy.cli.inspect;
 
 import dev.primacy.api.v1.ExplainRequest;
 import dev.primacy.api.v1.ExplainResponse;
-import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.FormattedCommand;
@@ -54,8 +53,7 @@ public final class ExplainCommand extends FormattedCommand {
   @Override
   public void run(ManagerClient managers) {
     String name = managers.resolveCluster(Optional.ofNullable(cluster)).getCluster();
-    StatusRequest ofCluster = StatusRequest.newBuilder().setCluster(name).build();
-    StatusResponse status = managers.queryLeader(operator -> operator.status(ofCluster));
+    StatusResponse status = managers.fetchStatus(name);
     ExplainRequest request =
         ExplainRequest.newBuilder().setCluster(name).setOperation(operation).build();
     ExplainResponse answer = managers.queryLeader(operator -> operator.explain(request));

@@ -53,7 +53,7 @@ final class ManagerChangeCommands {
     }
 
     private static Optional<?> findMember(ManagerClient managers, String manager, String address) {
-      return ManagersCommand.fetchStatus(managers).getManagersList().stream()
+      return managers.fetchStatus("").getManagersList().stream()
           .filter(m -> m.getId().equals(manager))
           .filter(m -> address.isEmpty() || m.getAddress().equals(address))
           .filter(m ->

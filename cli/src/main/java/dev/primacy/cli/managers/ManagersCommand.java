@@ -1,6 +1,5 @@
 package dev.primacy.cli.managers;
 
-import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.FormattedCommand;
@@ -31,11 +30,7 @@ public final class ManagersCommand extends FormattedCommand {
 
   @Override
   public void run(ManagerClient managers) {
-    StatusResponse status = fetchStatus(managers);
+    StatusResponse status = managers.fetchStatus("");
     print(status, () -> ManagersText.format(status, remote.terminalCapabilities()));
-  }
-
-  static StatusResponse fetchStatus(ManagerClient managers) {
-    return managers.queryLeader(operator -> operator.status(StatusRequest.getDefaultInstance()));
   }
 }

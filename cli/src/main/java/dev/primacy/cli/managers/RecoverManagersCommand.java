@@ -7,8 +7,6 @@ import dev.primacy.api.v1.LeaveGroupResponse;
 import dev.primacy.api.v1.LostCluster;
 import dev.primacy.api.v1.RecoverClusterRequest;
 import dev.primacy.api.v1.RecoverClusterResponse;
-import dev.primacy.api.v1.StatusRequest;
-import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.ConfirmationPrompt;
 import dev.primacy.cli.command.Poller;
@@ -107,10 +105,6 @@ final class RecoverManagersCommand extends RemoteCommand {
     recover(managers, lost);
   }
 
-  private static StatusResponse fetchStatus(ManagerClient managers) {
-    return managers.queryLeader(operator -> operator.status(StatusRequest.getDefaultInstance()));
-  }
-
   /**
    * Returns the remaining members of the old group; empty if the managers have a leader. Managers
    * that are still starting or electing a leader get some seconds for it.
@@ -171,7 +165,7 @@ final class RecoverManagersCommand extends RemoteCommand {
   /** Whether the managers have a leader. While all of them restart, none of them answers. */
   private static boolean hasLeader(ManagerClient managers) {
     try {
-      return !NO_LEADER.isIn(fetchStatus(managers).getDiagnosticsList());
+      return !NO_LEADER.isIn(managers.fetchStatus("").getDiagnosticsList());
     } catch (CommandFailure e) {
       return false;
     }
@@ -188,7 +182,7 @@ final class RecoverManagersCommand extends RemoteCommand {
   }
 
   private List<String> listLostClusters(ManagerClient managers) {
-    return fetchStatus(managers).getLostList().stream()
+    return managers.fetchStatus("").getLostList().stream()
         .map(LostCluster::getName)
         .filter(name -> cluster == null || cluster.equals(name))
         .toList();
@@ -245,7 +239,7 @@ final class RecoverManagersCommand extends RemoteCommand {
     boolean isPaused =
         new Poller(SETTLING)
             .pollUntil(() ->
-                fetchStatus(managers).getClustersList().stream()
+                managers.fetchStatus("").getClustersList().stream()
                     .filter(c -> c.getName().equals(name))
                     .findFirst())
             .filter(PauseDiagnostics::isPaused)

@@ -373,7 +373,7 @@ public final class ExplainText {
     lines.addAll(columns.render());
   }
 
-  private static String formatPosition(Position position) {
+  static String formatPosition(Position position) {
     return "timeline %d, %s".formatted(position.getTimeline().getNumber(), position.getLsn());
   }
 

@@ -5,7 +5,6 @@ import dev.primacy.api.v1.FailoverResponse;
 import dev.primacy.api.v1.ForcedFailover;
 import dev.primacy.api.v1.Loss;
 import dev.primacy.api.v1.OperationRecord;
-import dev.primacy.api.v1.Position;
 import dev.primacy.api.v1.UnprovenRule;
 import dev.primacy.core.units.Amounts;
 import java.util.ArrayList;
@@ -90,19 +89,15 @@ public final class ForcedFailoverText {
     }
     return List.of(
         "  ??  up to %1$d bytes of the WAL of %2$s would be lost: %2$s was at %3$s"
-                .formatted(plan.getLacksBytes(), from, formatPosition(plan.getSeen()))
+                .formatted(plan.getLacksBytes(), from, ExplainText.formatPosition(plan.getSeen()))
             + (plan.hasSeenMillisAgo()
                 ? ", last heard from " + Amounts.formatMillis(plan.getSeenMillisAgo()) + " ago"
                 : "")
-            + ", %s is at %s".formatted(plan.getTo(), formatPosition(plan.getHeld())),
+            + ", %s is at %s".formatted(plan.getTo(), ExplainText.formatPosition(plan.getHeld())),
         "      anything that it wrote later would be lost too, and is not included"
             + (plan.getUnseenBytes() == 0
                 ? ""
                 : ": possibly %s more".formatted(Amounts.formatBytes(plan.getUnseenBytes()))));
-  }
-
-  private static String formatPosition(Position position) {
-    return "timeline %d, %s".formatted(position.getTimeline().getNumber(), position.getLsn());
   }
 
   /** Returns the result of a forced failover in one sentence. */
@@ -137,7 +132,7 @@ public final class ForcedFailoverText {
                       ? " of the WAL of "
                           + request.getFrom()
                           + " up to "
-                          + formatPosition(request.getSeen())
+                          + ExplainText.formatPosition(request.getSeen())
                       : ", while the real loss was unknown"));
     }
     return lines;
@@ -147,8 +142,9 @@ public final class ForcedFailoverText {
   static String describeLoss(Loss loss) {
     return loss.hasBytes()
         ? "%s came back with %d bytes of WAL after %s that no other node has"
-            .formatted(loss.getPrimary(), loss.getBytes(), formatPosition(loss.getKept()))
+            .formatted(
+                loss.getPrimary(), loss.getBytes(), ExplainText.formatPosition(loss.getKept()))
         : "all that %1$s wrote after %2$s; the amount is known when %1$s is back"
-            .formatted(loss.getPrimary(), formatPosition(loss.getKept()));
+            .formatted(loss.getPrimary(), ExplainText.formatPosition(loss.getKept()));
   }
 }

@@ -11,18 +11,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Writes where the managers run. They take the place of Patroni's DCS. */
-final class ManagerHosts {
+record ManagerHosts(PatroniFile file, Remarks remarks) {
 
   private static final int API_PORT = 7400;
   private static final List<String> EXAMPLES = List.of("m1.example", "m2.example", "m3.example");
-
-  private final PatroniFile file;
-  private final Remarks remarks;
-
-  ManagerHosts(PatroniFile file, Remarks remarks) {
-    this.file = file;
-    this.remarks = remarks;
-  }
 
   void writeTo(HostImport host, List<String> given) {
     List<String> names = given.isEmpty() ? listDcsHosts() : given;

@@ -1,12 +1,12 @@
 package dev.primacy.manager.diagnostics;
 
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_ARCHIVER_OFF;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.ARCHIVER_WORKS;
 
 import dev.primacy.api.v1.Archiver;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.NodeStatus;
-import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.units.Amounts;
 import java.util.List;
 
@@ -38,9 +38,7 @@ final class ArchiverDiagnostics {
   /** The general warning about a setting that differs says less than the node's own finding. */
   static boolean isSaidByFinding(ClusterStatus cluster, String warning) {
     return warning.contains(": archive_mode is ")
-        && cluster.getNodesList().stream()
-            .flatMap(node -> node.getDetails().getFindingsList().stream())
-            .anyMatch(f -> f.getKind() == ServerFindingKind.SERVER_FINDING_KIND_ARCHIVER_OFF);
+        && NodeStatuses.countWithFinding(cluster, SERVER_FINDING_KIND_ARCHIVER_OFF) > 0;
   }
 
   private static String formatFigures(Archiver archiver) {

@@ -3,6 +3,7 @@ package dev.primacy.manager.diagnostics;
 import static dev.primacy.api.v1.NodeState.NODE_STATE_DUPLICATE;
 import static dev.primacy.api.v1.NodeState.NODE_STATE_SILENT;
 import static dev.primacy.api.v1.NodeState.NODE_STATE_UNRESPONSIVE;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_MAJOR_UPGRADE;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.ADOPTION_WAITS;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.CLUSTER_OBSERVED;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.NO_PRIMARY;
@@ -17,7 +18,6 @@ import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.Role;
-import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.wire.EnumMapping;
 import java.util.List;
 import java.util.Optional;
@@ -77,9 +77,7 @@ public final class ObservedClusterDiagnostics {
 
   /** One node's report counts for all, because a start of any server can damage linked files. */
   private static boolean isBeingUpgraded(ClusterStatus cluster) {
-    return cluster.getNodesList().stream()
-        .flatMap(node -> node.getDetails().getFindingsList().stream())
-        .anyMatch(found -> found.getKind() == ServerFindingKind.SERVER_FINDING_KIND_MAJOR_UPGRADE);
+    return NodeStatuses.countWithFinding(cluster, SERVER_FINDING_KIND_MAJOR_UPGRADE) > 0;
   }
 
   private static void addPrimaries(

@@ -70,12 +70,10 @@ public final class PauseDiagnostics {
   }
 
   private static String describeChange(ClusterStatus cluster, String node) {
-    return cluster.getNodesList().stream()
-        .filter(each -> each.getName().equals(node))
+    return NodeStatuses.find(cluster, node)
         .map(each -> each.getDetails().getUnfinishedChange())
         .filter(change -> !change.isEmpty())
         .map(change -> ", because it still " + change)
-        .findFirst()
         .orElse("");
   }
 

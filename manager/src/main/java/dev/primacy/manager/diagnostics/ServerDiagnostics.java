@@ -1,5 +1,6 @@
 package dev.primacy.manager.diagnostics;
 
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_RESTART_PENDING;
 import static dev.primacy.api.v1.Severity.SEVERITY_PROBLEM;
 import static dev.primacy.api.v1.Severity.SEVERITY_WARNING;
 
@@ -15,20 +16,11 @@ import java.util.Set;
 /**
  * Turns the findings about a server into diagnostics. Their code is the name of the finding's kind.
  */
-public final class ServerDiagnostics {
-  private final String cluster;
-  private final String node;
-  private final ServerFinding finding;
-
-  private ServerDiagnostics(String cluster, String node, ServerFinding finding) {
-    this.cluster = cluster;
-    this.node = node;
-    this.finding = finding;
-  }
+public record ServerDiagnostics(String cluster, String node, ServerFinding finding) {
 
   static List<Diagnostic> find(ClusterStatus cluster, NodeStatus node) {
     boolean restartsAll =
-        cluster.getNodesList().stream().filter(ServerDiagnostics::waitsForRestart).count() > 1;
+        NodeStatuses.countWithFinding(cluster, SERVER_FINDING_KIND_RESTART_PENDING) > 1;
     return node.getDetails().getFindingsList().stream()
         .map(each ->
             new ServerDiagnostics(cluster.getName(), node.getName(), each).explain(restartsAll))
@@ -45,11 +37,6 @@ public final class ServerDiagnostics {
 
   static String formatCode(ServerFindingKind kind) {
     return ApiEnums.toMetricLabel(kind).replace("server_finding_kind_", "");
-  }
-
-  private static boolean waitsForRestart(NodeStatus node) {
-    return node.getDetails().getFindingsList().stream()
-        .anyMatch(f -> f.getKind() == ServerFindingKind.SERVER_FINDING_KIND_RESTART_PENDING);
   }
 
   private Diagnostic explain(boolean restartsAll) {

@@ -119,11 +119,7 @@ final class StalledCommitDiagnostics {
   }
 
   private static NodeState findNodeState(ClusterStatus cluster, String node) {
-    return cluster.getNodesList().stream()
-        .filter(n -> n.getName().equals(node))
-        .map(NodeStatus::getState)
-        .findFirst()
-        .orElse(NODE_STATE_UNKNOWN);
+    return NodeStatuses.find(cluster, node).map(NodeStatus::getState).orElse(NODE_STATE_UNKNOWN);
   }
 
   private static boolean isReplayingBeforeConnecting(

@@ -2,6 +2,8 @@ package dev.primacy.manager.diagnostics;
 
 import static dev.primacy.api.v1.NodeState.NODE_STATE_CATCHING_UP;
 import static dev.primacy.api.v1.NodeState.NODE_STATE_REBUILDING;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_DISK_FULL;
+import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNVERIFIED_SERVER;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.FAILOVER_IMPOSSIBLE;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.FAILOVER_READY;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.MANAGERS_ON_PRIMARY;
@@ -16,7 +18,6 @@ import dev.primacy.api.v1.ManagerStatus;
 import dev.primacy.api.v1.NoActionReason;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Role;
-import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.TakeoverObstacle;
 import dev.primacy.core.cluster.LossPolicy;
 import dev.primacy.core.id.Address;
@@ -54,28 +55,20 @@ final class TakeoverDiagnostics {
         && cluster.getNodesList().stream()
             .filter(node -> node.getName().equals(cluster.getPrimary()))
             .allMatch(node -> node.getTrouble().isEmpty())
-        && cluster.getNodesList().stream()
-            .noneMatch(
-                node -> hasFinding(node, ServerFindingKind.SERVER_FINDING_KIND_UNVERIFIED_SERVER))
+        && NodeStatuses.countWithFinding(cluster, SERVER_FINDING_KIND_UNVERIFIED_SERVER) == 0
         && !NEXT_PRIMARY_UNFIT.isIn(cluster.getDiagnosticsList())
         && cluster.getNodesList().stream()
             .filter(node -> node.getName().equals(cluster.getWriteGap().getCandidate()))
             .noneMatch(node ->
                 StandbyDiagnostics.isObstacle(node.getTakeoverObstacle())
-                    || hasFinding(node, ServerFindingKind.SERVER_FINDING_KIND_DISK_FULL));
-  }
-
-  private static boolean hasFinding(NodeStatus node, ServerFindingKind kind) {
-    return node.getDetails().getFindingsList().stream().anyMatch(f -> f.getKind() == kind);
+                    || NodeStatuses.hasFinding(node, SERVER_FINDING_KIND_DISK_FULL));
   }
 
   /** Whether the working managers on other hosts than the primary's are no majority. */
   private static boolean losesManagersWithPrimary(
       ClusterStatus cluster, List<ManagerStatus> managers) {
     Optional<String> host =
-        cluster.getNodesList().stream()
-            .filter(node -> node.getName().equals(cluster.getPrimary()))
-            .findFirst()
+        NodeStatuses.find(cluster, cluster.getPrimary())
             .flatMap(node -> parseHost(node.getAddress()));
     long left =
         managers.stream()

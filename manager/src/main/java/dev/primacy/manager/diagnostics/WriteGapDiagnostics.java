@@ -151,8 +151,6 @@ public final class WriteGapDiagnostics {
   }
 
   private static Optional<NodeStatus> findSlowestNode(ClusterStatus cluster) {
-    return cluster.getNodesList().stream()
-        .filter(node -> node.getName().equals(cluster.getWriteGap().getSlowest()))
-        .findFirst();
+    return NodeStatuses.find(cluster, cluster.getWriteGap().getSlowest());
   }
 }

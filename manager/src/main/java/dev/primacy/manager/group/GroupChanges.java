@@ -40,22 +40,12 @@ import org.slf4j.LoggerFactory;
  * <p>A manager always enters the group as a new member with a new incarnation number, and with an
  * empty log. The votes and acknowledgements of an earlier incarnation do not count for it.
  */
-public final class GroupChanges {
+public record GroupChanges(ManagerSettings settings, JoinedGroup membership, PeerManagers peers) {
 
   private static final long PROOF_SECONDS = 5;
   private static final long REMOVAL_SECONDS = 12;
 
   private static final Logger LOGGER = LoggerFactory.getLogger(GroupChanges.class);
-
-  private final ManagerSettings settings;
-  private final JoinedGroup membership;
-  private final PeerManagers peers;
-
-  public GroupChanges(ManagerSettings settings, JoinedGroup membership, PeerManagers peers) {
-    this.settings = settings;
-    this.membership = membership;
-    this.peers = peers;
-  }
 
   /** Starts to add a new manager, and returns at once, because copying the log may take a while. */
   public AddManagerResponse add(AddManagerRequest request) {

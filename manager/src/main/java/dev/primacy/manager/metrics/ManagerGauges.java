@@ -21,25 +21,14 @@ import java.util.function.Supplier;
  * <p>Every manager exports its own state and which agents it hears. Only the leader exports the
  * clusters: a manager that is cut off would continue to report a primary that was replaced.
  */
-public final class ManagerGauges implements Consumer<GaugeReadings> {
+public record ManagerGauges(
+    Supplier<LogStatus> log,
+    Supplier<SortedMap<ClusterId, Snapshot>> snapshots,
+    Function<ClusterId, Map<NodeId, ServerDetails>> details,
+    Supplier<MonoTime> now)
+    implements Consumer<GaugeReadings> {
 
   private static final double MILLIS = 1000;
-
-  private final Supplier<LogStatus> log;
-  private final Supplier<SortedMap<ClusterId, Snapshot>> snapshots;
-  private final Function<ClusterId, Map<NodeId, ServerDetails>> details;
-  private final Supplier<MonoTime> now;
-
-  public ManagerGauges(
-      Supplier<LogStatus> log,
-      Supplier<SortedMap<ClusterId, Snapshot>> snapshots,
-      Function<ClusterId, Map<NodeId, ServerDetails>> details,
-      Supplier<MonoTime> now) {
-    this.log = log;
-    this.snapshots = snapshots;
-    this.details = details;
-    this.now = now;
-  }
 
   @Override
   public void accept(GaugeReadings page) {

@@ -15,7 +15,7 @@ import java.util.concurrent.locks.LockSupport;
  * Lets the agents of all other nodes try to connect to the target of a switchover. The preflight
  * finds the results in the {@link ClusterView}.
  */
-final class ConnectionTrials {
+record ConnectionTrials(ReplicatedClusters clusters, Agents agents) {
 
   /**
    * An agent gives up connecting after 0.5 s. With {@code QuestionsToAgents.TIMEOUT}, this is
@@ -28,14 +28,6 @@ final class ConnectionTrials {
   /** Asks the agent of {@code standby} to try to connect to {@code node}. */
   interface Agents {
     void requestProbe(ClusterId cluster, NodeId standby, NodeId node, Address address);
-  }
-
-  private final ReplicatedClusters clusters;
-  private final Agents agents;
-
-  ConnectionTrials(ReplicatedClusters clusters, Agents agents) {
-    this.clusters = clusters;
-    this.agents = agents;
   }
 
   /** Returns when all agents that the managers hear have tried, or after a short time. */

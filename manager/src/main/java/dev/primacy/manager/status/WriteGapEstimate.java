@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  * theirs, because PostgreSQL connects to a new primary only after that. The first commit waits for
  * the quickest of them.
  */
-public final class WriteGapEstimate {
+public record WriteGapEstimate(ClusterView view, Map<NodeId, ServerDetails> details) {
 
   /** About how long a change of primary takes if nothing has to be replayed. */
   private static final Duration PROMOTION = Duration.ofSeconds(1);
@@ -33,14 +33,6 @@ public final class WriteGapEstimate {
     Wait atLeast(Duration least) {
       return time.compareTo(least) < 0 ? new Wait(node, least, unknown) : this;
     }
-  }
-
-  private final ClusterView view;
-  private final Map<NodeId, ServerDetails> details;
-
-  public WriteGapEstimate(ClusterView view, Map<NodeId, ServerDetails> details) {
-    this.view = view;
-    this.details = details;
   }
 
   /** Returns empty if too few standbys would be left to acknowledge a commit. */

@@ -18,15 +18,9 @@ import java.util.stream.Stream;
  * cut, the number may belong to any other process, or to one of its threads; and the file may be
  * empty. Then PostgreSQL asks for somebody who deletes the file by hand.
  */
-public final class StaleLockFiles {
+public record StaleLockFiles(LocalServerSettings config) {
 
   private static final Path LISTENING = Path.of("/proc/net/unix");
-
-  private final LocalServerSettings config;
-
-  public StaleLockFiles(LocalServerSettings config) {
-    this.config = config;
-  }
 
   /**
    * Removes {@code postmaster.pid} and the lock file of the socket, each only if no server uses it.
@@ -35,7 +29,7 @@ public final class StaleLockFiles {
   public void remove() throws IOException {
     Path data = config.dataDir();
     Path pidFile = data.resolve("postmaster.pid");
-    if (blocksStart(pidFile) && !isInUse(data)) {
+    if (blocksStart(pidFile) && !RunningProcesses.hasPostgresIn(data)) {
       DurableFiles.delete(pidFile);
     }
     String socket = ".s.PGSQL." + config.listen().port();
@@ -51,15 +45,6 @@ public final class StaleLockFiles {
         && parsePid(readLines(file))
             .map(pid -> RunningProcesses.find(pid).isPresent())
             .orElse(true);
-  }
-
-  /** Whether a process of PostgreSQL works in the data directory, also one that is starting. */
-  private static boolean isInUse(Path data) throws IOException {
-    Path home = data.toRealPath();
-    return RunningProcesses.listAll().stream()
-        .filter(p -> p.name().startsWith("post") && !p.isZombie())
-        .anyMatch(
-            p -> RunningProcesses.readWorkingDirectory(p.pid()).filter(home::equals).isPresent());
   }
 
   /**

@@ -173,4 +173,12 @@ public final class RunningProcesses {
       return Optional.empty(); // it has ended meanwhile
     }
   }
+
+  /** Whether a process of PostgreSQL works in the data directory, also one that is starting. */
+  public static boolean hasPostgresIn(Path data) throws IOException {
+    Path home = data.toRealPath();
+    return listAll().stream()
+        .filter(p -> p.name().startsWith("post") && !p.isZombie())
+        .anyMatch(p -> readWorkingDirectory(p.pid()).filter(home::equals).isPresent());
+  }
 }
