@@ -2,8 +2,8 @@ package dev.primacy.agent.adoption;
 
 import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.agent.replication.slots.ReplacedSlots;
-import dev.primacy.agent.replication.slots.SlotNames;
 import dev.primacy.core.units.Amounts;
+import dev.primacy.core.upkeep.slots.SlotNames;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.config.SlotLimit;
 import dev.primacy.postgres.session.Queries;

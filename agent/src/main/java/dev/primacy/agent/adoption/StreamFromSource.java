@@ -1,10 +1,10 @@
 package dev.primacy.agent.adoption;
 
 import dev.primacy.agent.replication.copy.CopySource;
-import dev.primacy.agent.replication.slots.SlotNames;
 import dev.primacy.core.cluster.SourceSettings;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.preflight.ForeignStandbyNames;
+import dev.primacy.core.upkeep.slots.SlotNames;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.session.ConnInfo;
 import java.io.IOException;

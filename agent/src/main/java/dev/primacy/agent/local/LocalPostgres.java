@@ -267,7 +267,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   private LocalFacts addPlannedStop(LocalFacts facts) {
     if (restarts
         && facts.server() instanceof ObservedServer.Standby
-        && facts.incarnation() != managed.askedToStop) {
+        && !managed.shutdown().wasRequested(facts.incarnation())) {
       restarts = false;
     }
     boolean isAnnounced =
@@ -398,7 +398,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
                 ChangeKind.ROLE, () -> new ServerStopper(instance).requestFastShutdown(incarnation))
             .orElse(false);
     if (begun) {
-      managed.askedToStop = incarnation;
+      managed.shutdown().recordRequest(incarnation);
       restarts = true;
     }
     return begun;

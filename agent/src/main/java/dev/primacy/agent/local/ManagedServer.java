@@ -32,13 +32,13 @@ import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
-import dev.primacy.core.upkeep.ChangeKind;
 import dev.primacy.core.upkeep.ReplayPlan;
 import dev.primacy.core.upkeep.Schedule;
 import dev.primacy.core.upkeep.SettingsPlan;
 import dev.primacy.core.upkeep.StreamPlan;
 import dev.primacy.core.upkeep.Turn;
 import dev.primacy.core.upkeep.UpkeepRunner;
+import dev.primacy.core.upkeep.shutdown.ShutdownPlan;
 import dev.primacy.monitor.HostNames;
 import dev.primacy.monitor.IncarnationObservations;
 import dev.primacy.monitor.LocalFactsCollector;
@@ -46,7 +46,6 @@ import dev.primacy.postgres.EpochMarkerTable;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.session.Checkpoints;
 import java.io.IOException;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -69,6 +68,7 @@ final class ManagedServer implements AutoCloseable {
   private final LocalFactsCollector collector;
   private final SlotKeeper slots;
   private final LogicalSlotWatch logicalSlots;
+  private final ShutdownSupervisor shutdown;
   private final HostSettingsWatch hostSettings;
   private final CatalogReconciler catalog;
   private final UpstreamLogin login;
@@ -86,9 +86,6 @@ final class ManagedServer implements AutoCloseable {
   private final UpkeepRunner watches;
   // Runs instead of both while commits wait in an adoption.
   private final UpkeepRunner urgentRepairs;
-
-  private Optional<ShutdownSupervisor> shutdown = Optional.empty();
-  volatile long askedToStop;
 
   ManagedServer(
       LocalInstance instance,
@@ -114,6 +111,7 @@ final class ManagedServer implements AutoCloseable {
             instance, observations, marker, checkpoints, observeSoon, committed);
     slots = new SlotKeeper(instance, observeSoon);
     logicalSlots = new LogicalSlotWatch(instance);
+    shutdown = new ShutdownSupervisor(instance, collector, logicalSlots);
     hostSettings = new HostSettingsWatch(instance, reverted);
     catalog = new CatalogReconciler(instance, marker);
     login = new UpstreamLogin(instance);
@@ -142,18 +140,16 @@ final class ManagedServer implements AutoCloseable {
             timelines,
             handover,
             rebuilder,
-            incarnation -> askedToStop = incarnation);
+            shutdown::recordRequest);
 
     // A failure ends the turn, so what only begins background work comes first.
     repairs = new UpkeepRunner(instance.gate());
     backlog.addTo(repairs);
     timelines.addTo(repairs);
     rebuilder.addTo(repairs);
-    repairs.addCheck(turn ->
-        turn.standby()
-            .map(s -> s.end().lsn())
-            .or(() -> turn.primary().map(p -> p.flushed()))
-            .ifPresent(end -> cloneSlots.releaseIfDue(end, instance.gate())));
+    cloneSlots.addTo(repairs);
+    logicalSlots.addTo(repairs);
+    repairs.add(new ShutdownPlan(Safeguards.ALL), shutdown);
     repairs.add(new SettingsPlan(Safeguards.ALL), settings);
     repairs.add(new ReplayPlan(Safeguards.ALL), replay);
     ipAddress.addTo(repairs);
@@ -162,7 +158,7 @@ final class ManagedServer implements AutoCloseable {
     login.addTo(repairs);
     catalog.addTo(repairs);
     hostSettings.addTo(repairs);
-    repairs.addCheck(this::maintainSlots);
+    slots.addTo(repairs);
     unlogged.addTo(repairs);
 
     watches = new UpkeepRunner(instance.gate());
@@ -176,7 +172,7 @@ final class ManagedServer implements AutoCloseable {
         turn -> Schedule.EACH_TURN.onlyIf(turn.primary().isPresent()),
         turn -> urgentRepairs.runRound(new SettingsPlan(Safeguards.ALL), settings, turn));
     urgentRepairs.add(new ReplayPlan(Safeguards.ALL), replay);
-    urgentRepairs.addCheck(this::maintainSlots);
+    slots.addTo(urgentRepairs);
   }
 
   /** Only reads. The caller holds the lock. */
@@ -205,20 +201,20 @@ final class ManagedServer implements AutoCloseable {
   LocalFacts runUpkeep(Turn turn) {
     LocalFacts facts = turn.facts();
     if (!instance.lock().isEffectWaiting() && facts.token().isPresent()) {
+      facts = shutdown.addShutdown(facts, turn.now());
       facts =
           repairs
-              .run(turn)
+              .run(new Turn(facts, turn.goal(), turn.now(), turn.closed()))
               .map("cannot check or restore the PostgreSQL settings that Primacy needs: "::concat)
               .or(facts::trouble)
               .or(() -> catalog.findTrouble(turn))
               .or(() -> login.findTrouble(turn))
               .map(facts::withTrouble)
               .orElse(facts);
-      facts = superviseShutdown(facts);
     }
     facts = watches.run(turn).map(facts::withTrouble).orElse(facts);
     return hostSettings
-        .addLimits(logicalSlots.observe(facts))
+        .addLimits(logicalSlots.addSlots(facts))
         .withAddedFailoverSlots(
             facts.server() instanceof ObservedServer.Standby ? slots.usableCopies() : List.of())
         .withRefusedServers(tls.listRefusedServers())
@@ -230,40 +226,6 @@ final class ManagedServer implements AutoCloseable {
         .run(turn)
         .map(cause -> turn.facts().withTrouble("cannot check the adopted server: " + cause))
         .orElse(turn.facts());
-  }
-
-  private void maintainSlots(Turn turn) throws IOException, SQLException {
-    if (!turn.closed()) {
-      slots.startRoundIfDue(turn.facts());
-    }
-  }
-
-  /** Notices a shutdown, helps it to its end, and reports it until the next start. */
-  private LocalFacts superviseShutdown(LocalFacts facts) {
-    try {
-      return instance.gate().call(ChangeKind.ROLE, () -> advanceShutdown(facts)).orElse(facts);
-    } catch (IOException | SQLException e) {
-      return facts.withTrouble("cannot read postmaster.pid: " + e.getMessage());
-    }
-  }
-
-  private LocalFacts advanceShutdown(LocalFacts facts) throws IOException {
-    long incarnation = facts.incarnation();
-    if (incarnation != 0 && shutdown.filter(s -> s.incarnation() == incarnation).isEmpty()) {
-      boolean asked = askedToStop == incarnation; // a frozen postmaster would not say so
-      shutdown =
-          instance
-              .recentPostmaster()
-              .filter(p -> asked || p.status().equals("stopping"))
-              .map(p ->
-                  new ShutdownSupervisor(
-                      instance,
-                      p,
-                      asked,
-                      collector.listLostWalsenderPids(),
-                      logicalSlots.listResumableSenders(incarnation)));
-    }
-    return shutdown.map(s -> s.advance(facts)).orElse(facts);
   }
 
   private LocalFacts addEffectResults(LocalFacts seen) {
@@ -325,6 +287,10 @@ final class ManagedServer implements AutoCloseable {
 
   HostSettingsWatch hostSettings() {
     return hostSettings;
+  }
+
+  ShutdownSupervisor shutdown() {
+    return shutdown;
   }
 
   TlsWatch tls() {

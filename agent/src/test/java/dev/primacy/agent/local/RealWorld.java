@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -182,6 +183,31 @@ final class RealWorld implements ContractWorld {
     String waiting = "select count(*) from pg_stat_activity where wait_event = 'SyncRep'";
     await("the commit waits", () -> says(primary, waiting, "1"));
     await("all is sent", () -> says(primary, behind, "1"));
+  }
+
+  @Override
+  public void nameNodes(String... nodes) {
+    Map<String, String> addresses = new TreeMap<>();
+    List.of(nodes).forEach(node -> addresses.put(node, address(node)));
+    servers.values().forEach(server -> server.local.setNodes(addresses));
+  }
+
+  @Override
+  public boolean keepsWalFor(String node, String slot) {
+    return says(
+        node,
+        "select count(restart_lsn) from pg_replication_slots where slot_name = '" + slot + "'",
+        "1");
+  }
+
+  @Override
+  public void removeWal(String primary) {
+    attempt(() -> {
+      real(primary).execute("alter system set wal_keep_size = 0", "select pg_reload_conf()");
+      for (int i = 0; i < 2; i++) {
+        real(primary).execute("select pg_switch_wal()", "checkpoint");
+      }
+    });
   }
 
   private boolean says(String node, String query, String answer) {

@@ -206,6 +206,10 @@ public enum Safeguard {
 
   /** A node's own WAL is given up only with a proof, within a limit, or with consent. */
   REBUILD_NEEDS_GROUND,
+  /** A standby's copy of a replication slot advances only as far as the primary's slot. */
+  SLOT_COPY_FOLLOWS_ORIGINAL,
+  /** The agent stops a server immediately if its shutdown makes no progress. */
+  HUNG_SHUTDOWN_IS_ENDED,
 
   // The handling of PostgreSQL. Only the simulated server can switch these off.
 

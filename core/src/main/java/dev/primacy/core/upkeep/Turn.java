@@ -4,6 +4,7 @@ import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.wal.Lsn;
 import java.util.Optional;
 
 /**
@@ -38,5 +39,13 @@ public record Turn(LocalFacts facts, Goal goal, MonoTime now, boolean closed) {
   /** Whether the server answers queries. */
   public boolean answers() {
     return primary().isPresent() || standby().isPresent();
+  }
+
+  /** Returns the end of the server's WAL; zero unless it answers. */
+  public Lsn walEnd() {
+    return primary()
+        .map(ObservedServer.Primary::flushed)
+        .or(() -> standby().map(s -> s.end().lsn()))
+        .orElse(Lsn.ZERO);
   }
 }

@@ -13,6 +13,8 @@ import dev.primacy.core.node.LocalEffect.Promote;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Timeline;
 import java.time.Duration;
+import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 
@@ -109,5 +111,15 @@ abstract class ContractSteps {
     world.pass(LONG);
     assertThat(commit.isAcknowledged()).as("the commit is acknowledged").isFalse();
     return commit;
+  }
+
+  /** Waits while all agents look after their servers. */
+  void awaitWithUpkeep(String what, BooleanSupplier condition) {
+    world.await(
+        what,
+        () -> {
+          List.of("a", "b", "c").forEach(this::facts);
+          return condition.getAsBoolean();
+        });
   }
 }

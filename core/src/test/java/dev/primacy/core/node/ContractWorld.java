@@ -74,6 +74,15 @@ public interface ContractWorld extends AutoCloseable {
    */
   void clearUpstreamByReloadAlone(String node);
 
+  /** Tells all agents the names of the nodes, as a manager does. */
+  void nameNodes(String... nodes);
+
+  /** Whether the server has this replication slot, and keeps WAL for it. */
+  boolean keepsWalFor(String node, String slot);
+
+  /** Lets a primary write more WAL, and remove all older WAL that no slot keeps. */
+  void removeWal(String primary);
+
   /** Promotes the server by hand, without an order. */
   void promoteByHand(String node);
 

@@ -326,6 +326,47 @@ public abstract class PostgresContract extends ContractSteps {
   }
 
   @Test
+  void onlyItsSlotKeepsTheWalOfAnAbsentNodeAfterAFailover() {
+    attach("b", "a");
+    attach("c", "a");
+    world.nameNodes("a", "b", "c");
+    awaitWithUpkeep(
+        "c has a copy",
+        () -> world.keepsWalFor("a", "primacy_b") && world.keepsWalFor("c", "primacy_b"));
+    Lsn left = detach("b").end().lsn();
+    Commit missed = acknowledged(world.commit("a", SMALL));
+    world.await("c has the commit", () -> world.shows("c", missed));
+
+    world.crash("a");
+    promote("c", SECOND, DurabilityRule.NONE_REQUIRED);
+    world.nameNodes("b", "c");
+    awaitWithUpkeep("no other slot is left", () -> !world.keepsWalFor("c", "primacy_a"));
+    world.removeWal("c");
+    attach("b", "c");
+    world.await("b has the commit", () -> world.shows("b", missed));
+
+    perform("b", new Stop());
+    world.nameNodes("c");
+    awaitWithUpkeep("the slot is dropped", () -> !world.keepsWalFor("c", "primacy_b"));
+    world.removeWal("c");
+    world.await("the WAL is gone", () -> primary("c").oldestWal().isAfter(left));
+  }
+
+  @Test
+  void shutdownWaitsForAFrozenStandbyUntilTheAgentCutsItOff() {
+    attach("b", "a");
+    world.freeze("b");
+    perform("a", new LocalEffect.StopCleanly());
+    world.pass(LONG);
+    assertThat(facts("a").isStopping()).isTrue();
+
+    world.await(
+        "a has stopped cleanly",
+        () -> facts("a").server() instanceof ObservedServer.Down down && down.end().isPresent());
+    assertThat(facts("a").stopHeldUpBy()).contains("walsender", "terminated the connection");
+  }
+
+  @Test
   void stoppedServerIsDead() {
     perform("a", new Stop());
     assertThat(facts("a").server()).isEqualTo(new ObservedServer.Down(false));

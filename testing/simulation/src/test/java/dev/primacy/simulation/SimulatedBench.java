@@ -21,6 +21,7 @@ import dev.primacy.simulation.postgres.SimulatedServer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -168,6 +169,23 @@ final class SimulatedBench implements ContractWorld {
   public void clearUpstreamByReloadAlone(String node) {
     host(node).clearUpstream();
     pass(Duration.ofMillis(200));
+  }
+
+  @Override
+  public void nameNodes(String... nodes) {
+    servers.values().forEach(server -> server.setNodes(Set.of(nodes)));
+  }
+
+  @Override
+  public boolean keepsWalFor(String node, String slot) {
+    return host(node).slots().flatMap(slots -> slots.findPosition(slot)).isPresent();
+  }
+
+  @Override
+  public void removeWal(String primary) {
+    host(primary).keepWal(0);
+    host(primary).load(1 << 20);
+    pass(Duration.ofSeconds(1));
   }
 
   @Override

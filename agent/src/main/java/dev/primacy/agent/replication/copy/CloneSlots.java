@@ -1,24 +1,27 @@
 package dev.primacy.agent.replication.copy;
 
 import dev.primacy.core.id.Address;
-import dev.primacy.core.upkeep.ChangeKind;
+import dev.primacy.core.upkeep.Subject;
+import dev.primacy.core.upkeep.Turn;
+import dev.primacy.core.upkeep.UpkeepRunner;
+import dev.primacy.core.upkeep.slots.CloneSlotPlan;
+import dev.primacy.core.upkeep.slots.SlotNames;
 import dev.primacy.core.wal.Lsn;
-import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.LocalServerSettings;
-import dev.primacy.postgres.gate.ChangeGate;
+import dev.primacy.postgres.gate.TaskWorker;
 import dev.primacy.postgres.session.Queries;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /**
@@ -27,18 +30,14 @@ import java.util.function.Supplier;
  * beside the agent's state names the slots, so that they are deleted even if the agent starts again
  * meanwhile.
  */
-public final class CloneSlots {
-
-  public static final String PREFIX = "primacy__clone_";
+public final class CloneSlots implements Subject<SortedMap<String, Lsn>, CloneSlotPlan.Release> {
 
   private static final long CAUGHT_UP_BYTES = 16L << 20;
-  private static final Duration INTERVAL = Duration.ofSeconds(10);
   private static final String UNDEFINED_OBJECT = "42704";
   private static final List<String> EXISTS_OR_NONE_FREE = List.of("42710", "53400", "55000");
 
   private final Supplier<LocalServerSettings> config;
   private final Path slotsFile;
-  private final BackgroundTask releases = BackgroundTask.create("clone-slots");
 
   public CloneSlots(Supplier<LocalServerSettings> config) {
     this.config = config;
@@ -73,11 +72,7 @@ public final class CloneSlots {
     try (Connection connection = new CopySource(config.get(), source).connectForReplication();
         Statement statement = connection.createStatement()) {
       Optional<String> earlier =
-          DurableFiles.read(slotsFile)
-              .orElse("")
-              .lines()
-              .filter(slot -> slot.startsWith(source + " "))
-              .findFirst();
+          listSlots().stream().filter(slot -> slot.startsWith(source + " ")).findFirst();
       String name = earlier.isPresent() ? earlier.get().split(" ", 2)[1] : generateSlotName(source);
       statement.execute("CREATE_REPLICATION_SLOT " + name + " PHYSICAL RESERVE_WAL");
     } catch (SQLException e) {
@@ -88,67 +83,70 @@ public final class CloneSlots {
   }
 
   public void releaseAll() throws IOException {
-    release(Optional.empty());
+    for (String slot : listSlots()) {
+      apply(new CloneSlotPlan.Release(slot));
+    }
   }
 
   private String generateSlotName(Address source) throws IOException {
     releaseAll();
-    String name = PREFIX + Long.toHexString(new SecureRandom().nextLong());
+    String name = SlotNames.CLONE_PREFIX + Long.toHexString(new SecureRandom().nextLong());
     DurableFiles.write(
         slotsFile, DurableFiles.read(slotsFile).orElse("") + source + " " + name + "\n");
     return name;
   }
 
-  /**
-   * Begins to delete the slots that are no longer needed, if it is time for that.
-   *
-   * @param end the end of this node's WAL; a slot stays until its source has hardly more
-   */
-  public void releaseIfDue(Lsn end, ChangeGate gate) {
-    if (Files.exists(slotsFile)) {
-      releases.start(
-          INTERVAL, () -> gate.run(ChangeKind.WAL_RETENTION, () -> release(Optional.of(end))));
-    }
+  /** Lets the runner release the slots that are no longer needed. */
+  public void addTo(UpkeepRunner runner) {
+    runner.add(new CloneSlotPlan(CAUGHT_UP_BYTES), this, new TaskWorker("clone-slots"));
   }
 
-  /**
-   * @param end empty if no clone needs a slot any more
-   */
-  private void release(Optional<Lsn> end) throws IOException {
-    for (String slot : DurableFiles.read(slotsFile).orElse("").lines().toList()) {
-      if (isReleased(slot, end)) {
-        forget(slot);
+  /** Returns the lines of the file, each a source and a name. Damaged ones are left out. */
+  private List<String> listSlots() throws IOException {
+    return DurableFiles.read(slotsFile)
+        .orElse("")
+        .lines()
+        .filter(slot -> slot.contains(" ") && Address.parse(slot.split(" ", 2)[0]).isPresent())
+        .toList();
+  }
+
+  private Connection connectToSourceOf(String slot) throws IOException, SQLException {
+    return new CopySource(config.get(), Address.parse(slot.split(" ", 2)[0]).orElseThrow())
+        .connectForReplication();
+  }
+
+  @Override
+  public SortedMap<String, Lsn> read(Turn turn) throws IOException {
+    SortedMap<String, Lsn> ends = new TreeMap<>();
+    for (String slot : listSlots()) {
+      try (Connection connection = connectToSourceOf(slot)) {
+        ends.put(slot, CopySource.identifySystem(connection).end());
+      } catch (SQLException e) {
+        // The next round asks that source again.
       }
     }
+    return ends;
+  }
+
+  @Override
+  public void apply(CloneSlotPlan.Release change) throws IOException {
+    try (Connection connection = connectToSourceOf(change.slot());
+        Statement statement = connection.createStatement()) {
+      statement.execute("DROP_REPLICATION_SLOT " + change.slot().split(" ", 2)[1]);
+    } catch (SQLException e) {
+      if (!UNDEFINED_OBJECT.equals(e.getSQLState())) {
+        return; // it is tried again
+      }
+    }
+    forget(change.slot());
   }
 
   private synchronized void forget(String slot) throws IOException {
-    List<String> others =
-        DurableFiles.read(slotsFile).orElse("").lines().filter(s -> !s.equals(slot)).toList();
+    List<String> others = listSlots().stream().filter(s -> !s.equals(slot)).toList();
     if (others.isEmpty()) {
       DurableFiles.delete(slotsFile);
     } else {
       DurableFiles.write(slotsFile, String.join("\n", others) + "\n");
-    }
-  }
-
-  private boolean isReleased(String slot, Optional<Lsn> end) throws IOException {
-    String[] words = slot.split(" ", 2);
-    Optional<Address> source = Address.parse(words[0]);
-    if (source.isEmpty() || words.length < 2) {
-      return true; // the file was damaged
-    }
-    try (Connection connection =
-            new CopySource(config.get(), source.get()).connectForReplication();
-        Statement statement = connection.createStatement()) {
-      if (end.isPresent()
-          && CopySource.identifySystem(connection).end().bytesSince(end.get()) > CAUGHT_UP_BYTES) {
-        return false;
-      }
-      statement.execute("DROP_REPLICATION_SLOT " + words[1]);
-      return true;
-    } catch (SQLException e) {
-      return UNDEFINED_OBJECT.equals(e.getSQLState()); // otherwise it is tried again
     }
   }
 }

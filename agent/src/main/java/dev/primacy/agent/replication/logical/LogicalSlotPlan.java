@@ -1,5 +1,7 @@
 package dev.primacy.agent.replication.logical;
 
+import dev.primacy.core.upkeep.Change;
+import dev.primacy.core.upkeep.ChangeKind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -8,16 +10,21 @@ import java.util.Optional;
 final class LogicalSlotPlan {
 
   /** One step. It is made only if all earlier steps of its plan were made. */
-  sealed interface Change {}
+  sealed interface Step extends Change {
+    @Override
+    default ChangeKind kind() {
+      return this instanceof Configure ? ChangeKind.SETTINGS : ChangeKind.SLOTS;
+    }
+  }
 
   /** Drops a former primary's own slot, because the sync worker refuses to overwrite it. */
-  record DropOriginal(String name) implements Change {}
+  record DropOriginal(String name) implements Step {}
 
   /** Wakes the sync worker, and lets the primary write the WAL record that a copy waits for. */
-  record HurryCopies() implements Change {}
+  record HurryCopies() implements Step {}
 
   /** Sets the defaults of {@code hot_standby_feedback} and {@code sync_replication_slots}. */
-  record Configure(boolean feedback, boolean sync) implements Change {}
+  record Configure(boolean feedback, boolean sync) implements Step {}
 
   /** Where the server gets its WAL. */
   enum Source {
@@ -31,7 +38,7 @@ final class LogicalSlotPlan {
   /**
    * @param ofPrimary the primary's failover slots; empty unless this server streams
    */
-  static List<Change> plan(
+  static List<Step> plan(
       SlotSupport support,
       Source source,
       List<LogicalSlot> slots,
@@ -42,7 +49,7 @@ final class LogicalSlotPlan {
       return List.of(new Configure(canCopy && !LogicalSlot.listReady(slots).isEmpty(), false));
     }
     List<String> wanted = ofPrimary.orElse(List.of());
-    List<Change> changes = new ArrayList<>();
+    List<Step> changes = new ArrayList<>();
     slots.stream()
         .filter(slot -> slot.failover() && slot.isUnreadOriginal() && wanted.contains(slot.name()))
         .forEach(slot -> changes.add(new DropOriginal(slot.name())));

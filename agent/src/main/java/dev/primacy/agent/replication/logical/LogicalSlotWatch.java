@@ -1,24 +1,24 @@
 package dev.primacy.agent.replication.logical;
 
-import dev.primacy.agent.replication.logical.LogicalSlotPlan.Change;
 import dev.primacy.agent.replication.logical.LogicalSlotPlan.Configure;
 import dev.primacy.agent.replication.logical.LogicalSlotPlan.DropOriginal;
 import dev.primacy.agent.replication.logical.LogicalSlotPlan.HurryCopies;
 import dev.primacy.agent.replication.logical.LogicalSlotPlan.Source;
+import dev.primacy.agent.replication.logical.LogicalSlotPlan.Step;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.node.LocalFacts;
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.ObservedServer.Upstream;
-import dev.primacy.core.upkeep.ChangeKind;
+import dev.primacy.core.upkeep.Schedule;
+import dev.primacy.core.upkeep.UpkeepRunner;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.config.HostOwnedFiles;
 import dev.primacy.postgres.datadir.AutoConf;
-import dev.primacy.postgres.gate.ChangeGate;
+import dev.primacy.postgres.gate.TaskWorker;
 import dev.primacy.postgres.session.ConnInfo;
 import dev.primacy.postgres.session.KeptSession;
 import dev.primacy.postgres.session.OwnDatabase;
@@ -96,15 +96,20 @@ public final class LogicalSlotWatch implements AutoCloseable {
     }
   }
 
-  /** Begins a round if one is due, and adds what the last one has seen to the facts. */
-  public LocalFacts observe(LocalFacts facts) {
+  /** Lets the runner begin the rounds. */
+  public void addTo(UpkeepRunner runner) {
+    runner.addCheck(
+        turn ->
+            Schedule.every(INTERVAL)
+                .onlyIf(turn.answers() && turn.facts().incarnation() != incarnationWithoutSlots),
+        turn -> runRound(turn.facts().incarnation()),
+        new TaskWorker(rounds));
+  }
+
+  /** Adds what the last round has seen to the facts. */
+  public LocalFacts addSlots(LocalFacts facts) {
     long incarnation = facts.incarnation();
-    boolean answers =
-        facts.server() instanceof ObservedServer.Primary
-            || facts.server() instanceof ObservedServer.Standby;
-    if (answers && facts.token().isPresent() && incarnation != incarnationWithoutSlots) {
-      rounds.start(INTERVAL, () -> runRound(incarnation));
-    } else if (incarnation == 0) {
+    if (incarnation == 0) {
       instance.findings().publish(SUBJECT, List.of());
     }
     return facts.withFailoverSlots(LogicalSlot.listReady(getLastSeenSlots(incarnation)));
@@ -201,32 +206,26 @@ public final class LogicalSlotWatch implements AutoCloseable {
   }
 
   /** Returns whether all changes were made. */
-  private boolean apply(SuperuserSession session, List<Change> changes)
+  private boolean apply(SuperuserSession session, List<Step> changes)
       throws SQLException, IOException {
-    for (Change change : changes) {
-      if (rounds.isShutDown() || !carryOut(session, change)) {
+    for (Step change : changes) {
+      if (rounds.isShutDown()
+          || !instance.gate().call(change.kind(), () -> carryOut(session, change)).orElse(false)) {
         return false;
       }
     }
     return true;
   }
 
-  private boolean carryOut(SuperuserSession session, Change change)
-      throws SQLException, IOException {
-    ChangeGate gate = instance.gate();
-    return switch (change) {
-      case Configure(boolean feedback, boolean sync) ->
-          gate.run(ChangeKind.SETTINGS, () -> configure(feedback, sync));
-      case HurryCopies() ->
-          gate.run(
-              ChangeKind.SLOTS,
-              () -> Objects.requireNonNull(synchronization).speedUpCopies(session));
-      case DropOriginal(String name) ->
-          gate.call(
-                  ChangeKind.SLOTS,
-                  () -> Objects.requireNonNull(synchronization).dropOriginal(session, name))
-              .orElse(false);
-    };
+  private boolean carryOut(SuperuserSession session, Step change) throws SQLException {
+    switch (change) {
+      case Configure(boolean feedback, boolean sync) -> configure(feedback, sync);
+      case HurryCopies() -> Objects.requireNonNull(synchronization).speedUpCopies(session);
+      case DropOriginal(String name) -> {
+        return Objects.requireNonNull(synchronization).dropOriginal(session, name);
+      }
+    }
+    return true;
   }
 
   private void configure(boolean feedback, boolean sync) {

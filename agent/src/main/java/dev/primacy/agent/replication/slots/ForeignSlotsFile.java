@@ -1,5 +1,7 @@
 package dev.primacy.agent.replication.slots;
 
+import dev.primacy.core.upkeep.slots.Slot;
+import dev.primacy.core.upkeep.slots.SlotFacts;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.datadir.AgentFile;
 import java.io.IOException;
@@ -31,9 +33,9 @@ final class ForeignSlotsFile {
     this.lines = new ArrayList<>(DurableFiles.read(file).orElse("").lines().toList());
   }
 
-  /** Whether the server with this text in its file has ever had the slot. */
-  static boolean mentions(String text, String slot) {
-    return text.lines().anyMatch(line -> line.endsWith(" " + slot));
+  /** Returns all slots that the server with this text in its file has ever had. */
+  static List<String> listNames(String text) {
+    return text.lines().map(line -> line.substring(line.indexOf(' ') + 1)).toList();
   }
 
   boolean isKept(String slot) {

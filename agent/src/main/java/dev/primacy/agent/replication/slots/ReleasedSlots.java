@@ -2,6 +2,8 @@ package dev.primacy.agent.replication.slots;
 
 import dev.primacy.core.id.Address;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.upkeep.slots.Slot;
+import dev.primacy.core.upkeep.slots.SlotNames;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.LocalInstance;
@@ -44,7 +46,7 @@ public record ReleasedSlots(LocalInstance instance) {
       SuperuserSession session = instance.session();
       SlotEditor local =
           SlotEditor.ofLocalServer(instance, session, instance.config().admin().database());
-      for (Slot slot : session.query(Slot.ALL, Slot::read)) {
+      for (Slot slot : session.query(SlotReader.ALL, SlotReader::readSlot)) {
         if (slot.physical() && isUnattended.test(slot.name())) {
           local.drop(slot.name(), "no agent advances it after the release");
         }

@@ -1,15 +1,17 @@
 package dev.primacy.agent.replication.slots;
 
-import dev.primacy.agent.replication.slots.SlotChange.Advance;
-import dev.primacy.agent.replication.slots.SlotChange.Create;
-import dev.primacy.agent.replication.slots.SlotChange.Discard;
-import dev.primacy.agent.replication.slots.SlotChange.Drop;
-import dev.primacy.agent.replication.slots.SlotChange.ForgetReplaced;
-import dev.primacy.agent.replication.slots.SlotChange.ForgetUsed;
-import dev.primacy.agent.replication.slots.SlotChange.GiveUp;
-import dev.primacy.agent.replication.slots.SlotChange.Reset;
-import dev.primacy.agent.replication.slots.SlotChange.TerminateWalsender;
 import dev.primacy.core.units.Amounts;
+import dev.primacy.core.upkeep.slots.SlotChange;
+import dev.primacy.core.upkeep.slots.SlotChange.Advance;
+import dev.primacy.core.upkeep.slots.SlotChange.Create;
+import dev.primacy.core.upkeep.slots.SlotChange.Discard;
+import dev.primacy.core.upkeep.slots.SlotChange.Drop;
+import dev.primacy.core.upkeep.slots.SlotChange.ForgetReplaced;
+import dev.primacy.core.upkeep.slots.SlotChange.ForgetUsed;
+import dev.primacy.core.upkeep.slots.SlotChange.GiveUp;
+import dev.primacy.core.upkeep.slots.SlotChange.Reset;
+import dev.primacy.core.upkeep.slots.SlotChange.TerminateWalsender;
+import dev.primacy.core.upkeep.slots.SlotNames;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.datadir.LocalServerSettings;

@@ -8,6 +8,10 @@ import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNREAD_SL
 
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.core.units.Amounts;
+import dev.primacy.core.upkeep.slots.OriginalSlots;
+import dev.primacy.core.upkeep.slots.Slot;
+import dev.primacy.core.upkeep.slots.SlotFacts;
+import dev.primacy.core.upkeep.slots.SlotNames;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.postgres.Findings;
 import java.util.ArrayList;
@@ -22,10 +26,7 @@ import java.util.Optional;
  * @param leads whether this node is a standby leader, whose slots are the originals
  */
 record SlotFindings(
-    SlotFacts local,
-    List<String> withoutRoom,
-    Optional<UpstreamSlots.Originals> primary,
-    boolean leads) {
+    SlotFacts local, List<String> withoutRoom, Optional<OriginalSlots> primary, boolean leads) {
 
   List<ServerFinding> findAll() {
     List<ServerFinding> found = new ArrayList<>();
@@ -93,7 +94,7 @@ record SlotFindings(
   }
 
   /** Leaves out what the primary reports itself. */
-  private static Optional<ServerFinding> checkCopy(Slot copy, UpstreamSlots.Originals originals) {
+  private static Optional<ServerFinding> checkCopy(Slot copy, OriginalSlots originals) {
     Optional<Slot> original = originals.find(copy.name());
     if (original.isEmpty() && copy.isForeign() && !originals.hasDropped(copy.name())) {
       return Optional.of(

@@ -1,21 +1,34 @@
 package dev.primacy.agent.replication.slots;
 
-import dev.primacy.agent.replication.slots.UpstreamSlots.Originals;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.SlotWal;
 import dev.primacy.core.cluster.SourceSettings;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.LocalFacts;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.safeguard.Safeguards;
+import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.upkeep.ChangeKind;
+import dev.primacy.core.upkeep.Schedule;
+import dev.primacy.core.upkeep.Turn;
+import dev.primacy.core.upkeep.UpkeepRunner;
+import dev.primacy.core.upkeep.Worker;
+import dev.primacy.core.upkeep.slots.OriginalSlots;
+import dev.primacy.core.upkeep.slots.Slot;
+import dev.primacy.core.upkeep.slots.SlotChange;
+import dev.primacy.core.upkeep.slots.SlotFacts;
+import dev.primacy.core.upkeep.slots.SlotGoal;
+import dev.primacy.core.upkeep.slots.SlotNames;
+import dev.primacy.core.upkeep.slots.SlotPlan;
+import dev.primacy.core.upkeep.slots.SlotSituation;
+import dev.primacy.core.upkeep.slots.SlotTimers;
+import dev.primacy.core.upkeep.slots.StreamingSlotPlan;
 import dev.primacy.core.wal.Lsn;
-import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.FailureText;
 import dev.primacy.os.TaskSupervisor;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.config.SlotLimit;
+import dev.primacy.postgres.gate.TaskWorker;
 import dev.primacy.postgres.session.KeptSession;
 import dev.primacy.postgres.session.OwnDatabase;
 import dev.primacy.postgres.session.SuperuserSession;
@@ -23,14 +36,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicReference;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,34 +50,13 @@ public final class SlotKeeper implements AutoCloseable {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(SlotKeeper.class);
   private static final String SUBJECT = "replication slots";
-  private static final Duration INTERVAL = Duration.ofSeconds(1);
   private static final Duration BETWEEN_MEASUREMENTS = Duration.ofSeconds(10);
-  // Writes wait for the login of the WAL receiver. Other work would compete with it.
-  private static final Duration AFTER_CHANGE = Duration.ofMillis(400);
-  private static final Duration FOR_RECEIVER = Duration.ofMillis(50);
-  // How long an absent standby holds back vacuum. Its logical slots then survive a restart.
-  private static final Duration ROWS_HELD = Duration.ofMinutes(1);
-  private static final Duration AFTER_GIVING_UP = Duration.ofMinutes(1);
   // To drop a slot, to create it again, and to see the result.
   private static final int MOST_PASSES = 3;
   private static final int QUIET_FAILURES = 15;
   // Each promotion leaves a second file for one segment. Its space holds no further WAL.
   private static final String WAL_BYTES =
       "select count(distinct substr(name, 9)) * max(size) from pg_ls_waldir() where name ~ '^[0-9A-F]{24}$'";
-
-  /** The rounds begin anew when any of this changes. */
-  private record Situation(
-      long incarnation, boolean primary, Optional<ObservedServer.Upstream> upstream) {
-    boolean leadsStandbyCluster() {
-      return upstream.filter(ObservedServer.Upstream::isOtherSite).isPresent();
-    }
-  }
-
-  private enum OwnSlot {
-    UNKNOWN,
-    USABLE,
-    UNUSABLE
-  }
 
   private final LocalInstance instance;
   private final Runnable wake;
@@ -81,7 +68,7 @@ public final class SlotKeeper implements AutoCloseable {
   private long walBytes;
   private volatile Optional<String> self = Optional.empty();
   private volatile Optional<List<String>> others = Optional.empty();
-  private volatile @Nullable Rounds current;
+  private volatile Rounds current;
   private volatile List<SlotWal> kept = List.of();
   private volatile List<String> usableCopies = List.of();
 
@@ -96,6 +83,7 @@ public final class SlotKeeper implements AutoCloseable {
     this.session = new KeptSession(instance.config(), Optional.empty());
     this.streaming = new StreamingSlot(instance);
     this.replaced = new ReplacedSlots(instance.config());
+    this.current = new Rounds(SlotSituation.NONE);
   }
 
   public void setOwnNode(NodeId node) {
@@ -105,14 +93,7 @@ public final class SlotKeeper implements AutoCloseable {
   /** Takes the names of all nodes. May be called from any thread. */
   public void setNodes(Set<String> nodes) {
     self.filter(nodes::contains)
-        .ifPresent(own ->
-            others =
-                Optional.of(
-                    nodes.stream()
-                        .filter(node -> !node.equals(own))
-                        .map(SlotNames::forNode)
-                        .sorted()
-                        .toList()));
+        .ifPresent(own -> others = Optional.of(SlotGoal.listOthers(own, nodes)));
   }
 
   /** Returns the slot that a new upstream should have for this node; empty if that is not known. */
@@ -122,7 +103,7 @@ public final class SlotKeeper implements AutoCloseable {
 
   /** Returns how much WAL each slot kept in the last round. */
   public List<SlotWal> keptWal() {
-    return current == null ? List.of() : kept;
+    return current.situation.equals(SlotSituation.NONE) ? List.of() : kept;
   }
 
   /** Returns the copies of other tools' slots that this standby could serve as a primary. */
@@ -130,46 +111,38 @@ public final class SlotKeeper implements AutoCloseable {
     return usableCopies;
   }
 
-  /** Begins a round if one is due. Is called with each observation, while no effect runs. */
-  public void startRoundIfDue(LocalFacts facts) throws IOException, SQLException {
-    switch (facts.server()) {
-      case ObservedServer.Primary _ ->
-          switchTo(new Situation(facts.incarnation(), true, Optional.empty())).startAsPrimary();
-      case ObservedServer.Standby standby ->
-          switchTo(new Situation(facts.incarnation(), false, standby.followedUpstream()))
-              .startAsStandby(standby);
-      case ObservedServer.Unresponsive _ -> {}
-      case ObservedServer.Down _, ObservedServer.Absent _, ObservedServer.Unusable _ -> {
-        stopRounds();
-        usableCopies = List.of();
-        instance.findings().publish(SUBJECT, List.of());
-      }
-    }
+  /** Lets the runner keep the slots. */
+  public void addTo(UpkeepRunner runner) {
+    runner.addCheck(_ -> Schedule.EACH_TURN, this::followSituation);
+    runner.add(new StreamingSlotPlan(), streaming);
+    runner.addCheck(
+        turn -> current.situation.schedule(turn, current.waitIsKnown),
+        turn -> current.runRound(turn),
+        (interval, round) -> current.worker.tryStart(interval, round));
+    runner.addCheck(
+        turn -> current.situation.scheduleAtSource(turn),
+        turn -> current.prepareSourceSlot(turn),
+        (interval, round) -> current.atSource.tryStart(interval, round));
   }
 
-  private Rounds switchTo(Situation now) {
-    Rounds rounds = current;
-    if (rounds == null || !rounds.situation.equals(now)) {
-      stopRounds();
-      rounds = new Rounds(now);
-      current = rounds;
+  private void followSituation(Turn turn) {
+    SlotSituation now = current.situation.withTurn(turn);
+    if (!now.equals(current.situation)) {
+      current.stop();
+      current = new Rounds(now);
     }
-    return rounds;
-  }
-
-  private void stopRounds() {
-    Rounds ended = current;
-    current = null;
-    if (ended != null) {
-      ended.over = true;
-      ended.primary.ifPresent(UpstreamSlots::close);
-      ended.cascade.ifPresent(UpstreamSlots::close);
+    if (!SlotSituation.waitsForWal(turn)) {
+      current.waitIsKnown = false;
+    }
+    if (now.equals(SlotSituation.NONE)) {
+      usableCopies = List.of();
+      instance.findings().publish(SUBJECT, List.of());
     }
   }
 
   @Override
   public void close() {
-    stopRounds();
+    current.stop();
     TaskSupervisor.spawn(
         "close-sessions",
         () -> {
@@ -182,36 +155,29 @@ public final class SlotKeeper implements AutoCloseable {
   /** The rounds in one situation. They never wait for one that hangs on an earlier primary. */
   private final class Rounds {
 
-    private final Situation situation;
+    private final SlotSituation situation;
     private final Optional<UpstreamSlots> primary;
     // The standby that this node streams from.
     private final Optional<UpstreamSlots> cascade;
     private final String ownName;
-    private final Map<String, Deadline> postponed = new HashMap<>();
-    private final Map<String, Deadline> rowsHeldUntil = new HashMap<>();
-    private final BackgroundTask task = BackgroundTask.create("slots");
-    private final BackgroundTask atSource = BackgroundTask.create("source-slot");
-    private final Deadline receiverStarted = Deadline.after(FOR_RECEIVER);
-    private final Deadline settled = Deadline.after(AFTER_CHANGE);
-    private final AtomicReference<OwnSlot> own = new AtomicReference<>(OwnSlot.UNKNOWN);
+    private final Worker worker = new TaskWorker("slots");
+    private final Worker atSource = new TaskWorker("source-slot");
     private volatile boolean over;
-    private boolean waited;
+    private volatile boolean waitIsKnown;
+    private SlotTimers timers = SlotTimers.NONE;
     private int failures;
 
-    Rounds(Situation situation) {
+    Rounds(SlotSituation situation) {
       this.situation = situation;
-      // For its followers, the standby leader stands in for the primary.
       this.primary =
           situation
-              .upstream()
-              .filter(u -> !u.isOtherSite())
+              .findWayToOriginals()
               .flatMap(u ->
                   Address.parse(u.primaryAddress())
                       .map(address -> new UpstreamSlots(instance, address, u.isStandbyLeader())));
       this.cascade =
           situation
-              .upstream()
-              .filter(u -> u.isStandby() && !u.isStandbyLeader())
+              .findCascade()
               .flatMap(u -> Address.parse(u.address()))
               .map(address -> new UpstreamSlots(instance, address, true));
       this.ownName =
@@ -221,42 +187,26 @@ public final class SlotKeeper implements AutoCloseable {
               .orElse("");
     }
 
-    void startAsPrimary() throws IOException, SQLException {
-      boolean due = task.isDue();
-      task.start(INTERVAL, () -> runRound(false, Lsn.ZERO));
-      if (due && settled.hasPassed()) {
-        streaming.clear();
-      }
+    synchronized void stop() {
+      over = true;
+      streaming.forgetState();
+      primary.ifPresent(UpstreamSlots::close);
+      cascade.ifPresent(UpstreamSlots::close);
     }
 
-    void startAsStandby(ObservedServer.Standby standby) throws IOException, SQLException {
-      boolean waits = standby.lacksWal() && receiverStarted.hasPassed();
-      if (waits && !waited) {
-        task.postpone(Duration.ZERO);
-      }
-      waited = waits;
-      OwnSlot seen = own.getAndSet(OwnSlot.UNKNOWN);
-      if (waits || settled.hasPassed()) {
-        task.start(INTERVAL, () -> runRound(waits, standby.end().lsn()));
-      }
-      String name = situation.leadsStandbyCluster() ? instance.config().source().slot() : ownName;
-      if (seen == OwnSlot.USABLE) {
-        streaming.use(name, standby);
-      } else if (seen == OwnSlot.UNUSABLE) {
-        streaming.stopUsing();
-      }
-      Optional<Address> source =
-          situation
-              .upstream()
-              .filter(ObservedServer.Upstream::isSource)
-              .flatMap(u -> Address.parse(u.address()));
-      if (source.isPresent() && atSource.isDue() && (waits || !streaming.readName().equals(name))) {
-        atSource.start(INTERVAL, () -> prepareSourceSlot(source.get(), waits, standby.end().lsn()));
-      }
+    /** The situation may have changed before the thread of a round began. */
+    private boolean belongsTo(Turn turn) {
+      return situation.withTurn(turn).equals(situation);
     }
 
-    private void prepareSourceSlot(Address source, boolean waits, Lsn end)
-        throws SQLException, IOException {
+    void prepareSourceSlot(Turn turn) throws SQLException, IOException {
+      boolean waits = SlotSituation.waitsForWal(turn);
+      Optional<Address> source = situation.upstream().flatMap(u -> Address.parse(u.address()));
+      if (!belongsTo(turn)
+          || source.isEmpty()
+          || (!waits && streaming.readName().equals(instance.config().source().slot()))) {
+        return;
+      }
       boolean usable = false;
       try {
         usable =
@@ -264,7 +214,10 @@ public final class SlotKeeper implements AutoCloseable {
                 .gate()
                 .call(
                     ChangeKind.SLOTS,
-                    () -> !over && new SourceSlot(instance.config(), source).prepare(end))
+                    () ->
+                        !over
+                            && new SourceSlot(instance.config(), source.get())
+                                .prepare(turn.walEnd()))
                 .orElse(false);
       } catch (SQLException e) {
         if (!SuperuserSession.isLost(e) && !waits) {
@@ -276,10 +229,10 @@ public final class SlotKeeper implements AutoCloseable {
     }
 
     /** Reads the slots of the server that this standby streams from, and looks at its own. */
-    private Optional<Originals> readUpstream(UpstreamSlots upstream, boolean waits)
+    private Optional<OriginalSlots> readUpstream(UpstreamSlots upstream, boolean waits)
         throws SQLException, IOException {
       try {
-        Optional<Originals> slots = upstream.read();
+        Optional<OriginalSlots> slots = upstream.read();
         slots.ifPresent(all -> recordOwnSlotState(all.hasUsable(ownName), waits));
         return slots;
       } catch (SQLException | IOException e) {
@@ -293,10 +246,10 @@ public final class SlotKeeper implements AutoCloseable {
     }
 
     /** Makes this standby's changes on other servers, and returns the primary's slots. */
-    private Optional<Originals> updateUpstreams(UpstreamSlots ofPrimary, boolean waits, Lsn end)
+    private Optional<OriginalSlots> updateUpstreams(UpstreamSlots ofPrimary, boolean waits, Lsn end)
         throws SQLException, IOException {
       cascade.ifPresent(upstream -> updateCascade(upstream, waits));
-      Optional<Originals> slots =
+      Optional<OriginalSlots> slots =
           cascade.isEmpty() ? readUpstream(ofPrimary, waits) : ofPrimary.read();
       if (slots.isPresent()) {
         ofPrimary.apply(
@@ -310,7 +263,7 @@ public final class SlotKeeper implements AutoCloseable {
 
     private void updateCascade(UpstreamSlots upstream, boolean waits) {
       try {
-        Optional<Originals> slots = readUpstream(upstream, waits);
+        Optional<OriginalSlots> slots = readUpstream(upstream, waits);
         if (slots.isPresent()) {
           upstream.apply(
               SlotPlan.planCascadeOnUpstream(slots.get(), replaced.readUsed(), ownName),
@@ -321,10 +274,16 @@ public final class SlotKeeper implements AutoCloseable {
       }
     }
 
-    private void runRound(boolean waits, Lsn end) throws SQLException, IOException {
-      Optional<Originals> originals = Optional.empty();
+    void runRound(Turn turn) throws SQLException, IOException {
+      if (!belongsTo(turn)) {
+        return;
+      }
+      boolean waits = SlotSituation.waitsForWal(turn);
+      waitIsKnown = waits;
+      Optional<OriginalSlots> originals = Optional.empty();
       try {
-        originals = primary.isPresent() ? updateUpstreams(primary.get(), waits, end) : originals;
+        originals =
+            primary.isPresent() ? updateUpstreams(primary.get(), waits, turn.walEnd()) : originals;
         failures = 0;
       } catch (SQLException | IOException e) {
         failures++;
@@ -334,7 +293,7 @@ public final class SlotKeeper implements AutoCloseable {
       } finally {
         synchronized (session) {
           try {
-            updateLocalServer(originals);
+            updateLocalServer(originals, turn.now());
           } finally {
             session.finishRound();
           }
@@ -343,33 +302,39 @@ public final class SlotKeeper implements AutoCloseable {
     }
 
     private void recordOwnSlotState(boolean usable, boolean waits) {
-      if (usable || waits) {
-        own.set(usable ? OwnSlot.USABLE : OwnSlot.UNUSABLE);
-        if (!usable && !over && expectedSlot().isPresent()) {
-          wake.run();
+      synchronized (this) {
+        if (over || !(usable || waits)) {
+          return;
         }
+        streaming.recordState(
+            situation.leads() ? instance.config().source().slot() : ownName, usable);
+      }
+      if (!usable && expectedSlot().isPresent()) {
+        wake.run();
       }
     }
 
-    private void updateLocalServer(Optional<Originals> originals) throws SQLException, IOException {
+    private void updateLocalServer(Optional<OriginalSlots> originals, MonoTime now)
+        throws SQLException, IOException {
       if (over) {
         return;
       }
       SuperuserSession open =
           session.getOrOpen(situation.incarnation(), instance.config().times().patience());
-      boolean measured = measureDiskIfDue(open);
+      boolean measured = measureDisk(open);
       for (int pass = 0; pass < MOST_PASSES; pass++) {
         ForeignSlotsFile foreign = new ForeignSlotsFile(instance.config().dataDir());
         SlotFacts facts =
-            SlotFacts.read(instance.config(), open, foreign.listKept(), freeBytes + walBytes);
+            SlotReader.read(instance.config(), open, foreign.listKept(), freeBytes + walBytes);
         if (over || facts.server().inRecovery() == situation.primary()) {
           return;
         }
-        SlotPlan plan = new SlotPlan(facts, originals, updateGoal(facts, open));
+        timers = timers.withReading(facts, now);
+        SlotPlan plan = new SlotPlan(facts, originals, readGoal(open), now, Safeguards.ALL);
         SlotEditor editor = SlotEditor.ofLocalServer(instance, open, facts.server().database());
         boolean changed = false;
         try {
-          changed = protectDisk(facts, editor, open); // before anything that needs space
+          changed = protectDisk(facts, editor, open, now); // before anything that needs space
           if (!changed) {
             instance.gate().run(ChangeKind.NOTES, () -> saveNotes(foreign, facts, measured));
             changed =
@@ -380,8 +345,7 @@ public final class SlotKeeper implements AutoCloseable {
           if (!changed || pass == MOST_PASSES - 1) {
             publish(
                 facts,
-                new SlotFindings(
-                        facts, plan.withoutRoom(), originals, situation.leadsStandbyCluster())
+                new SlotFindings(facts, plan.withoutRoom(), originals, situation.leads())
                     .findAll());
           }
         }
@@ -391,17 +355,8 @@ public final class SlotKeeper implements AutoCloseable {
       }
     }
 
-    private SlotGoal updateGoal(SlotFacts facts, SuperuserSession open)
-        throws IOException, SQLException {
-      postponed.values().removeIf(Deadline::hasPassed);
-      Set<String> unread = new HashSet<>();
-      facts.slots().stream()
-          .filter(slot -> !slot.active() && slot.holdsRows())
-          .forEach(slot -> unread.add(slot.name()));
-      rowsHeldUntil.keySet().retainAll(unread);
-      unread.removeIf(
-          name -> !rowsHeldUntil.computeIfAbsent(name, _ -> Deadline.after(ROWS_HELD)).hasPassed());
-      boolean leads = situation.leadsStandbyCluster();
+    private SlotGoal readGoal(SuperuserSession open) throws IOException, SQLException {
+      boolean leads = situation.leads();
       SourceSettings source = instance.config().source();
       // Only a site under Primacy follows this one after a move.
       boolean mayBeFollowed = !leads || (!source.hosts().isEmpty() && OwnDatabase.exists(open));
@@ -411,17 +366,17 @@ public final class SlotKeeper implements AutoCloseable {
           name,
           others,
           replaced.read(),
-          postponed.keySet(),
-          unread,
+          timers,
           leads,
           Optional.of(source.slot()).filter(_ -> mayBeFollowed));
     }
 
-    private boolean protectDisk(SlotFacts facts, SlotEditor editor, SuperuserSession open)
+    private boolean protectDisk(
+        SlotFacts facts, SlotEditor editor, SuperuserSession open, MonoTime now)
         throws SQLException, IOException {
       List<SlotChange.GiveUp> made =
           editor.apply(SlotPlan.planDiskProtection(facts, instance.config().source()), () -> over);
-      made.forEach(slot -> postponed.put(slot.name(), Deadline.after(AFTER_GIVING_UP)));
+      timers = timers.withGivenUp(made, now);
       // Only a checkpoint removes the WAL.
       return !made.isEmpty()
           && instance.gate().run(ChangeKind.WAL_RETENTION, () -> open.execute("checkpoint"));
@@ -436,7 +391,7 @@ public final class SlotKeeper implements AutoCloseable {
     }
 
     private void publish(SlotFacts facts, List<ServerFinding> found) {
-      kept = facts.listWithLimits().stream().map(Slot::toSlotWal).toList();
+      kept = facts.listWithLimits().stream().map(SlotKeeper::toSlotWal).toList();
       usableCopies = facts.listUsableCopies();
       // Findings about copies outlast a brief silence of the primary.
       if (!over && (failures == 0 || failures > QUIET_FAILURES)) {
@@ -445,8 +400,20 @@ public final class SlotKeeper implements AutoCloseable {
     }
   }
 
+  private static SlotWal toSlotWal(Slot slot) {
+    SlotWal.Builder wal =
+        SlotWal.newBuilder()
+            .setName(slot.name())
+            .setKeptBytes(slot.keptBytes())
+            .setLost(slot.lost());
+    slot.position()
+        .flatMap(_ -> slot.safeBytes())
+        .ifPresent(safe -> wal.setSafeBytes(Math.max(0, safe)));
+    return wal.build();
+  }
+
   /** Listing a large {@code pg_wal} is slow, so it is done early only if the disk fills quickly. */
-  private boolean measureDiskIfDue(SuperuserSession open) throws SQLException, IOException {
+  private boolean measureDisk(SuperuserSession open) throws SQLException, IOException {
     long free = Files.getFileStore(instance.directory().walDirectory()).getUsableSpace();
     if (!nextMeasurement.hasPassed() && Math.abs(free - freeBytes) <= freeBytes / 10) {
       return false;

@@ -1,7 +1,9 @@
 package dev.primacy.agent.replication.slots;
 
-import dev.primacy.core.node.ObservedServer;
-import dev.primacy.core.upkeep.ChangeKind;
+import dev.primacy.core.upkeep.Subject;
+import dev.primacy.core.upkeep.Turn;
+import dev.primacy.core.upkeep.slots.StreamingSlotPlan.Facts;
+import dev.primacy.core.upkeep.slots.StreamingSlotPlan.UseSlot;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
@@ -10,50 +12,64 @@ import dev.primacy.postgres.process.EffectOutcome;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Sets {@code primary_slot_name}. PostgreSQL does not stream while that slot is missing, lost or in
- * use, and commits might wait for it. So a standby goes without its slot until that is usable.
- */
-record StreamingSlot(LocalInstance instance) {
+/** Reads and sets {@code primary_slot_name}. */
+final class StreamingSlot implements Subject<Facts, UseSlot> {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(StreamingSlot.class);
 
-  // A change restarts the receiver, which gets the WAL that is not replayed yet a second time.
-  private static final long SMALL_BACKLOG = 1 << 20;
+  private static final Facts NO_NEWS = new Facts("", Optional.empty(), false);
 
-  /** Lets a standby use its slot, which was just seen usable. */
-  void use(String slot, ObservedServer.Standby standby) throws IOException, SQLException {
-    if (standby.unreplayedBytes() < SMALL_BACKLOG && !readName().equals(slot) && set(slot)) {
-      LOGGER.info("this standby streams through its replication slot {} from now on", slot);
-    }
+  private final LocalInstance instance;
+  private final AtomicReference<Facts> news = new AtomicReference<>(NO_NEWS);
+  private boolean isStandby;
+
+  StreamingSlot(LocalInstance instance) {
+    this.instance = instance;
   }
 
-  /** Lets a standby go without its slot, which was seen unusable while it did not stream. */
-  void stopUsing() throws IOException, SQLException {
-    String slot = readName();
-    if (!slot.isEmpty() && !instance.readState().isStreaming() && set("")) {
+  /** Takes what a round has seen on the upstream. May be called from any thread. */
+  void recordState(String slot, boolean usable) {
+    news.set(new Facts("", Optional.of(slot).filter(_ -> usable), !usable));
+  }
+
+  void forgetState() {
+    news.set(NO_NEWS);
+  }
+
+  @Override
+  public Facts read(Turn turn) throws IOException, SQLException {
+    Facts seen = news.getAndSet(NO_NEWS);
+    isStandby = turn.standby().isPresent();
+    String used = isStandby && seen.equals(NO_NEWS) ? "" : readName();
+    return new Facts(
+        used,
+        seen.usable(),
+        seen.refused() && !used.isEmpty() && !instance.readState().isStreaming());
+  }
+
+  @Override
+  public void apply(UseSlot change) throws IOException, SQLException {
+    String before = readName();
+    if (!write(change.name()) || !isStandby) {
+      return;
+    }
+    if (change.name().isEmpty()) {
       LOGGER.info(
           "this standby goes without its replication slot {} until its upstream has it ready",
-          slot);
-    }
-  }
-
-  /** Removes the name from a primary, so that no standby made from its backup inherits it. */
-  void clear() throws IOException, SQLException {
-    if (!readName().isEmpty()) {
-      boolean _ = set("");
+          before);
+    } else {
+      LOGGER.info(
+          "this standby streams through its replication slot {} from now on", change.name());
     }
   }
 
   String readName() throws IOException {
     return instance.directory().readAutoConf().getValue(OwnedSettings.PRIMARY_SLOT).orElse("");
-  }
-
-  private boolean set(String slot) throws IOException, SQLException {
-    return instance.gate().call(ChangeKind.SETTINGS, () -> write(slot)).orElse(false);
   }
 
   private boolean write(String slot) throws IOException, SQLException {

@@ -2,6 +2,9 @@ package dev.primacy.agent.replication.slots;
 
 import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.core.id.Address;
+import dev.primacy.core.upkeep.slots.OriginalSlots;
+import dev.primacy.core.upkeep.slots.Slot;
+import dev.primacy.core.upkeep.slots.SlotChange;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.TaskSupervisor;
 import dev.primacy.postgres.LocalInstance;
@@ -30,34 +33,6 @@ final class UpstreamSlots implements AutoCloseable {
   private static final String NOTES =
       "pg_read_binary_file('%s', 0, 1000000, true)".formatted(ForeignSlotsFile.PATH);
 
-  /**
-   * The primary's slots at one moment.
-   *
-   * @param checkpoint where its last checkpoint began
-   * @param notes the text of its {@link ForeignSlotsFile}
-   * @param before its slots at the reading before; its agent may not have noted them
-   */
-  record Originals(
-      List<Slot> slots, Lsn checkpoint, boolean archives, String notes, List<Slot> before) {
-
-    Optional<Slot> find(String name) {
-      return slots.stream()
-          .filter(slot -> slot.physical() && !slot.temporary() && slot.name().equals(name))
-          .findAny();
-    }
-
-    /** Whether a standby could begin to stream through the slot. */
-    boolean hasUsable(String name) {
-      return find(name).filter(slot -> !slot.active() && !slot.lost()).isPresent();
-    }
-
-    boolean hasDropped(String name) {
-      return find(name).isEmpty()
-          && (ForeignSlotsFile.mentions(notes, name)
-              || before.stream().anyMatch(slot -> slot.isForeign() && slot.name().equals(name)));
-    }
-  }
-
   private final LocalInstance instance;
   private final Address address;
   private final boolean isStandby;
@@ -72,7 +47,7 @@ final class UpstreamSlots implements AutoCloseable {
   }
 
   /** Returns the slots; empty while that server has the other role. */
-  synchronized Optional<Originals> read() throws SQLException, IOException {
+  synchronized Optional<OriginalSlots> read() throws SQLException, IOException {
     if (closed) {
       return Optional.empty();
     }
@@ -93,12 +68,12 @@ final class UpstreamSlots implements AutoCloseable {
     }
   }
 
-  private Optional<Originals> read(Connection open) throws SQLException {
+  private Optional<OriginalSlots> read(Connection open) throws SQLException {
     try (PreparedStatement server =
             open.prepareStatement(
                 "select redo_lsn, %s, current_setting('archive_mode') <> 'off' from pg_control_checkpoint() where pg_is_in_recovery() = ?"
                     .formatted(OwnDatabase.isDatabaseOf(open) ? NOTES : "null"));
-        PreparedStatement slots = open.prepareStatement(Slot.ALL)) {
+        PreparedStatement slots = open.prepareStatement(SlotReader.ALL)) {
       open.setNetworkTimeout(Runnable::run, ANSWER_MILLIS);
       server.setBoolean(1, isStandby);
       ResultSet row = server.executeQuery();
@@ -108,18 +83,18 @@ final class UpstreamSlots implements AutoCloseable {
       List<Slot> found = new ArrayList<>();
       ResultSet rows = slots.executeQuery();
       while (rows.next()) {
-        found.add(Slot.read(rows));
+        found.add(SlotReader.readSlot(rows));
       }
       byte[] notes = row.getBytes(2);
-      Originals originals =
-          new Originals(
-              found,
-              Lsn.parse(row.getString(1)),
-              row.getBoolean(3),
-              notes == null ? "" : new String(notes, StandardCharsets.UTF_8),
-              last);
+      List<String> known =
+          new ArrayList<>(
+              ForeignSlotsFile.listNames(
+                  notes == null ? "" : new String(notes, StandardCharsets.UTF_8)));
+      // Its agent may not have noted them yet.
+      last.stream().filter(Slot::isForeign).map(Slot::name).forEach(known::add);
       last = found;
-      return Optional.of(originals);
+      return Optional.of(
+          new OriginalSlots(found, Lsn.parse(row.getString(1)), row.getBoolean(3), known));
     }
   }
 

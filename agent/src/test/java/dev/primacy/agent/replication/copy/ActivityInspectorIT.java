@@ -8,6 +8,7 @@ import dev.primacy.agent.local.TestServer;
 import dev.primacy.api.v1.HostDefect;
 import dev.primacy.api.v1.ServerActivity;
 import dev.primacy.api.v1.ServerInventory;
+import dev.primacy.core.upkeep.slots.SlotNames;
 import dev.primacy.monitor.ActivityInspector;
 import dev.primacy.monitor.InventoryScan;
 import dev.primacy.monitor.RecentInventory;
@@ -89,7 +90,8 @@ class ActivityInspectorIT {
       session.execute("create table public.t (i int)");
       session.execute("select pg_create_logical_replication_slot('cdc', 'test_decoding')");
       session.execute("select pg_create_physical_replication_slot('backup')");
-      session.execute("select pg_create_physical_replication_slot('" + CloneSlots.PREFIX + "1')");
+      session.execute(
+          "select pg_create_physical_replication_slot('" + SlotNames.CLONE_PREFIX + "1')");
       session.execute("begin; insert into public.t values (1); prepare transaction 'one'");
     }
     ServerActivity found = inspect(a);

@@ -15,6 +15,7 @@ import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.upkeep.AgentMode;
+import dev.primacy.core.upkeep.slots.SlotChange;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Timeline;

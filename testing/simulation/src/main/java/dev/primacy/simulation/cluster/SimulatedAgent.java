@@ -300,6 +300,13 @@ public final class SimulatedAgent {
     }
   }
 
+  /** A manager that is not behind the agent's last order names the nodes in its answer. */
+  void learnNodes(ClusterState state, long connection) {
+    if (world.scenario().slotLimit().isPresent()) {
+      process.filter(p -> p.incarnation() == connection).ifPresent(p -> p.learnNodes(state));
+    }
+  }
+
   /** Delivers an old order once more, as if the network had delayed it. */
   public void receiveAgain(Order order) {
     process.ifPresent(p -> p.post(new AgentEvent.OrderReceived(order)));
@@ -331,6 +338,10 @@ public final class SimulatedAgent {
             && process.filter(SimulatedAgentProcess::isFrozen).isEmpty()
         ? Math.max(reportsSince, stream.standsSince())
         : Long.MAX_VALUE;
+  }
+
+  public World world() {
+    return world;
   }
 
   public NodeId node() {

@@ -4,6 +4,7 @@ import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.order.Order;
+import dev.primacy.core.order.OrderStamp;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
@@ -120,8 +121,16 @@ final class SimulatedAgentConnection {
     carryUp(() -> {
       manager.arrive(new ControllerInput.Reported(report));
       if (world.raft().knowsLeader(manager)) {
-        ClusterState state = manager.controller().state();
-        down.add(() -> agent.managerHeard(incarnation, state));
+        ClusterState known = manager.controller().state();
+        OrderStamp obeyed = report.memory().accepted();
+        boolean isCurrent =
+            !known.generation().isBefore(obeyed.generation()) && known.revision() >= obeyed.index();
+        down.add(() -> {
+          agent.managerHeard(incarnation, known);
+          if (isCurrent) {
+            agent.learnNodes(known, incarnation);
+          }
+        });
         pumpDown();
       }
     });

@@ -2,6 +2,8 @@ package dev.primacy.simulation.cluster;
 
 import static dev.primacy.core.safeguard.Safeguard.STOP_AT_LEASE_EXPIRY;
 
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentAction;
 import dev.primacy.core.node.AgentEvent;
 import dev.primacy.core.node.AgentLoop;
@@ -25,6 +27,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /**
  * One process of a simulated agent. It runs the production {@link AgentLoop} in simulated time, and
@@ -53,6 +56,7 @@ final class SimulatedAgentProcess {
   private boolean givenUp;
   private Optional<MonoTime> wakeAt = Optional.empty();
   private long wakes;
+  private long nodesRevision = -1;
   private String said = "";
 
   SimulatedAgentProcess(
@@ -113,6 +117,13 @@ final class SimulatedAgentProcess {
 
   void end() {
     process.end();
+  }
+
+  void learnNodes(ClusterState state) {
+    if (state.revision() != nodesRevision) {
+      nodesRevision = state.revision();
+      server.setNodes(state.nodes().ids().stream().map(NodeId::name).collect(Collectors.toSet()));
+    }
   }
 
   void freeze() {

@@ -115,6 +115,7 @@ public final class World implements GlobalObserver {
               scenario.safeguards());
       host.configure(
           scenario.host(host.id().name()).delayed(), scenario.host(host.id().name()).acknowledge());
+      scenario.slotLimit().ifPresent(host::limitSlots);
       network.add(host);
       agents.put(host.id(), new SimulatedAgent(this, host));
     }

@@ -20,6 +20,7 @@ import dev.primacy.simulation.operator.SimulatedOperator;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.postgres.SimulatedHost.ManualOperations;
 import dev.primacy.simulation.postgres.SimulatedReplayBlockReason;
+import dev.primacy.simulation.postgres.SimulatedShutdown;
 import dev.primacy.simulation.scenario.Scenario;
 import dev.primacy.simulation.scenario.SimulatedFault;
 import java.util.ArrayList;
@@ -80,6 +81,14 @@ public final class FaultInjector {
         // are out of reach, nobody can stop a primary that was started there by hand.
         if (!restored.contains(agent.node())) {
           host.byHand().start();
+        }
+      }
+      case HANG_SHUTDOWN -> {
+        during(
+            () -> host.obstructShutdown(random.oneOf(List.of(SimulatedShutdown.Obstacle.values()))),
+            () -> host.obstructShutdown(SimulatedShutdown.Obstacle.NONE));
+        if (random.chance(0.3)) {
+          host.byHand().stop();
         }
       }
       case STOP_BY_HAND -> host.byHand().stop();

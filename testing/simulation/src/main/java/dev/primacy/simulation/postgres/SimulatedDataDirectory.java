@@ -2,7 +2,6 @@ package dev.primacy.simulation.postgres;
 
 import static dev.primacy.core.safeguard.Safeguard.TIMELINE_IDS;
 
-import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer.Upstream;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.wal.Lineage;
@@ -66,8 +65,10 @@ final class SimulatedDataDirectory {
   Optional<Position> cleanEnd = Optional.empty();
   OptionalLong token = OptionalLong.empty();
 
-  /** Where the WAL begins that each new clone still needs: its replication slot keeps it. */
-  final TreeMap<NodeId, Long> cloneSlots = new TreeMap<>();
+  final SimulatedSlots slots;
+
+  /** {@code primary_slot_name}; empty for none. */
+  String slotName = "";
 
   /** Keyed by timeline number, because PostgreSQL knows no more of a timeline. */
   final TreeMap<Integer, HistoryFile> histories = new TreeMap<>();
@@ -79,12 +80,14 @@ final class SimulatedDataDirectory {
     this.systemId = systemId;
     this.written = end;
     this.flushed = end;
+    this.slots = new SimulatedSlots(end.end());
   }
 
   /** Copies everything, including the settings, like a backup. */
   SimulatedDataDirectory copy() {
     SimulatedDataDirectory copy = new SimulatedDataDirectory(systemId, flushed);
     copy.upstream = upstream;
+    copy.slotName = slotName;
     copy.archive = archive;
     copy.hold = hold.afterRestart();
     copy.names = names;

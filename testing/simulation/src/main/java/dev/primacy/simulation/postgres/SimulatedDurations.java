@@ -30,6 +30,9 @@ public record SimulatedDurations(
     int polls,
     long walKept) {
 
-  /** How long an agent lets a shutdown wait for a silent standby. A real one waits 3 s. */
+  /** The plans have production's time limits, so the clock of the upkeep runs this much faster. */
+  public static final int UPKEEP_SPEED = 4;
+
+  /** How long a shutdown may wait for a silent standby: the agent's 3 s, and some observations. */
   public static final long STALLED_SHUTDOWN = 1_200_000;
 }

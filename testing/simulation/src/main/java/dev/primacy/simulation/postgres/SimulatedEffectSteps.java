@@ -137,6 +137,7 @@ final class SimulatedEffectSteps {
                 disk.histories.tailMap(disk.written.timeline().number(), false).clear();
                 disk.next = Optional.empty();
               }
+              disk.slotName = "";
               disk.upstream = Optional.empty();
               disk.archive = Optional.empty();
               // As a primary, it would show commits that no standby has. The sentinel keeps it from
@@ -179,7 +180,7 @@ final class SimulatedEffectSteps {
   /** Only begins the shutdown. Later observations notice its end. */
   private List<Part> stopCleanly() {
     return List.of(() -> {
-      host.running().filter(i -> !i.isRecovering()).ifPresent(SimulatedInstance::beginToStop);
+      server.shutdown().requestFastShutdown();
       return Outcome.DONE;
     });
   }
@@ -227,6 +228,9 @@ final class SimulatedEffectSteps {
         () ->
             onStandby(standby -> {
               standby.disk().upstream = Optional.of(effect.upstream());
+              if (!effect.upstream().isForCatchUp() && !effect.upstream().isOtherSite()) {
+                server.slots().expectedSlot().ifPresent(name -> standby.disk().slotName = name);
+              }
               standby.disk().archive = Optional.empty();
               standby.reload();
               return Outcome.DONE;
@@ -380,15 +384,7 @@ final class SimulatedEffectSteps {
         () -> source(effect.source()).isPresent() ? Outcome.DONE : Outcome.FAILED,
         this::makeWay,
         () -> Outcome.DONE,
-        () -> {
-          Outcome copied = bring(effect.source(), effect.token());
-          SimulatedDataDirectory copy = host.disk();
-          if (copied == Outcome.DONE && copy != null) {
-            source(effect.source())
-                .ifPresent(from -> from.disk().cloneSlots.put(host.id(), copy.written.end()));
-          }
-          return copied;
-        });
+        () -> bring(effect.source(), effect.token()));
   }
 
   /** Deletes the data of an interrupted bootstrap. It contains no acknowledged commit. */
@@ -450,16 +446,12 @@ final class SimulatedEffectSteps {
     copy.wasPrimary = false;
     copy.hold = SimulatedReplayBlockReason.NONE;
     host.disk(copy);
+    new SimulatedCloneSlots(host).reserve(from);
     return Outcome.DONE;
   }
 
   private Optional<SimulatedInstance> source(String address) {
-    return host.near()
-        .at(address)
-        .filter(h -> h != host && host.near().reaches(host, h) && host.near().reaches(h, host))
-        .filter(h -> host.near().isPortOpen(h))
-        .flatMap(SimulatedHost::running)
-        .filter(i -> !i.isFrozen());
+    return host.connectTo(address);
   }
 
   private static Outcome until(BooleanSupplier condition) {

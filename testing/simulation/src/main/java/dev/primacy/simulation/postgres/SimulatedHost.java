@@ -14,6 +14,8 @@ import dev.primacy.simulation.engine.SeededRandom;
 import dev.primacy.simulation.engine.Trace;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** One simulated database host: its data directory, and its PostgreSQL server if one is running. */
@@ -44,7 +46,11 @@ public final class SimulatedHost {
   private @Nullable SimulatedDataDirectory disk;
   private boolean halfRewound;
   private boolean delayed;
-  private boolean keepsAllWal;
+  private long walKept;
+  private long slotLimit = Long.MAX_VALUE;
+  // The agent's file with the slots of its clones and rewinds, and their sources.
+  final SortedMap<String, String> cloneSlots = new TreeMap<>();
+
   private boolean acknowledges = true;
   private @Nullable SimulatedInstance instance;
   private @Nullable SimulatedDataDirectory backup;
@@ -71,6 +77,7 @@ public final class SimulatedHost {
     this.near = near;
     this.witness = witness;
     this.pace = pace;
+    this.walKept = pace.walKept();
     this.safeguards = safeguards;
   }
 
@@ -88,11 +95,44 @@ public final class SimulatedHost {
 
   /** Ends the fault that WAL is removed which a standby still needs. */
   public void keepAllWal() {
-    keepsAllWal = true;
+    keepWal(Long.MAX_VALUE);
+  }
+
+  /** Sets {@code wal_keep_size}. */
+  public void keepWal(long bytes) {
+    walKept = bytes;
+  }
+
+  /** Sets {@code max_slot_wal_keep_size}. */
+  public void limitSlots(long bytes) {
+    slotLimit = bytes;
+  }
+
+  long slotLimit() {
+    return slotLimit;
+  }
+
+  /** Returns the slots in its data directory. Other data have another object. */
+  public Optional<SimulatedSlots> slots() {
+    return Optional.ofNullable(disk).map(d -> d.slots);
+  }
+
+  /** Sets what the shutdown of the running server will wait for, unless that has begun. */
+  public void obstructShutdown(SimulatedShutdown.Obstacle obstacle) {
+    running().ifPresent(server -> server.obstacle = obstacle);
+  }
+
+  /** Returns the server at this address, if it would answer a new connection from here. */
+  Optional<SimulatedInstance> connectTo(String address) {
+    return near.at(address)
+        .filter(h -> h != this && near.reaches(this, h) && near.reaches(h, this))
+        .filter(near::isPortOpen)
+        .flatMap(SimulatedHost::running)
+        .filter(i -> !i.isFrozen());
   }
 
   long walKept() {
-    return keepsAllWal ? Long.MAX_VALUE : pace.walKept();
+    return walKept;
   }
 
   public boolean isDelayed() {

@@ -1,10 +1,13 @@
 package dev.primacy.simulation.postgres;
 
+import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.simulation.engine.SeededRandom;
 import dev.primacy.simulation.engine.SimulatedProcess;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** One run of a simulated PostgreSQL server, from its start to its end. */
 final class SimulatedInstance {
@@ -20,8 +23,9 @@ final class SimulatedInstance {
   private boolean ready;
   private boolean recovering;
   private boolean promoting;
-  private boolean stopping;
-  private long stoppingSince;
+  private @Nullable SimulatedShutdown shutdown;
+  SimulatedShutdown.Obstacle obstacle = SimulatedShutdown.Obstacle.NONE;
+  private int pids = SimulatedShutdown.LAST_OWN_PID;
   private boolean orphaned;
   private final SimulatedStartupProcess recovery;
 
@@ -48,6 +52,7 @@ final class SimulatedInstance {
         host.random().mostly(pace().start(), pace().start() * 8),
         () -> {
           ready = true;
+          checkpointSoon();
           worksSince = host.clock().micros();
           if (recovering) {
             recovery.replaySoon();
@@ -56,6 +61,25 @@ final class SimulatedInstance {
             host.witness().opened(host, disk.written);
           }
         });
+  }
+
+  /** A standby's restartpoints count as checkpoints here. */
+  private void checkpointSoon() {
+    later(
+        2 * pace().status(),
+        () -> {
+          disk.slots.checkpoint(slotEnd().value(), host.walKept(), host.slotLimit());
+          checkpointSoon();
+        });
+  }
+
+  /** The end of the WAL, as far as slots and checkpoints are concerned. */
+  Lsn slotEnd() {
+    return (recovering ? recovery.replayed() : disk.flushed).lsn();
+  }
+
+  int nextPid() {
+    return ++pids;
   }
 
   // --- the process ---
@@ -113,47 +137,18 @@ final class SimulatedInstance {
    * WAL.
    */
   void beginToStop() {
-    if (!stopping) {
-      stopping = true;
-      stoppingSince = host.clock().micros();
-      disk.written =
-          disk.written.followedBy(new SimulatedWalRecord.Payload.Noise(), disk.written.timeline());
-      disk.flushed = disk.written;
-      links.forEach(SimulatedReplicationConnection::ship);
-      endWhenAllIsSent();
+    if (shutdown == null) {
+      shutdown = new SimulatedShutdown(this, obstacle);
+      shutdown.advance();
     }
   }
 
-  /** Continues by itself, even if the agent that ordered the stop has died. */
-  private void endWhenAllIsSent() {
-    later(
-        pace().step(),
-        () -> {
-          if (hasSentAll()) {
-            host.stoppedCleanly();
-          } else {
-            endWhenAllIsSent();
-          }
-        });
-  }
-
-  void endWalsendersIfShutdownStalls() {
-    if (stopping
-        && !isFrozen()
-        && host.clock().micros() - stoppingSince > SimulatedDurations.STALLED_SHUTDOWN) {
-      endWalsenders();
-    }
+  Optional<SimulatedShutdown> shutdown() {
+    return Optional.ofNullable(shutdown);
   }
 
   boolean isStopping() {
-    return stopping;
-  }
-
-  /** Whether every streaming standby has received all WAL. */
-  private boolean hasSentAll() {
-    return links.stream()
-        .filter(SimulatedReplicationConnection::isStreaming)
-        .allMatch(l -> l.flushed() >= disk.flushed.end());
+    return shutdown != null;
   }
 
   void commit(SimulatedWalRecord.Payload content, Runnable acknowledged) {
@@ -161,7 +156,7 @@ final class SimulatedInstance {
   }
 
   void commit(SimulatedWalRecord.Payload content, int bytes, Runnable acknowledged) {
-    if (stopping) {
+    if (isStopping()) {
       return;
     }
     SimulatedWalRecord record = disk.written.followedBy(content, disk.written.timeline(), bytes);
@@ -220,8 +215,7 @@ final class SimulatedInstance {
 
   /** Where the WAL begins that this server still has. */
   long oldestWal() {
-    long usual = Math.max(0, disk.flushed.end() - host.walKept());
-    return disk.cloneSlots.values().stream().reduce(usual, Math::min);
+    return host.walKept() == Long.MAX_VALUE ? 0 : disk.slots.oldestWal();
   }
 
   void joined(SimulatedReplicationConnection link) {
@@ -229,15 +223,23 @@ final class SimulatedInstance {
         .filter(old -> old.standby().host() == link.standby().host() && old.isSilent())
         .forEach(SimulatedReplicationConnection::endSender);
     links.add(link);
-    disk.cloneSlots.remove(link.standby().host().id());
+    disk.slots.setReader(link.slot(), link);
   }
 
   void gone(SimulatedReplicationConnection link) {
     links.remove(link);
+    disk.slots.setReader(link.slot(), null);
   }
 
   boolean streamsTo(SimulatedHost standby) {
     return links.stream().anyMatch(l -> l.standby().host() == standby && !l.isSilent());
+  }
+
+  void endWalsender(int pid) {
+    links.stream()
+        .filter(l -> l.pid() == pid)
+        .findFirst()
+        .ifPresent(SimulatedReplicationConnection::endSender);
   }
 
   void endWalsenders() {

@@ -7,6 +7,7 @@ final class SimulatedReplicationConnection {
   private final SimulatedInstance standby;
   private final SimulatedWalReceiver receiver;
   private final String name;
+  private final int pid;
   // The standby's history is another one: it reports its position once and then gives up.
   private final boolean hopeless;
 
@@ -27,9 +28,19 @@ final class SimulatedReplicationConnection {
     this.receiver = receiver;
     this.name = receiver.upstream().applicationName();
     this.hopeless = hopeless;
+    this.pid = upstream.nextPid();
     this.loaded = upstream.disk().names;
     this.heardAt = upstream.host().clock().micros();
     this.sent = standby.disk().flushed.end();
+  }
+
+  int pid() {
+    return pid;
+  }
+
+  /** The slot that it holds; empty for none. */
+  String slot() {
+    return receiver.slot();
   }
 
   String name() {
@@ -141,6 +152,7 @@ final class SimulatedReplicationConnection {
     }
     heardAt = upstream.host().clock().micros();
     flushed = claimed;
+    upstream.disk().slots.move(slot(), held.lsn());
     if (!upstream.isRecovering() && loaded.names(name)) {
       upstream
           .host()

@@ -14,14 +14,17 @@ import dev.primacy.core.node.ObservedServer.Walsender;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.upkeep.AgentMode;
+import dev.primacy.core.upkeep.Gate;
 import dev.primacy.core.upkeep.ReplayPlan;
 import dev.primacy.core.upkeep.SettingsPlan;
 import dev.primacy.core.upkeep.Turn;
 import dev.primacy.core.upkeep.UpkeepRunner;
+import dev.primacy.core.upkeep.shutdown.ShutdownPlan;
 import dev.primacy.core.wal.Lsn;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +38,8 @@ public final class SimulatedServer implements LocalServer {
   private final SimulatedHost host;
   private final SimulatedEffectSteps effects;
   private final UpkeepRunner upkeep;
+  private final SimulatedSlotKeeper slots;
+  private final SimulatedShutdownSupervisor shutdown;
   private Optional<String> trouble = Optional.empty();
 
   // Number of the server's start in which a session was opened.
@@ -53,16 +58,34 @@ public final class SimulatedServer implements LocalServer {
   public SimulatedServer(SimulatedHost host) {
     this.host = host;
     this.effects = new SimulatedEffectSteps(host, this);
-    upkeep =
-        new UpkeepRunner((kind, action) -> {
+    Gate gate =
+        (kind, action) -> {
           boolean allowed = kind.isAllowedIn(AgentMode.of(goal));
           if (allowed) {
             action.run();
           }
           return allowed;
-        });
+        };
+    upkeep = new UpkeepRunner(gate);
+    slots = new SimulatedSlotKeeper(host, gate);
+    shutdown = new SimulatedShutdownSupervisor(host);
+    upkeep.add(new ShutdownPlan(host.safeguards()), shutdown);
+    slots.addTo(upkeep);
     upkeep.add(new SettingsPlan(host.safeguards()), new SimulatedSettings(host, this));
     upkeep.add(new ReplayPlan(host.safeguards()), new SimulatedReplay(host));
+  }
+
+  /** Takes the names of all nodes. */
+  public void setNodes(Set<String> nodes) {
+    slots.setNodes(nodes);
+  }
+
+  SimulatedSlotKeeper slots() {
+    return slots;
+  }
+
+  SimulatedShutdownSupervisor shutdown() {
+    return shutdown;
   }
 
   @Override
@@ -82,15 +105,14 @@ public final class SimulatedServer implements LocalServer {
 
   @Override
   public LocalFacts observeAndMaintain() {
-    if (!goal.isObserving()) {
-      Optional.ofNullable(host.instance())
-          .ifPresent(SimulatedInstance::endWalsendersIfShutdownStalls);
-    }
+
     LocalFacts facts = observe();
     if (!goal.managesServer() || acting || facts.token().isEmpty()) {
       return facts;
     }
-    Turn turn = new Turn(facts, goal, new MonoTime(host.clock().micros() * 1000), false);
+    MonoTime now = new MonoTime(host.clock().micros() * 1000 * SimulatedDurations.UPKEEP_SPEED);
+    facts = goal instanceof Goal.Paused ? facts : shutdown.addShutdown(facts, now);
+    Turn turn = new Turn(facts, goal, now, false);
     return upkeep.run(turn).map(facts::withTrouble).orElse(facts);
   }
 
@@ -139,7 +161,8 @@ public final class SimulatedServer implements LocalServer {
 
   /** Observes the server as if it gave no answer in time, if it is running. */
   public LocalFacts observeWithoutAnswer() {
-    LocalFacts facts = currentFacts();
+    // A shutdown is watched without a session.
+    LocalFacts facts = host.isStopping() ? observeAndMaintain() : currentFacts();
     return switch (facts.server()) {
       case ObservedServer.Standby _, ObservedServer.Primary _ ->
           facts.withServer(new ObservedServer.Unresponsive("no answer"));

@@ -46,7 +46,9 @@ final class SimulatedStartupProcess {
     if (!goesOn() || isHeld()) {
       return;
     }
-    if (receiver != null && disk.upstream.filter(receiver.upstream()::equals).isEmpty()) {
+    if (receiver != null
+        && (disk.upstream.filter(receiver.upstream()::equals).isEmpty()
+            || !receiver.slot().equals(disk.slotName))) {
       receiver.end();
     }
     receiveSoon();

@@ -19,6 +19,7 @@ final class SimulatedWalReceiver {
 
   private final SimulatedInstance standby;
   private final Upstream upstream;
+  private final String slot;
   private @Nullable SimulatedReplicationConnection link;
   private boolean ended;
   private Optional<Long> heardSince = Optional.empty();
@@ -27,6 +28,7 @@ final class SimulatedWalReceiver {
   SimulatedWalReceiver(SimulatedInstance standby, Upstream upstream) {
     this.standby = standby;
     this.upstream = upstream;
+    this.slot = standby.disk().slotName;
   }
 
   SimulatedInstance standby() {
@@ -35,6 +37,10 @@ final class SimulatedWalReceiver {
 
   Upstream upstream() {
     return upstream;
+  }
+
+  String slot() {
+    return slot;
   }
 
   boolean isEnded() {
@@ -106,8 +112,10 @@ final class SimulatedWalReceiver {
       end();
       return;
     }
-    if (end < target.oldestWal()) {
-      refused(target, "its WAL has been removed");
+    boolean lacksSlot = !slot.isEmpty() && !target.disk().slots.isUsable(slot);
+    if (lacksSlot || end < target.oldestWal()) {
+      refused(
+          target, lacksSlot ? "its slot is missing, lost or in use" : "its WAL has been removed");
       standby.recovery().lackWal();
       end();
       return;

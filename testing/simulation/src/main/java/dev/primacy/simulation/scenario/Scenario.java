@@ -6,6 +6,7 @@ import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.simulation.postgres.SimulatedDurations;
 import java.time.Duration;
 import java.util.List;
+import java.util.OptionalLong;
 
 /**
  * The parameters of one simulated run: the size and speed of the simulated cluster, and the faults
@@ -23,6 +24,8 @@ import java.util.List;
  * @param cascades whether some nodes have the tag {@code upstream}
  * @param archive whether the primaries archive their history files
  * @param pauses whether an operator pauses and resumes among the faults
+ * @param slotLimit {@code max_slot_wal_keep_size}; empty if the agents learn no names of nodes, and
+ *     so keep no slots for them
  * @param drill whether the run ends with a test of what {@code check} and a preflight promise
  */
 public record Scenario(
@@ -57,6 +60,7 @@ public record Scenario(
     boolean cascades,
     boolean archive,
     boolean pauses,
+    OptionalLong slotLimit,
     boolean drill) {
 
   /** Short, like all times in the simulator. */
@@ -71,6 +75,11 @@ public record Scenario(
   public AgentLoop.Pace agentPace() {
     Duration beat = Duration.ofNanos(heartbeat * 1000);
     return new AgentLoop.Pace(beat, beat.dividedBy(5), beat.dividedBy(5), beat);
+  }
+
+  /** Whether the servers remove WAL, and their agents keep slots against that. */
+  public boolean needsSlots() {
+    return slotLimit.isPresent() && pace.walKept() != Long.MAX_VALUE;
   }
 
   public int nodes() {

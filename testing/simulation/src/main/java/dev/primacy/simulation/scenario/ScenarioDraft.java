@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
@@ -36,7 +37,8 @@ public final class ScenarioDraft {
           SimulatedFault.POWER_CUT,
           SimulatedFault.CHANGE_SETTING,
           SimulatedFault.STREAM_AS_STANDBY,
-          SimulatedFault.REMOVE_NODE);
+          SimulatedFault.REMOVE_NODE,
+          SimulatedFault.HANG_SHUTDOWN);
 
   private static final List<SimulatedFault> POLICY_CHANGES =
       List.of(
@@ -61,6 +63,7 @@ public final class ScenarioDraft {
   private boolean cascades;
   private boolean archive;
   private boolean pauses;
+  private OptionalLong slotLimit = OptionalLong.empty();
   private boolean drill;
   private long batch;
   private int required;
@@ -146,6 +149,7 @@ public final class ScenarioDraft {
     draft.drill = true;
     draft.batch = draft.random.oneOf(List.of(0L, 5L, 15L, 15L, 30L)) * MILLI;
     draft.drawFeatures();
+    draft.slotLimit = OptionalLong.of(draft.someSlotLimit());
     // A slow standby could never catch up with a primary that keeps only a few records.
     return draft.walKept == Long.MAX_VALUE
             && new SeededRandom(seed ^ 0x510E527FADE682D1L).chance(0.15)
@@ -161,6 +165,7 @@ public final class ScenarioDraft {
     draft.walKept = Long.MAX_VALUE;
     draft.meanFaultInterval *= 3;
     draft.targetedFaultChance /= 2;
+    draft.slotLimit = OptionalLong.of(Long.MAX_VALUE);
     draft.batch = 15 * MILLI;
     draft.destructions = 1;
     draft.faults.remove(SimulatedFault.STREAM_AS_STANDBY);
@@ -345,6 +350,16 @@ public final class ScenarioDraft {
     return this;
   }
 
+  /** Lets the servers remove all WAL that no slot keeps. Faults leave time to make the slots. */
+  ScenarioDraft keepsWalOnlyForSlots() {
+    walKept = 0;
+    meanFaultInterval *= 10;
+    safety *= 3;
+    targetedFaultChance = 0;
+    slotLimit = OptionalLong.of(Long.MAX_VALUE);
+    return this;
+  }
+
   public ScenarioDraft required(int number) {
     required = number;
     return this;
@@ -500,6 +515,7 @@ public final class ScenarioDraft {
         cascades,
         archive,
         pauses,
+        slotLimit,
         drill);
   }
 
@@ -533,6 +549,13 @@ public final class ScenarioDraft {
   private long someStart(long usual) {
     SeededRandom own = new SeededRandom(seed ^ 0x1F83D9ABFB41BD6BL);
     return walKept == Long.MAX_VALUE && own.chance(0.15) ? own.between(100_000, 600_000) : usual;
+  }
+
+  private long someSlotLimit() {
+    SeededRandom own = new SeededRandom(seed ^ 0x71374491B5C0FBCFL);
+    return walKept == Long.MAX_VALUE || own.chance(0.5)
+        ? Long.MAX_VALUE
+        : SimulatedWalRecord.BYTES * own.between(100, 1000);
   }
 
   /** In some runs, a standby that was away for a while finds that its WAL was removed. */

@@ -74,5 +74,7 @@ public enum SimulatedFault {
   /** Not a fault: an operator switches the lease on or off, or changes its length. */
   CHANGE_LEASE,
   /** Not a fault: an operator lets the managers forget a node, which may come back. */
-  REMOVE_NODE
+  REMOVE_NODE,
+  /** A session or the archiver would keep a shutdown from ending. Often a person begins one. */
+  HANG_SHUTDOWN
 }

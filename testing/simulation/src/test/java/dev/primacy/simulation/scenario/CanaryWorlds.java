@@ -14,6 +14,7 @@ import static dev.primacy.simulation.scenario.SimulatedFault.FALSE_SUSPICION;
 import static dev.primacy.simulation.scenario.SimulatedFault.FORCED_FAILOVER;
 import static dev.primacy.simulation.scenario.SimulatedFault.FREEZE_AGENT;
 import static dev.primacy.simulation.scenario.SimulatedFault.FREEZE_SERVER;
+import static dev.primacy.simulation.scenario.SimulatedFault.HANG_SHUTDOWN;
 import static dev.primacy.simulation.scenario.SimulatedFault.KILL_POSTMASTER;
 import static dev.primacy.simulation.scenario.SimulatedFault.KILL_SERVER;
 import static dev.primacy.simulation.scenario.SimulatedFault.LATE_VOLUME;
@@ -67,6 +68,8 @@ public final class CanaryWorlds {
     nodes(worlds);
     leases(worlds);
     shell(worlds);
+    slotsAndShutdowns(worlds);
+
     host(worlds);
     return worlds;
   }
@@ -106,6 +109,14 @@ public final class CanaryWorlds {
   private static ScenarioDraft withLostRaftLog(long seed) {
     return tight(
         seed, LOSE_MANAGERS, FREEZE_AGENT, CRASH_AGENT, FALSE_SUSPICION, KILL_SERVER, POWER_OFF);
+  }
+
+  private static void slotsAndShutdowns(SortedMap<Safeguard, LongFunction<ScenarioDraft>> worlds) {
+    worlds.put(
+        Safeguard.SLOT_COPY_FOLLOWS_ORIGINAL,
+        s -> tight(s, POWER_OFF, FALSE_SUSPICION).keepsWalOnlyForSlots().faultsLastMillis(5000));
+    worlds.put(
+        Safeguard.HUNG_SHUTDOWN_IS_ENDED, s -> tight(s, HANG_SHUTDOWN).livenessMillis(60_000));
   }
 
   /** The fault is in the processes that watch the primary, not in the primary. */

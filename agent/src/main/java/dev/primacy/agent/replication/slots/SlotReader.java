@@ -1,5 +1,10 @@
 package dev.primacy.agent.replication.slots;
 
+import dev.primacy.core.upkeep.slots.Slot;
+import dev.primacy.core.upkeep.slots.SlotFacts;
+import dev.primacy.core.upkeep.slots.SlotFacts.Sender;
+import dev.primacy.core.upkeep.slots.SlotFacts.ServerValues;
+import dev.primacy.core.upkeep.slots.SlotNames;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.postgres.config.SlotLimit;
 import dev.primacy.postgres.datadir.LocalServerSettings;
@@ -12,19 +17,21 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * The slots of this node's server at one moment.
- *
- * @param shared the slots of other tools that {@link ForeignSlotsFile} names as kept
- * @param senders the walsenders of other nodes on a primary or standby leader, oldest first
- * @param oldestWal where {@code pg_wal} begins; zero if no slot depends on that
- */
-record SlotFacts(
-    ServerValues server,
-    List<Slot> slots,
-    List<String> shared,
-    List<Sender> senders,
-    Lsn oldestWal) {
+/** Reads the slots of a server. */
+final class SlotReader {
+
+  private static final String WAL_END =
+      "case when pg_is_in_recovery() then pg_last_wal_replay_lsn() else pg_current_wal_flush_lsn() end";
+
+  // Only PostgreSQL 17 and later have the column "synced". It stays true after a promotion.
+  static final String ALL =
+      """
+      select slot_name, slot_type = 'physical', temporary, active, restart_lsn, wal_status = 'lost',
+        coalesce(xmin, catalog_xmin) is not null, (to_jsonb(s) ->> 'synced')::boolean and pg_is_in_recovery(),
+        greatest(0, %s - restart_lsn)::bigint, safe_wal_size
+      from pg_replication_slots s order by 1
+      """
+          .formatted(WAL_END);
 
   private static final String SERVER =
       """
@@ -37,7 +44,7 @@ record SlotFacts(
         greatest(0, pg_last_wal_receive_lsn() - %1$s)::bigint as unreplayed
       from pg_control_checkpoint()
       """
-          .formatted(Slot.WAL_END);
+          .formatted(WAL_END);
   private static final String SENDERS =
       """
       select pid, application_name, flush_lsn, coalesce(slot_name, '')
@@ -45,35 +52,7 @@ record SlotFacts(
       where usename = ? and application_name ~ '_[0-9]+$' order by backend_start
       """;
 
-  /**
-   * What else matters about the server.
-   *
-   * @param usualBytes how much WAL it may have without any slot
-   * @param limitBytes how much WAL a slot may keep; negative without a limit
-   * @param diskBytes how much WAL the disk allows for a slot that Primacy has made
-   */
-  record ServerValues(
-      boolean inRecovery,
-      Lsn end,
-      String database,
-      boolean archives,
-      int maxSlots,
-      long segmentBytes,
-      long usualBytes,
-      long limitBytes,
-      long diskBytes) {
-
-    boolean isBeyondDisk(Lsn position) {
-      return end.bytesSince(position) > diskBytes;
-    }
-
-    boolean isBeyondLimit(Lsn position) {
-      return limitBytes >= 0 && end.bytesSince(position) > limitBytes;
-    }
-  }
-
-  /** A node's walsender. {@code heldSlot} is empty if it streams without a slot. */
-  record Sender(int pid, String ownSlot, Optional<Lsn> flushed, String heldSlot) {}
+  private SlotReader() {}
 
   /**
    * @param spaceBytes the free space of the disk, and what {@code pg_wal} has
@@ -81,7 +60,7 @@ record SlotFacts(
   static SlotFacts read(
       LocalServerSettings config, SuperuserSession session, List<String> shared, long spaceBytes)
       throws SQLException, IOException {
-    List<Slot> slots = session.query(Slot.ALL, Slot::read);
+    List<Slot> slots = session.query(ALL, SlotReader::readSlot);
     ServerValues server = session.queryOne(SERVER, row -> readServer(row, spaceBytes));
     Lsn oldest = Lsn.ZERO;
     if (slots.stream().anyMatch(Slot::isForeign)
@@ -91,14 +70,14 @@ record SlotFacts(
           new Segments(config.directory().walDirectory())
               .findOldestBefore(server.end(), server.segmentBytes());
       // Again, or a reader that has just moved on would seem to need a removed file.
-      slots = session.query(Slot.ALL, Slot::read);
+      slots = session.query(ALL, SlotReader::readSlot);
     }
 
     List<Sender> senders =
         server.inRecovery() && !config.source().isConfigured()
             ? List.of()
             : Queries.queryAll(
-                session.connection(), SENDERS, SlotFacts::readSender, config.replication().user());
+                session.connection(), SENDERS, SlotReader::readSender, config.replication().user());
     return new SlotFacts(server, slots, shared, senders, oldest);
   }
 
@@ -123,41 +102,18 @@ record SlotFacts(
         row.getInt(1), SlotNames.forApplicationName(row.getString(2)), flushed, row.getString(4));
   }
 
-  Optional<Slot> find(String name) {
-    return slots.stream().filter(slot -> slot.name().equals(name)).findAny();
-  }
-
-  /** Whether the slot follows one of the primary. Others on a standby were made there by hand. */
-  boolean isCopy(Slot slot) {
-    return server.inRecovery()
-        && (slot.isOwn() || (slot.isForeign() && shared.contains(slot.name())));
-  }
-
-  boolean isMadeByPrimacy(Slot slot) {
-    return slot.isForeign() ? isCopy(slot) : slot.physical() && !slot.temporary();
-  }
-
-  /**
-   * Whether another tool's slot needs older WAL than this server has. PostgreSQL still calls it
-   * reserved. That happens when a clone copies a slot whose reader is far behind.
-   */
-  boolean lacksWal(Slot slot) {
-    return slot.isForeign() && slot.position().filter(oldestWal::isAfter).isPresent();
-  }
-
-  /** Returns the lasting slots, each with the limit that it would reach first. */
-  List<Slot> listWithLimits() {
-    return slots.stream()
-        .filter(slot -> !slot.temporary())
-        .map(slot -> isMadeByPrimacy(slot) ? slot.withLimit(server.diskBytes()) : slot)
-        .toList();
-  }
-
-  /** Returns the copies of other tools' slots that this standby could serve as a primary. */
-  List<String> listUsableCopies() {
-    return slots.stream()
-        .filter(slot -> slot.isForeign() && isCopy(slot) && !slot.lost() && !lacksWal(slot))
-        .map(Slot::name)
-        .toList();
+  static Slot readSlot(ResultSet row) throws SQLException {
+    boolean lost = row.getBoolean(6);
+    return new Slot(
+        row.getString(1),
+        row.getBoolean(2),
+        row.getBoolean(3),
+        row.getBoolean(4),
+        Optional.ofNullable(row.getString(5)).filter(_ -> !lost).map(Lsn::parse),
+        lost,
+        row.getBoolean(7),
+        row.getBoolean(8),
+        lost ? 0 : row.getLong(9),
+        Optional.ofNullable(row.getObject(10, Long.class)));
   }
 }

@@ -1,11 +1,12 @@
-package dev.primacy.agent.replication.slots;
+package dev.primacy.core.upkeep.slots;
 
+import dev.primacy.core.upkeep.Change;
 import dev.primacy.core.upkeep.ChangeKind;
 import dev.primacy.core.wal.Lsn;
 import java.util.Optional;
 
-/** One change that {@link SlotPlan} asks for, and {@link SlotEditor} carries out. */
-sealed interface SlotChange {
+/** One change that {@link SlotPlan} asks for. */
+public sealed interface SlotChange extends Change {
 
   /** A slot without a position keeps no WAL until it is read or moved. */
   record Create(String name, Optional<Lsn> position) implements SlotChange {}
@@ -28,12 +29,13 @@ sealed interface SlotChange {
 
   record TerminateWalsender(int pid) implements SlotChange {}
 
-  /** Removes a name from {@link ReplacedSlots}, so that a later slot of that name stays. */
+  /** Forgets a slot from before the adoption, so that a later slot of that name stays. */
   record ForgetReplaced(String name) implements SlotChange {}
 
   /** Does the same for the slot that this standby used before its adoption. */
   record ForgetUsed() implements SlotChange {}
 
+  @Override
   default ChangeKind kind() {
     return this instanceof Advance || this instanceof GiveUp
         ? ChangeKind.WAL_RETENTION

@@ -1,19 +1,16 @@
-package dev.primacy.agent.replication.slots;
+package dev.primacy.core.upkeep.slots;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.agent.replication.slots.UpstreamSlots.Originals;
-import dev.primacy.core.Releases;
 import dev.primacy.core.cluster.SourceSettings;
+import dev.primacy.core.safeguard.Safeguards;
+import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.upkeep.AgentMode;
 import dev.primacy.core.wal.Lsn;
-import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,7 +21,9 @@ import org.junit.jupiter.params.provider.CsvSource;
  * is a. Its WAL ends at 100, its limit is 50, its disk holds 80, and it may have 5 slots. The
  * primary's checkpoint is at 90.
  */
-class SlotPlanTest {
+public class SlotPlanTest {
+
+  private static final MonoTime NOW = new MonoTime(0);
 
   @ParameterizedTest(name = "{0}")
   @CsvSource(
@@ -46,6 +45,7 @@ class SlotPlanTest {
           the last slot stays free | x y z | archives | Create __archive 40
           briefly absent standby | _b@90:rows | - | -
           long absent standby | _b@90:rows | abandoned | Reset _b 90
+          standby that was back meanwhile | _b@90:rows | abandoned returned | -
           standby without its slot | _b@90 | slotless | Advance _b 95
           dead connection on the slot | _b@90:active | holder slotless | TerminateWalsender 1
           live connection on the slot | _b@90:active | holder | -
@@ -60,7 +60,12 @@ class SlotPlanTest {
           """)
   void plansAPrimary(String name, String slots, String given, String changes) {
     SlotPlan plan =
-        new SlotPlan(facts(given.contains("leads"), slots, given), Optional.empty(), goal(given));
+        new SlotPlan(
+            facts(given.contains("leads"), slots, given),
+            Optional.empty(),
+            goal(given),
+            NOW,
+            Safeguards.ALL);
     assertThat(format(plan.changes())).isEqualTo(changes);
   }
 
@@ -70,35 +75,33 @@ class SlotPlanTest {
       quoteCharacter = '"',
       textBlock =
           """
-          # case | slots | on the primary | circumstances | changes | findings
-          new standby | - | _a@99 __archive@70 barman@60 t@60:temporary | - | Create __archive 70, Create _b 90, Create barman 60 | -
-          no room for all | x y z | barman@60 | - | Create _b 90 | SLOTS_NOT_KEPT
-          never beyond its own WAL | _b@90 | _b@120 barman@120 | - | Advance _b 100, Create barman 100 | -
-          original is behind | _b@90 | _b@70 | - | Reset _b 70 | -
-          original has no position | _b@90 | _b | - | Discard _b | -
-          former primary holds rows | _b@80:rows | - | - | Advance _b 90, Reset _b 90 | -
-          read by a cascading standby | _b@80:active | - | - | - | -
-          made by hand | _b@90 mine@70 other@70 | mine@80 | - | - | -
-          advances even if the drop is refused | _b@90 _c@80 | - | - | Advance _c 90, Drop _c | -
-          dropped on the primary | _b@90 barman@70 | - | dropped | Drop barman | -
-          the primary never had it | _b@90 barman@70 | - | - | - | SLOT_NOT_ON_PRIMARY
-          archive slot not there yet | _b@90 __archive@70 | - | archives | - | -
-          archive switched off | _b@90 __archive@70 | - | - | Drop __archive | -
-          beyond the limit | _b@90 barman:lost | barman@30 | - | - | SLOTS_NOT_KEPT
-          within the limit again | _b@90 barman:lost | barman@60 | - | Discard barman | SLOTS_NOT_KEPT
-          beyond the disk | _b@90 | barman@10 | - | - | SLOTS_NOT_KEPT
-          replaced, still on the primary | _b@90 old@80 | old@80 | adopted | - | -
-          replaced, gone on the primary | _b@90 old@80 | - | adopted | Drop old | -
+          # case | slots | on the primary | circumstances | changes
+          new standby | - | _a@99 __archive@70 barman@60 t@60:temporary | - | Create __archive 70, Create _b 90, Create barman 60
+          no room for all | x y z | barman@60 | - | Create _b 90
+          never beyond its own WAL | _b@90 | _b@120 barman@120 | - | Advance _b 100, Create barman 100
+          original is behind | _b@90 | _b@70 | - | Reset _b 70
+          original has no position | _b@90 | _b | - | Discard _b
+          former primary holds rows | _b@80:rows | - | - | Advance _b 90, Reset _b 90
+          read by a cascading standby | _b@80:active | - | - | -
+          made by hand | _b@90 mine@70 other@70 | mine@80 | - | -
+          advances even if the drop is refused | _b@90 _c@80 | - | - | Advance _c 90, Drop _c
+          dropped on the primary | _b@90 barman@70 | - | dropped | Drop barman
+          the primary never had it | _b@90 barman@70 | - | - | -
+          archive slot not there yet | _b@90 __archive@70 | - | archives | -
+          archive switched off | _b@90 __archive@70 | - | - | Drop __archive
+          beyond the limit | _b@90 barman:lost | barman@30 | - | -
+          within the limit again | _b@90 barman:lost | barman@60 | - | Discard barman
+          beyond the disk | _b@90 | barman@10 | - | -
+          replaced, still on the primary | _b@90 old@80 | old@80 | adopted | -
+          replaced, gone on the primary | _b@90 old@80 | - | adopted | Drop old
           """)
-  void plansAStandby(
-      String name, String slots, String originals, String given, String changes, String findings) {
+  void plansAStandby(String name, String slots, String originals, String given, String changes) {
     SlotFacts facts = facts(true, slots, given);
-    Optional<Originals> primary = Optional.of(originals(originals, given));
-    SlotPlan plan = new SlotPlan(facts, primary, goal(given));
+    Optional<OriginalSlots> primary = Optional.of(originals(originals, given));
+    SlotPlan plan = new SlotPlan(facts, primary, goal(given), NOW, Safeguards.ALL);
     assertThat(format(plan.changes())).isEqualTo(changes);
-    assertThat(new SlotFindings(facts, plan.withoutRoom(), primary, false).findAll())
-        .map(found -> found.getKind().name().replace("SERVER_FINDING_KIND_", ""))
-        .isEqualTo(split(findings));
+    assertThat(plan.withoutRoom())
+        .isEqualTo(name.startsWith("no room") ? List.of("barman") : List.of());
   }
 
   @ParameterizedTest(name = "{0}")
@@ -116,7 +119,7 @@ class SlotPlanTest {
           """)
   void plansChangesOnOtherServers(
       String slots, String direct, String onPrimary, String onUpstream) {
-    Originals there = originals(slots, "");
+    OriginalSlots there = originals(slots, "");
     Map<String, String> successors = Map.of("old", "primacy_a");
     assertThat(format(SlotPlan.planOnPrimary(there, successors))).isEqualTo(direct);
     assertThat(format(SlotPlan.planCascadeOnPrimary(there, successors, "primacy_a", new Lsn(100))))
@@ -141,13 +144,15 @@ class SlotPlanTest {
   void aPauseAllowsOnlyWhatProtectsTheDisk() {
     SlotFacts facts = facts(true, "_c@10:rows", "");
     List<SlotChange> all = new ArrayList<>(SlotPlan.planDiskProtection(facts, SourceSettings.NONE));
-    all.addAll(new SlotPlan(facts, Optional.of(originals("-", "")), goal("")).changes());
+    all.addAll(
+        new SlotPlan(facts, Optional.of(originals("-", "")), goal(""), NOW, Safeguards.ALL)
+            .changes());
     assertThat(all).hasSize(5);
     all.removeIf(change -> !change.kind().isAllowedIn(AgentMode.PAUSED));
     assertThat(format(all)).isEqualTo("GiveUp _c 90, Advance _c 90");
   }
 
-  private static SlotFacts facts(boolean isStandby, String slots, String given) {
+  public static SlotFacts facts(boolean isStandby, String slots, String given) {
     List<SlotFacts.Sender> senders = new ArrayList<>();
     if (given.contains("holder")) {
       senders.add(new SlotFacts.Sender(1, "primacy_b", Optional.of(new Lsn(90)), "primacy_b"));
@@ -161,19 +166,27 @@ class SlotPlanTest {
     return new SlotFacts(server, parse(slots), List.of("barman", "site"), senders, new Lsn(40));
   }
 
-  private static Originals originals(String slots, String given) {
-    String notes = given.contains("dropped") ? "dropped barman" : "";
-    return new Originals(parse(slots), new Lsn(90), given.contains("archives"), notes, List.of());
+  public static OriginalSlots originals(String slots, String given) {
+    List<String> known = given.contains("dropped") ? List.of("barman") : List.of();
+    return new OriginalSlots(parse(slots), new Lsn(90), given.contains("archives"), known);
   }
 
   private static SlotGoal goal(String given) {
     String b = "primacy_b";
+    SlotFacts unread = facts(false, "_b@90:rows site@90:rows", "");
+    SlotTimers timers =
+        SlotTimers.NONE
+            .withGivenUp(
+                List.of(new SlotChange.GiveUp(b, 1)),
+                NOW.minusMillis(given.contains("postponed") ? 59_999 : 60_000))
+            .withReading(unread, NOW.minusMillis(given.contains("abandoned") ? 60_000 : 59_999))
+            .withReading(
+                given.contains("returned") ? facts(false, "_b@90:rows:active", "") : unread, NOW);
     return new SlotGoal(
         "primacy_a",
         given.contains("unnamed") ? Optional.empty() : Optional.of(List.of(b)),
         given.contains("adopted") ? Map.of("old", b) : Map.of(),
-        given.contains("postponed") ? Set.of(b) : Set.of(),
-        given.contains("abandoned") ? Set.of(b, "site") : Set.of(),
+        timers,
         given.contains("leads"),
         Optional.of("site").filter(_ -> !given.contains("plain")));
   }
@@ -227,12 +240,5 @@ class SlotPlanTest {
 
   private static List<String> split(String cell) {
     return cell.equals("-") ? List.of() : List.of(cell.split(" "));
-  }
-
-  @Test
-  void theListOfSlotsOfEachReleaseIsRead() throws IOException {
-    for (Path sample : Releases.list("agent")) {
-      assertThat(new ForeignSlotsFile(sample).listKept()).containsExactly("barman");
-    }
   }
 }

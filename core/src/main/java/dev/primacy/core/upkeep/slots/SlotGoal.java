@@ -1,4 +1,4 @@
-package dev.primacy.agent.replication.slots;
+package dev.primacy.core.upkeep.slots;
 
 import java.util.List;
 import java.util.Map;
@@ -10,17 +10,24 @@ import java.util.Set;
  *
  * @param own this node's slot
  * @param others those of all other nodes; empty until a manager has named the nodes
- * @param successors see {@link ReplacedSlots}
- * @param postponed given up a moment ago; a slow standby would take a new one and be cut off again
- * @param abandoned unread for so long that they must no longer hold back vacuum
+ * @param successors the slots from before an adoption, each with the one that replaces it
  * @param leads whether this node is a standby leader
  * @param ofOtherSite the slot through which another site follows this one, or would after a move
  */
-record SlotGoal(
+public record SlotGoal(
     String own,
     Optional<List<String>> others,
     Map<String, String> successors,
-    Set<String> postponed,
-    Set<String> abandoned,
+    SlotTimers timers,
     boolean leads,
-    Optional<String> ofOtherSite) {}
+    Optional<String> ofOtherSite) {
+
+  /** Returns the slots of all nodes but this one, in a fixed order. */
+  public static List<String> listOthers(String self, Set<String> nodes) {
+    return nodes.stream()
+        .filter(node -> !node.equals(self))
+        .map(SlotNames::forNode)
+        .sorted()
+        .toList();
+  }
+}

@@ -1,4 +1,4 @@
-package dev.primacy.agent.replication.slots;
+package dev.primacy.core.upkeep.slots;
 
 /**
  * The names of Primacy's own replication slots. No node's name begins with a hyphen, so a name with
@@ -10,6 +10,9 @@ public final class SlotNames {
 
   /** Keeps the WAL that is not archived yet. */
   public static final String ARCHIVE = PREFIX + "_archive";
+
+  /** Begins the name of the slot that keeps the WAL for a clone or a rewind. */
+  public static final String CLONE_PREFIX = PREFIX + "_clone_";
 
   private SlotNames() {}
 

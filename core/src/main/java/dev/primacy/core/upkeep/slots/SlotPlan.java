@@ -1,17 +1,18 @@
-package dev.primacy.agent.replication.slots;
+package dev.primacy.core.upkeep.slots;
 
-import dev.primacy.agent.replication.copy.CloneSlots;
-import dev.primacy.agent.replication.slots.SlotChange.Advance;
-import dev.primacy.agent.replication.slots.SlotChange.Create;
-import dev.primacy.agent.replication.slots.SlotChange.Discard;
-import dev.primacy.agent.replication.slots.SlotChange.Drop;
-import dev.primacy.agent.replication.slots.SlotChange.ForgetReplaced;
-import dev.primacy.agent.replication.slots.SlotChange.ForgetUsed;
-import dev.primacy.agent.replication.slots.SlotChange.GiveUp;
-import dev.primacy.agent.replication.slots.SlotChange.Reset;
-import dev.primacy.agent.replication.slots.SlotChange.TerminateWalsender;
-import dev.primacy.agent.replication.slots.UpstreamSlots.Originals;
 import dev.primacy.core.cluster.SourceSettings;
+import dev.primacy.core.safeguard.Safeguard;
+import dev.primacy.core.safeguard.Safeguards;
+import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.upkeep.slots.SlotChange.Advance;
+import dev.primacy.core.upkeep.slots.SlotChange.Create;
+import dev.primacy.core.upkeep.slots.SlotChange.Discard;
+import dev.primacy.core.upkeep.slots.SlotChange.Drop;
+import dev.primacy.core.upkeep.slots.SlotChange.ForgetReplaced;
+import dev.primacy.core.upkeep.slots.SlotChange.ForgetUsed;
+import dev.primacy.core.upkeep.slots.SlotChange.GiveUp;
+import dev.primacy.core.upkeep.slots.SlotChange.Reset;
+import dev.primacy.core.upkeep.slots.SlotChange.TerminateWalsender;
 import dev.primacy.core.wal.Lsn;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -26,7 +27,7 @@ import java.util.stream.Stream;
  * Decides how physical slots must change, without any I/O. The gate may refuse any change, so none
  * relies on an earlier one: a dropped slot is created again by the next plan.
  */
-final class SlotPlan {
+public final class SlotPlan {
 
   private static final String NO_SUCH_NODE = "no other node has that name";
   private static final String REPLACED = "its node uses Primacy's slot since the adoption";
@@ -34,6 +35,8 @@ final class SlotPlan {
   private final SlotFacts facts;
   private final SlotFacts.ServerValues server;
   private final SlotGoal goal;
+  private final MonoTime now;
+  private final Safeguards safeguards;
   private final List<SlotChange> changes = new ArrayList<>();
   private final List<String> withoutRoom = new ArrayList<>();
 
@@ -42,12 +45,19 @@ final class SlotPlan {
    *
    * @param primary the primary's slots, if this server is a standby and could read them
    */
-  SlotPlan(SlotFacts facts, Optional<Originals> primary, SlotGoal goal) {
+  public SlotPlan(
+      SlotFacts facts,
+      Optional<OriginalSlots> primary,
+      SlotGoal goal,
+      MonoTime now,
+      Safeguards safeguards) {
     this.facts = facts;
     this.server = facts.server();
     this.goal = goal;
+    this.now = now;
+    this.safeguards = safeguards;
     for (Slot slot : facts.slots()) {
-      if (slot.lost() && slot.name().startsWith(CloneSlots.PREFIX)) {
+      if (slot.lost() && slot.name().startsWith(SlotNames.CLONE_PREFIX)) {
         drop(slot, "its clone has needed too much WAL, or has ended with its host");
       }
     }
@@ -60,24 +70,24 @@ final class SlotPlan {
       planPrimary();
       // A lost site must not hold back vacuum here.
       goal.ofOtherSite()
-          .filter(goal.abandoned()::contains)
+          .filter(name -> goal.timers().isAbandoned(name, now))
           .flatMap(facts::find)
           .filter(Slot::isForeign)
           .ifPresent(slot -> move(slot, slot.position().orElse(Lsn.ZERO)));
     }
   }
 
-  List<SlotChange> changes() {
+  public List<SlotChange> changes() {
     return changes;
   }
 
   /** Returns the slots that cannot be created because of {@code max_replication_slots}. */
-  List<String> withoutRoom() {
+  public List<String> withoutRoom() {
     return withoutRoom;
   }
 
   /** Spares the slots of other programs, which a lower {@code max_slot_wal_keep_size} would hit. */
-  static List<GiveUp> planDiskProtection(SlotFacts facts, SourceSettings source) {
+  public static List<GiveUp> planDiskProtection(SlotFacts facts, SourceSettings source) {
     return facts.slots().stream()
         .filter(slot ->
             facts.isMadeByPrimacy(slot)
@@ -88,7 +98,8 @@ final class SlotPlan {
   }
 
   /** Plans a standby's changes on its primary. Only the standby knows which slot it has used. */
-  static List<SlotChange> planOnPrimary(Originals primary, Map<String, String> successors) {
+  public static List<SlotChange> planOnPrimary(
+      OriginalSlots primary, Map<String, String> successors) {
     return successors.entrySet().stream()
         .filter(old ->
             isStreaming(primary.find(old.getValue())) && primary.find(old.getKey()).isPresent())
@@ -100,8 +111,8 @@ final class SlotPlan {
    * Plans a cascading standby's changes on the primary. Its slot there follows the end of its WAL,
    * so the primary keeps what the node would need without its upstream.
    */
-  static List<SlotChange> planCascadeOnPrimary(
-      Originals primary, Map<String, String> successors, String own, Lsn end) {
+  public static List<SlotChange> planCascadeOnPrimary(
+      OriginalSlots primary, Map<String, String> successors, String own, Lsn end) {
     List<SlotChange> changes = new ArrayList<>();
     Optional<Lsn> position = primary.find(own).flatMap(Slot::position);
     if (primary.hasUsable(own) && !position.equals(Optional.of(end))) {
@@ -120,8 +131,8 @@ final class SlotPlan {
   }
 
   /** Plans a cascading standby's changes on the standby that it streams from. */
-  static List<SlotChange> planCascadeOnUpstream(
-      Originals upstream, Optional<String> used, String own) {
+  public static List<SlotChange> planCascadeOnUpstream(
+      OriginalSlots upstream, Optional<String> used, String own) {
     if (used.isEmpty() || !isStreaming(upstream.find(own))) {
       return List.of();
     }
@@ -136,7 +147,7 @@ final class SlotPlan {
       create(SlotNames.ARCHIVE, Optional.of(oldest.equals(Lsn.ZERO) ? server.end() : oldest));
     }
     for (String name : goal.others().orElse(List.of())) {
-      if (!goal.postponed().contains(name)) {
+      if (!goal.timers().isPostponed(name, now)) {
         // Only the node can give it a position: logical consumers take that for WAL that it holds.
         create(name, Optional.empty());
       }
@@ -168,7 +179,7 @@ final class SlotPlan {
       drop(slot, "archive_mode is off");
     } else if (slot.lost() || (!ofNode && slot.position().isEmpty())) {
       drop(slot, "PostgreSQL keeps no more WAL for it; it is created again");
-    } else if (goal.abandoned().contains(slot.name())) {
+    } else if (goal.timers().isAbandoned(slot.name(), now)) {
       move(slot, slot.position().orElse(Lsn.ZERO));
     } else {
       followStandby(slot);
@@ -193,7 +204,7 @@ final class SlotPlan {
   }
 
   /** Gives a standby the slots that it would need as a primary. */
-  private void planStandby(Originals primary) {
+  private void planStandby(OriginalSlots primary) {
     // The most important ones come first, because there may not be room for all.
     Set<String> wanted = new LinkedHashSet<>();
     primary.find(SlotNames.ARCHIVE).ifPresent(slot -> wanted.add(slot.name()));
@@ -221,7 +232,7 @@ final class SlotPlan {
     dropReplaced((old, _) -> primary.find(old).isEmpty());
   }
 
-  private List<String> listNodeSlots(Originals primary) {
+  private List<String> listNodeSlots(OriginalSlots primary) {
     return Stream.concat(primary.slots().stream(), facts.slots().stream())
         .filter(slot -> slot.isOwn() && SlotNames.isOfNode(slot.name()))
         .map(Slot::name)
@@ -229,8 +240,10 @@ final class SlotPlan {
   }
 
   /** The primary has no slot for itself. After a failover it needs the WAL since its checkpoint. */
-  private static Optional<Lsn> findPosition(Originals primary, String name) {
-    Optional<Slot> original = primary.find(name);
+  private Optional<Lsn> findPosition(OriginalSlots primary, String name) {
+    // A copy that ran ahead of its original would keep nothing for an absent node.
+    Optional<Slot> original =
+        primary.find(name).filter(_ -> safeguards.isOn(Safeguard.SLOT_COPY_FOLLOWS_ORIGINAL));
     return original.isEmpty() && SlotNames.isOfNode(name)
         ? Optional.of(primary.checkpoint())
         : original.flatMap(Slot::position);

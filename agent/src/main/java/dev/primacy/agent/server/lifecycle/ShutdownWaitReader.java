@@ -1,0 +1,93 @@
+package dev.primacy.agent.server.lifecycle;
+
+import dev.primacy.core.upkeep.shutdown.ShutdownWait;
+import dev.primacy.core.upkeep.shutdown.ShutdownWait.Child;
+import dev.primacy.core.upkeep.shutdown.ShutdownWait.Stage;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.process.Postmaster;
+import dev.primacy.postgres.process.RunningProcesses;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Finds out from the process table what a shutdown waits for. */
+final class ShutdownWaitReader {
+
+  // A title begins with "postgres: " and cluster_name. A client that is only turned away has none.
+  private static final Pattern TITLE = Pattern.compile("postgres: (?:.*?: )?(.*)");
+
+  private ShutdownWaitReader() {}
+
+  static ShutdownWait read(LocalInstance instance, Postmaster postmaster) throws IOException {
+    List<Child> all =
+        postmaster.listChildren().stream().flatMap(p -> findChild(p.pid()).stream()).toList();
+    List<Child> frozen =
+        Stream.concat(Stream.of(new Child(postmaster.pid(), "postmaster")), all.stream())
+            .filter(c -> RunningProcesses.find(c.pid()).filter(p -> p.state() == 'T').isPresent())
+            .toList();
+    if (!frozen.isEmpty()) {
+      return new ShutdownWait(Stage.FROZEN, frozen, List.of());
+    }
+    List<Child> sessions = all.stream().filter(Child::isSession).toList();
+    if (!sessions.isEmpty()) {
+      return new ShutdownWait(Stage.SESSIONS, sessions, readProgress(sessions));
+    }
+    if (instance.directory().isShutDown()) {
+      List<Child> last =
+          all.stream().filter(c -> c.isOfKind("walsender") || c.isOfKind("archiver")).toList();
+      List<String> progress = new ArrayList<>(readProgress(last));
+      // The archiver itself only waits while archive_command works.
+      last.stream()
+          .filter(c -> c.isOfKind("archiver"))
+          .flatMap(c -> ProcessHandle.of(c.pid()).stream())
+          .flatMap(ProcessHandle::descendants)
+          .flatMap(p -> RunningProcesses.find((int) p.pid()).stream())
+          .map(RunningProcesses::readIoProgress)
+          .forEach(progress::add);
+      progress.add(
+          Files.getLastModifiedTime(instance.directory().walDirectory().resolve("archive_status"))
+              .toString());
+      return new ShutdownWait(Stage.STANDBYS_AND_ARCHIVER, last, progress);
+    }
+    List<Child> readers = findCheckpointBlockers(all, instance.config().replication().user());
+    List<Child> checkpointer = all.stream().filter(c -> c.isOfKind("checkpointer")).toList();
+    List<String> progress =
+        readProgress(Stream.concat(readers.stream(), checkpointer.stream()).toList());
+    return readers.isEmpty()
+        ? new ShutdownWait(Stage.CHECKPOINT, checkpointer, progress)
+        : new ShutdownWait(Stage.WALSENDERS, readers, progress);
+  }
+
+  /**
+   * The checkpoint waits for logical walsenders and backups, and for physical ones whose socket is
+   * full. The others must stay, because they send it to the standbys.
+   */
+  private static List<Child> findCheckpointBlockers(List<Child> all, String standbyUser) {
+    List<Child> senders = all.stream().filter(c -> c.isOfKind("walsender")).toList();
+    List<Child> known =
+        senders.stream()
+            .filter(c -> !c.sendsPhysicalWal(standbyUser) || RunningProcesses.waitsForPeer(c.pid()))
+            .toList();
+    // /proc does not show how full a Unix socket is.
+    return known.isEmpty()
+        ? senders.stream().filter(c -> c.title().contains("[local]")).toList()
+        : known;
+  }
+
+  private static List<String> readProgress(List<Child> children) {
+    return children.stream()
+        .flatMap(c -> RunningProcesses.find(c.pid()).stream())
+        .map(RunningProcesses::readIoProgress)
+        .toList();
+  }
+
+  private static Optional<Child> findChild(int pid) {
+    Matcher title = TITLE.matcher(RunningProcesses.readTitle(pid).strip());
+    return title.matches() ? Optional.of(new Child(pid, title.group(1))) : Optional.empty();
+  }
+}

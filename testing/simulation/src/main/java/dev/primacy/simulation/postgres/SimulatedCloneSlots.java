@@ -1,0 +1,43 @@
+package dev.primacy.simulation.postgres;
+
+import dev.primacy.core.upkeep.Subject;
+import dev.primacy.core.upkeep.Turn;
+import dev.primacy.core.upkeep.slots.CloneSlotPlan;
+import dev.primacy.core.upkeep.slots.SlotNames;
+import dev.primacy.core.wal.Lsn;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** The slots that a simulated host's clones and rewinds have on their sources. */
+record SimulatedCloneSlots(SimulatedHost host)
+    implements Subject<SortedMap<String, Lsn>, CloneSlotPlan.Release> {
+
+  /** Replaces the slots of earlier attempts by one on this source. */
+  void reserve(String source) {
+    List.copyOf(host.cloneSlots.keySet()).forEach(old -> apply(new CloneSlotPlan.Release(old)));
+    String name = SlotNames.CLONE_PREFIX + host + "_" + host.clock().micros();
+    host.cloneSlots.put(name, source);
+    SimulatedSlots slots = host.connectTo(source).orElseThrow().disk().slots;
+    slots.create(name, Optional.of(slots.redo()));
+  }
+
+  @Override
+  public SortedMap<String, Lsn> read(Turn turn) {
+    SortedMap<String, Lsn> ends = new TreeMap<>();
+    host.cloneSlots.forEach((name, source) ->
+        host.connectTo(source).ifPresent(server -> ends.put(name, server.sendable().lsn())));
+    return ends;
+  }
+
+  @Override
+  public void apply(CloneSlotPlan.Release change) {
+    Optional.ofNullable(host.cloneSlots.get(change.slot()))
+        .flatMap(host::connectTo)
+        .ifPresent(source -> {
+          source.disk().slots.dropIfUnread(change.slot());
+          host.cloneSlots.remove(change.slot());
+        });
+  }
+}
