@@ -18,9 +18,7 @@ final class UpkeepCanaryTest {
         .assertBreaks(UpkeepCanaryTest::resetAndPromoteByHand);
   }
 
-  /**
-   * Its agent never sees it stopped, and gets no order. So only the upkeep can replace the rule.
-   */
+  /** The standby needs no effect meanwhile, so only the upkeep can restore its rule. */
   private static void resetAndPromoteByHand(Safeguards safeguards) {
     Stage stage = new Stage(safeguards, 3, 1);
     NodeId old = stage.primary();
