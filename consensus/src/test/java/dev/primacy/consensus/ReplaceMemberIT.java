@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -44,7 +43,6 @@ final class ReplaceMemberIT {
   }
 
   @Test
-  @Tag("nightly")
   void aLeaderIsReplacedTwiceInARow() throws IOException {
     replace(group.leader(), 7);
     replace(group.leader(), 9);
@@ -54,7 +52,6 @@ final class ReplaceMemberIT {
   }
 
   @Test
-  @Tag("nightly")
   void aReplacementIsItselfReplacedAndComesBackAfterARestart() throws IOException {
     String lost = group.follower();
     replace(lost, 7);
@@ -73,7 +70,6 @@ final class ReplaceMemberIT {
    * working.
    */
   @Test
-  @Tag("nightly")
   void oneThatIsNotThereIsNotTakenIn() {
     String gone = group.follower();
     group.stop(gone);

@@ -11,7 +11,6 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -24,7 +23,6 @@ final class RestartIT {
   @TempDir private Path directory;
 
   @Test
-  @Tag("nightly")
   void allComeBackFromASnapshotAndTheRestOfAPurgedLog() throws IOException {
     try (TestGroup group = TestGroup.of(directory, 3).startAll(WORDY)) {
       group.addOnes(4500);
