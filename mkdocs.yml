@@ -127,6 +127,7 @@ nav:
       - design/protocol.md
       - design/safety-rules.md
       - design/rare-faults.md
+      - design/ratis.md
       - design/decisions/README.md
       - contributing.md
       - security-policy.md

@@ -50,9 +50,9 @@ public final class RaftSettings {
         "listens where the group knows this member, nowhere else");
     set("raft.grpc.server.port", self.port(), "as above");
     // Port 0 does not mean a free port. Ratis then serves both services on the Raft port, where
-    // PeersOnly refuses them.
-    set("raft.grpc.admin.port", 0, "no port of its own; see PeersOnly");
-    set("raft.grpc.client.port", 0, "no port of its own; see PeersOnly");
+    // RaftPortSecurity.CallFilter refuses them.
+    set("raft.grpc.admin.port", 0, "no port of its own");
+    set("raft.grpc.client.port", 0, "no port of its own");
     set("raft.server.log.use.memory", false, "a log in memory forgets what it acknowledged");
     set(
         "raft.server.storage.free-space.min",
@@ -142,7 +142,7 @@ public final class RaftSettings {
     // Ratis 3.3.0 deadlocks if it closes its log while it is about to shrink this cache. Each term
     // begins a segment, so even a tiny log would exceed a limit on their number.
     set("raft.server.log.segment.cache.num.max", Integer.MAX_VALUE, "only the size counts");
-    set("raft.server.log.segment.cache.size.max", "4MB", "memory");
+    set("raft.server.log.segment.cache.size.max", "128MB", "40 KB for each entry of a full log");
     set("raft.server.log.queue.byte-limit", "1MB", "every queue is bounded");
     set("raft.server.log.queue.element-limit", 512, "as above");
     set(

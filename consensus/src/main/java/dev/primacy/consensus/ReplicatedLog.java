@@ -73,7 +73,11 @@ public interface ReplicatedLog<E, S, R> extends AutoCloseable {
 
   LogStatus status();
 
-  /** Leaves the group cleanly. Listeners are not notified. */
+  /**
+   * Leaves the group cleanly. Listeners are not notified.
+   *
+   * @throws java.io.UncheckedIOException if that fails or takes too long; the process must then end
+   */
   @Override
   void close();
 

@@ -2,6 +2,7 @@ package dev.primacy.consensus.leadership;
 
 import dev.primacy.consensus.Member;
 import dev.primacy.consensus.leadership.LeaderSuccession.Survivor;
+import dev.primacy.consensus.transport.RaftAppendLock;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -21,13 +22,15 @@ public final class KnownLeader {
 
   private final Supplier<RaftServer> server;
   private final RaftGroupId group;
+  private final RaftAppendLock appendLock;
 
   /**
    * @param server called only after the server has been started
    */
-  public KnownLeader(Supplier<RaftServer> server, RaftGroupId group) {
+  public KnownLeader(Supplier<RaftServer> server, RaftGroupId group, RaftAppendLock appendLock) {
     this.server = server;
     this.group = group;
+    this.appendLock = appendLock;
   }
 
   private RaftServer.Division raftDivision() throws IOException {
@@ -78,19 +81,19 @@ public final class KnownLeader {
    */
   boolean startElection(LeaderTerm from) throws IOException {
     RaftPeerId leader = RaftPeerId.valueOf(from.leader().peerId());
-    return server
-        .get()
-        .startLeaderElection(
-            StartLeaderElectionRequestProto.newBuilder()
-                .setServerRequest(
-                    RaftRpcRequestProto.newBuilder()
-                        .setRequestorId(leader.toByteString())
-                        .setReplyId(server.get().getId().toByteString())
-                        .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(group.toByteString())))
-                // Index 0 admits any member with an entry of this term. Ratis refuses a member that
-                // has none yet.
-                .setLeaderLastEntry(TermIndexProto.newBuilder().setTerm(from.term()).setIndex(0))
-                .build())
+    StartLeaderElectionRequestProto request =
+        StartLeaderElectionRequestProto.newBuilder()
+            .setServerRequest(
+                RaftRpcRequestProto.newBuilder()
+                    .setRequestorId(leader.toByteString())
+                    .setReplyId(server.get().getId().toByteString())
+                    .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(group.toByteString())))
+            // Index 0 admits any member with an entry of this term. Ratis refuses a member that
+            // has none yet.
+            .setLeaderLastEntry(TermIndexProto.newBuilder().setTerm(from.term()).setIndex(0))
+            .build();
+    return appendLock
+        .call(() -> server.get().startLeaderElection(request))
         .getServerReply()
         .getSuccess();
   }

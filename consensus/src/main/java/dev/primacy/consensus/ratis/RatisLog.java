@@ -31,12 +31,17 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage.StartupOption;
 import org.apache.ratis.util.ExitUtils;
 
@@ -45,6 +50,7 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
 
   private static final long EVERY_MILLIS = 1_000;
   private static final int HANDSHAKE_SECONDS = 5;
+  private static final Duration LONGEST_CLOSE = Duration.ofSeconds(20);
 
   private final RaftDirectory directory;
   private final ReplicatedStateMachine<E, S, R> machine;
@@ -56,6 +62,7 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
   private final EntrySubmitter submissions;
   private final LeadershipConfirmer confirmations;
   private final RaftGroupAdmin admin;
+  private final RaftAppendLock appendLock = new RaftAppendLock(this::isBeingWritten);
 
   // A Ratis server that fails by itself reports nothing, so it is checked regularly.
   private final BackgroundTask serverCheck = BackgroundTask.create("raft-server-check");
@@ -76,10 +83,10 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
     crashDetector =
         new LeaderCrashDetector(
             directory.self().id().name(),
-            new KnownLeader(this::server, directory.group().getGroupId()),
+            new KnownLeader(this::server, directory.group().getGroupId(), appendLock),
             hooks::probePort,
             new LeaderCrashCheckClient(tls));
-    server = buildServer(directory, replicated, crashDetector, tls, timeout, hooks);
+    server = buildServer(tls, timeout, hooks);
     submissions = new EntrySubmitter(server, directory.group().getGroupId(), events, timeout);
     confirmations = new LeadershipConfirmer(() -> submissions.submit(entries.encodeConfirmation()));
     admin = new RaftGroupAdmin(server, directory.group().getGroupId(), timeout);
@@ -155,14 +162,8 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
     return cause == null ? e : findRootCause(cause);
   }
 
-  private static RaftServer buildServer(
-      RaftDirectory directory,
-      RatisStateMachine<?, ?, ?> replicated,
-      LeaderCrashDetector crashDetector,
-      Optional<TlsFiles> tls,
-      ElectionTimeout timeout,
-      MemberTestHooks hooks)
-      throws IOException {
+  private RaftServer buildServer(
+      Optional<TlsFiles> tls, ElectionTimeout timeout, MemberTestHooks hooks) throws IOException {
     Parameters parameters = new Parameters();
     tls.ifPresent(
         own -> GrpcConfigKeys.TLS.setConf(parameters, RaftPortSecurity.createTlsConfig(own)));
@@ -174,7 +175,7 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
               .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
               .addTransportFilter(crashDetector)
               .addService(LeaderCrashCheckService.createService(crashDetector::answerCheck));
-          services.intercept(new RaftAppendLock());
+          services.intercept(appendLock);
           hooks.interceptors().forEach(services::intercept);
           tls.ifPresent(own -> services.intercept(new RaftRevocationCheck(own.revoked())));
           return services.intercept(
@@ -268,23 +269,51 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
     }
   }
 
+  private boolean isBeingWritten(TermIndex entry) {
+    try {
+      RaftLog log = server.getDivision(directory.group().getGroupId()).getRaftLog();
+      return entry.getIndex() > log.getFlushIndex() && log.contains(entry);
+    } catch (IOException | RuntimeException e) {
+      return false; // the log is not open, so Ratis refuses the entry
+    }
+  }
+
   public RaftServer server() {
     return server;
   }
 
   @Override
   public void close() {
+    closeWithin(LONGEST_CLOSE);
+  }
+
+  /**
+   * Ratis waits for its threads without a limit. While they may write, the directory stays locked.
+   */
+  void closeWithin(Duration limit) {
     events.close();
     serverCheck.cancel();
     diskCheck.cancel();
     crashDetector.close();
     submissions.close();
+    FutureTask<RaftServer> closing =
+        new FutureTask<>(() -> {
+          try (directory) {
+            server.close();
+            return server;
+          }
+        });
+    Thread.ofPlatform().name("raft-close").daemon().start(closing);
     try {
-      server.close();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    } finally {
-      directory.close();
+      closing.get(limit.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (ExecutionException | TimeoutException e) {
+      throw new UncheckedIOException(
+          new IOException(
+              "the Raft log did not close within %d s; nothing is lost, but this manager must restart"
+                  .formatted(limit.toSeconds()),
+              e));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
     }
   }
 }

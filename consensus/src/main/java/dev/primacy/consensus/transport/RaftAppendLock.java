@@ -1,37 +1,82 @@
 package dev.primacy.consensus.transport;
 
+import dev.primacy.os.Deadline;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
+import org.apache.ratis.util.function.CheckedSupplier;
 
 /**
- * Passes one message with entries to Ratis at a time, whichever stream it comes from. Heartbeats do
- * not wait.
+ * Passes one Raft message to Ratis at a time, and a repeated append only when the first is on disk.
  *
- * <p>Ratis' own queue for them is unsafe, and switched off. Without either, two streams can append
- * at once, as after a stall. One then fails, but counts as running for ever, and so this follower
- * would never begin an election.
+ * <p>Ratis checks an append under its own lock, but changes the log after it has released that
+ * lock. A vote, a heartbeat or another append in between would see the wrong log. The sequences are
+ * in {@code docs/design/ratis.md}.
  */
 public final class RaftAppendLock implements ServerInterceptor {
-  private final Object lock = new Object();
+
+  private static final Duration LONGEST_WRITE = Duration.ofMinutes(1);
+
+  private final Predicate<TermIndex> isBeingWritten;
+
+  /**
+   * @param isBeingWritten whether an entry is in this member's log, but not yet on its disk
+   */
+  public RaftAppendLock(Predicate<TermIndex> isBeingWritten) {
+    this.isBeingWritten = isBeingWritten;
+  }
+
+  /** Makes a call to Ratis from within this process, under the same lock. */
+  public synchronized <T> T call(CheckedSupplier<T, IOException> call) throws IOException {
+    return call.get();
+  }
 
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    if (!RaftServerProtocolServiceGrpc.SERVICE_NAME.equals(
+        call.getMethodDescriptor().getServiceName())) {
+      return next.startCall(call, headers);
+    }
     return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
       @Override
       public void onMessage(Q message) {
-        if (message instanceof AppendEntriesRequestProto append && append.getEntriesCount() > 0) {
-          synchronized (lock) {
-            super.onMessage(message);
+        // A message that waits too long is lost, as it may be in the network.
+        Deadline deadline = Deadline.after(LONGEST_WRITE);
+        while (!deadline.hasPassed()) {
+          synchronized (RaftAppendLock.this) {
+            if (!repeatsUnwrittenEntries(message)) {
+              super.onMessage(message);
+              return;
+            }
           }
-        } else {
-          super.onMessage(message);
+          LockSupport.parkNanos(Duration.ofMillis(1).toNanos());
+        }
+      }
+
+      // Here gRPC runs a call that has only one message, such as a vote.
+      @Override
+      public void onHalfClose() {
+        synchronized (RaftAppendLock.this) {
+          super.onHalfClose();
         }
       }
     };
+  }
+
+  /** Ratis would find nothing to write, and acknowledge these entries at once. */
+  private boolean repeatsUnwrittenEntries(Object message) {
+    return message instanceof AppendEntriesRequestProto append
+        && append.getEntriesCount() > 0
+        && isBeingWritten.test(TermIndex.valueOf(append.getEntriesList().getLast()));
   }
 }

@@ -1,30 +1,47 @@
 package dev.primacy.consensus.ratis;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.InstanceOfAssertFactories.LONG;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertAll;
 
 import dev.primacy.consensus.CounterMachine;
 import dev.primacy.consensus.ReplicatedLog;
 import dev.primacy.consensus.StateMachineCodec;
 import dev.primacy.consensus.storage.TestGroup;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.thirdparty.io.grpc.Server;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -33,7 +50,16 @@ final class OverwrittenEntryTest {
   // With the default settings of Ratis, the heartbeat wins the race in about one round of ten.
   private static final int ROUNDS = 100;
   private static final long NEVER_COMMITTED = 1000;
+  private static final LogEntryProto REPLACED = entry(1, 1, 1);
 
+  private final Map<String, ManagedChannel> channels = new HashMap<>();
+
+  @AfterEach
+  void disconnect() {
+    channels.values().forEach(ManagedChannel::shutdownNow);
+  }
+
+  /** The other thread in this race is Ratis' own, if its queue of appends is switched on. */
   @Test
   void aHeartbeatCommitsNoEntryThatIsAboutToBeOverwritten(@TempDir Path directory)
       throws IOException {
@@ -41,20 +67,20 @@ final class OverwrittenEntryTest {
       RatisLog<Long, Long, Boolean> log = group.start("m1").log();
       RaftServer.Division follower = group.division("m1");
       LogEntryProto last = entry(1, 0, 1);
-      var _ = send(follower, request(1).addEntries(last)).join();
+      var _ = call(follower, request(1).addEntries(last)).join();
 
       for (int round = 1; round <= ROUNDS; round++) {
         long term = last.getTerm();
         long index = last.getIndex() + 1;
         LogEntryProto stale = entry(term, index, NEVER_COMMITTED);
         LogEntryProto next = entry(term + 1, index, 1);
-        var _ = send(follower, requestAfter(last, term).addEntries(stale)).join();
-        var _ = send(follower, requestAfter(last, term + 1)).join();
+        var _ = call(follower, requestAfter(last, term).addEntries(stale)).join();
+        var _ = call(follower, requestAfter(last, term + 1)).join();
 
-        var append = send(follower, requestAfter(last, term + 1).addEntries(next));
-        var _ = send(follower, requestAfter(next, term + 1).setLeaderCommit(index)).join();
+        var append = call(follower, requestAfter(last, term + 1).addEntries(next));
+        var _ = call(follower, requestAfter(next, term + 1).setLeaderCommit(index)).join();
         var _ = append.join();
-        var _ = send(follower, requestAfter(next, term + 1).setLeaderCommit(index)).join();
+        var _ = call(follower, requestAfter(next, term + 1).setLeaderCommit(index)).join();
 
         await()
             .atMost(TestGroup.PATIENCE)
@@ -68,34 +94,120 @@ final class OverwrittenEntryTest {
 
   /** After a stall, a follower reads the stream that its leader has given up, and the new one. */
   @Test
-  void twoStreamsDoNotAppendAtTheSameTime(@TempDir Path directory) throws IOException {
+  void entriesOnSeveralStreamsAreAppendedOnceAndAcknowledgedOnlyFromDisk(@TempDir Path directory)
+      throws IOException {
     try (TestGroup group = TestGroup.of(directory, 3)) {
       group.start("m1");
       RaftServer.Division follower = group.division("m1");
-      ManagedChannel channel =
-          NettyChannelBuilder.forTarget(group.member("m1").address())
-              .usePlaintext()
-              .maxInboundMetadataSize(1 << 20)
-              .build();
-      try {
-        AppendEntriesRequestProto.Builder batch = request(1);
-        for (int index = 0; index < 300; index++) {
-          batch.addEntries(entry(1, index, 1));
-        }
-        AppendEntriesRequestProto message = addressTo(follower, batch);
-
-        List<CompletableFuture<AppendEntriesReplyProto>> replies =
-            Stream.generate(() -> sendOnNewStream(channel, message)).limit(4).toList();
-
-        assertThat(replies)
-            .allSatisfy(reply -> assertThat(reply).succeedsWithin(TestGroup.PATIENCE));
-      } finally {
-        channel.shutdownNow();
+      AppendEntriesRequestProto.Builder batch = request(100);
+      // Each term begins a file, so the disk takes much longer than the memory.
+      for (int index = 0; index < 300; index++) {
+        batch.addEntries(entry(1 + index / 3, index, 1));
       }
+
+      List<CompletableFuture<Long>> missingOnDisk =
+          Stream.generate(() ->
+                  send(follower, batch)
+                      .thenApply(
+                          reply -> reply.getMatchIndex() - follower.getRaftLog().getFlushIndex()))
+              .limit(4)
+              .toList();
+
+      assertThat(missingOnDisk)
+          .allSatisfy(missing ->
+              assertThat(missing).succeedsWithin(TestGroup.PATIENCE, LONG).isNotPositive());
     }
   }
 
-  /** Each term begins a segment, and Ratis then checks whether it caches too many of them. */
+  /** Otherwise the old leader commits an entry, and the new leader overwrites it. */
+  @Test
+  void aVoteDoesNotPassAnAppend(@TempDir Path directory) throws IOException {
+    duringAnAppend(
+        directory,
+        member -> {
+          RequestVoteRequestProto vote =
+              RequestVoteRequestProto.newBuilder()
+                  .setServerRequest(address("m3.1", member))
+                  .setCandidateTerm(4)
+                  .setCandidateLastEntry(TermIndex.valueOf(REPLACED).toProto())
+                  .build();
+
+          var answer =
+              RaftServerProtocolServiceGrpc.newBlockingStub(connectTo(member)).requestVote(vote);
+
+          assertThat(answer.getServerReply().getSuccess()).as("a vote for the older log").isFalse();
+        });
+  }
+
+  /** Otherwise the member commits an entry, and then overwrites it. */
+  @Test
+  void aHeartbeatOfALaterLeaderDoesNotPassAnAppend(@TempDir Path directory) throws IOException {
+    duringAnAppend(
+        directory,
+        member ->
+            assertThat(
+                    send(member, requestAfter(REPLACED, 4).setLeaderCommit(1)).join().getResult())
+                .isEqualTo(AppendEntriesReplyProto.AppendResult.INCONSISTENCY));
+  }
+
+  /**
+   * Acts while an append of term 3 has passed its checks, but has not yet overwritten {@link
+   * #REPLACED}. At that point, a candidate waits for its own election to end, and that waits for
+   * the silent members.
+   */
+  private void duringAnAppend(Path directory, Consumer<RaftServer.Division> action)
+      throws IOException {
+    TestGroup group = TestGroup.of(directory, 3);
+    CountDownLatch asked = new CountDownLatch(2);
+    Server silent = startSilentMembers(group, asked);
+    try (group) {
+      for (String limit : List.of("timeout.min", "request.timeout", "first-election.timeout.min")) {
+        group.network().set("raft.server.rpc." + limit, "2000ms");
+      }
+      group.network().set("raft.server.rpc.timeout.max", "2001ms");
+      group.network().set("raft.server.rpc.first-election.timeout.max", "2001ms");
+      group.start("m1");
+      RaftServer.Division member = group.division("m1");
+      LogEntryProto first = entry(1, 0, 1);
+      var _ = send(member, request(1).addEntries(first).addEntries(REPLACED)).join();
+      awaitAtOnce(() -> asked.getCount() == 0 && member.getInfo().isCandidate());
+
+      var append = send(member, requestAfter(first, 3).addEntries(entry(3, 1, 1)));
+      awaitAtOnce(() -> member.getInfo().getCurrentTerm() == 3);
+      assertAll(
+          () -> action.accept(member),
+          () ->
+              assertThat(append.join().getMatchIndex()).as("the acknowledged entry").isEqualTo(1));
+    } finally {
+      silent.shutdownNow();
+    }
+  }
+
+  private static Server startSilentMembers(TestGroup group, CountDownLatch asked)
+      throws IOException {
+    InetAddress host = InetAddress.getLoopbackAddress();
+    return NettyServerBuilder.forAddress(new InetSocketAddress(host, group.member("m2").port()))
+        .addListenAddress(new InetSocketAddress(host, group.member("m3").port()))
+        .addService(
+            new RaftServerProtocolServiceGrpc.RaftServerProtocolServiceImplBase() {
+              @Override
+              public void requestVote(
+                  RequestVoteRequestProto request, StreamObserver<RequestVoteReplyProto> answer) {
+                asked.countDown();
+              }
+            })
+        .build()
+        .start();
+  }
+
+  private static void awaitAtOnce(Callable<Boolean> condition) {
+    await().atMost(TestGroup.PATIENCE).pollInterval(Duration.ofMillis(1)).until(condition);
+  }
+
+  /**
+   * Each term begins a segment, and Ratis then checks whether its cache is too large. These are 9
+   * MB.
+   */
   @Test
   void aFollowerClosesWhileItAppendsEntriesOfManyTerms(@TempDir Path directory) throws IOException {
     // Not closed again at the end, because that might hang too.
@@ -107,35 +219,53 @@ final class OverwrittenEntryTest {
     for (int index = 0; index < 14_000; index++) {
       batch.addEntries(entry(Math.max(1, index / 1000 - 8), index, 1));
     }
-    Thread.ofPlatform().daemon().start(new FutureTask<>(() -> send(follower, batch)));
-    await()
-        .atMost(TestGroup.PATIENCE)
-        .pollInterval(Duration.ofMillis(1))
-        .until(() -> follower.getRaftLog().getFlushIndex() > 0);
+    Thread.ofPlatform().daemon().start(new FutureTask<>(() -> call(follower, batch)));
+    awaitAtOnce(() -> follower.getRaftLog().getFlushIndex() > 0);
 
     assertThat(CompletableFuture.runAsync(group::close)).succeedsWithin(TestGroup.PATIENCE);
   }
 
-  private static CompletableFuture<AppendEntriesReplyProto> sendOnNewStream(
-      ManagedChannel channel, AppendEntriesRequestProto message) {
+  /** Passes the request to Ratis on this thread, and not through the Raft port. */
+  private static CompletableFuture<AppendEntriesReplyProto> call(
+      RaftServer.Division follower, AppendEntriesRequestProto.Builder request) throws IOException {
+    return follower
+        .getRaftServer()
+        .appendEntriesAsync(request.setServerRequest(address("m2.1", follower)).build());
+  }
+
+  private ManagedChannel connectTo(RaftServer.Division member) {
+    return channels.computeIfAbsent(
+        member.getPeer().getAddress(),
+        address ->
+            NettyChannelBuilder.forTarget(address)
+                .usePlaintext()
+                .maxInboundMetadataSize(1 << 20)
+                .build());
+  }
+
+  /** Sends the request on a stream of its own. */
+  private CompletableFuture<AppendEntriesReplyProto> send(
+      RaftServer.Division follower, AppendEntriesRequestProto.Builder request) {
     CompletableFuture<AppendEntriesReplyProto> reply = new CompletableFuture<>();
-    RaftServerProtocolServiceGrpc.newStub(channel)
-        .appendEntries(
-            new StreamObserver<>() {
-              @Override
-              public void onNext(AppendEntriesReplyProto value) {
-                reply.complete(value);
-              }
+    var stream =
+        RaftServerProtocolServiceGrpc.newStub(connectTo(follower))
+            .withDeadlineAfter(TestGroup.PATIENCE)
+            .appendEntries(
+                new StreamObserver<>() {
+                  @Override
+                  public void onNext(AppendEntriesReplyProto value) {
+                    reply.complete(value);
+                  }
 
-              @Override
-              public void onError(Throwable failure) {
-                reply.completeExceptionally(failure);
-              }
+                  @Override
+                  public void onError(Throwable failure) {
+                    reply.completeExceptionally(failure);
+                  }
 
-              @Override
-              public void onCompleted() {}
-            })
-        .onNext(message);
+                  @Override
+                  public void onCompleted() {}
+                });
+    stream.onNext(request.setServerRequest(address("m2.1", follower)).build());
     return reply;
   }
 
@@ -149,25 +279,19 @@ final class OverwrittenEntryTest {
     return request;
   }
 
-  private static CompletableFuture<AppendEntriesReplyProto> send(
-      RaftServer.Division follower, AppendEntriesRequestProto.Builder request) throws IOException {
-    return follower.getRaftServer().appendEntriesAsync(addressTo(follower, request));
-  }
-
-  private static AppendEntriesRequestProto addressTo(
-      RaftServer.Division follower, AppendEntriesRequestProto.Builder request) {
-    request
-        .getServerRequestBuilder()
-        .setRequestorId(ByteString.copyFromUtf8("m2.1"))
-        .setReplyId(follower.getId().toByteString())
-        .getRaftGroupIdBuilder()
-        .setId(follower.getGroup().getGroupId().toByteString());
-    return request.build();
+  private static RaftRpcRequestProto address(String sender, RaftServer.Division receiver) {
+    return RaftRpcRequestProto.newBuilder()
+        .setRequestorId(ByteString.copyFromUtf8(sender))
+        .setReplyId(receiver.getId().toByteString())
+        .setRaftGroupId(
+            RaftGroupIdProto.newBuilder().setId(receiver.getGroup().getGroupId().toByteString()))
+        .build();
   }
 
   private static LogEntryProto entry(long term, long index, long added) {
     byte[] command =
-        new StateMachineCodec<>(CounterMachine.RIGHT).encodeCommand(added, ReplicatedLog.ANY_TERM);
+        new StateMachineCodec<>(new CounterMachine(1, 0, 600))
+            .encodeCommand(added, ReplicatedLog.ANY_TERM);
     return LogEntryProto.newBuilder()
         .setTerm(term)
         .setIndex(index)

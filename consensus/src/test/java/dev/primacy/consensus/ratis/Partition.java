@@ -1,11 +1,16 @@
 package dev.primacy.consensus.ratis;
 
 import dev.primacy.consensus.Member;
+import dev.primacy.consensus.RaftSettings;
 import dev.primacy.consensus.leadership.PortProbeResult;
 import dev.primacy.raft.v1.LeaderCheckRequest;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
@@ -26,6 +31,33 @@ public final class Partition {
 
   private final Set<String> cut = ConcurrentHashMap.newKeySet();
   private final Set<String> refused = ConcurrentHashMap.newKeySet();
+  private final Set<String> cutLinks = ConcurrentHashMap.newKeySet();
+  private final Map<String, CompletableFuture<Void>> stalls = new ConcurrentHashMap<>();
+  private final Map<String, String> settings = new ConcurrentHashMap<>();
+
+  /** Replaces a setting of Ratis, for the members that start from now on. */
+  void set(String key, String value) {
+    settings.put(key, value);
+  }
+
+  /** Cuts only the calls that the one makes to the other. */
+  void cutLink(String from, String to) {
+    cutLinks.add(from + " to " + to);
+  }
+
+  /** Holds back all calls from and to this member. They arrive when it is healed. */
+  void stall(String id) {
+    stalls.putIfAbsent(id, new CompletableFuture<>());
+  }
+
+  void awaitEndOfStall(String id) {
+    Optional.ofNullable(stalls.get(id)).ifPresent(CompletableFuture::join);
+  }
+
+  void endStalls() {
+    stalls.values().forEach(stall -> stall.complete(null));
+    stalls.clear();
+  }
 
   public void cut(String id) {
     cut.add(id);
@@ -34,6 +66,8 @@ public final class Partition {
   public void heal() {
     cut.clear();
     refused.clear();
+    cutLinks.clear();
+    endStalls();
   }
 
   /** From here on, a new connection from the one to the other is refused; the old ones go on. */
@@ -47,6 +81,13 @@ public final class Partition {
       @Override
       public List<ServerInterceptor> interceptors() {
         return List.of(before(self));
+      }
+
+      @Override
+      public RaftProperties buildProperties(RaftSettings ours) {
+        RaftProperties properties = ours.toProperties();
+        settings.forEach(properties::set);
+        return properties;
       }
 
       @Override
@@ -71,7 +112,13 @@ public final class Partition {
             if (lost) {
               return;
             }
-            lost = cut.contains(self) || cut.contains(sender(message));
+            String sender = sender(message);
+            awaitEndOfStall(self);
+            awaitEndOfStall(sender);
+            lost =
+                cut.contains(self)
+                    || cut.contains(sender)
+                    || cutLinks.contains(sender + " to " + self);
             if (lost) {
               call.close(Status.UNAVAILABLE, new Metadata());
             } else {

@@ -24,11 +24,14 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Semaphore;
 import org.apache.ratis.client.RaftClient;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.protocol.Message;
@@ -220,6 +223,32 @@ final class RatisLogTest {
 
       assertThat(Thread.getDefaultUncaughtExceptionHandler()).isNull();
     }
+  }
+
+  @Test
+  void closingGivesUpOnAThreadThatHangsAndKeepsTheDirectoryLocked(@TempDir Path elsewhere)
+      throws IOException {
+    Semaphore mayApply = new Semaphore(0);
+    TestGroup alone =
+        TestGroup.of(elsewhere, 1)
+            .startAll(new WatchedMachine(_ -> mayApply.acquireUninterruptibly()));
+    RatisLog<Long, Long, Boolean> log = alone.get(alone.leader()).log();
+    var _ = log.submit(1L);
+    await().atMost(TestGroup.PATIENCE).until(mayApply::hasQueuedThreads);
+
+    assertThat(CompletableFuture.runAsync(() -> log.closeWithin(Duration.ofSeconds(1))))
+        .failsWithin(TestGroup.PATIENCE)
+        .withThrowableThat()
+        .withMessageContaining("did not close within 1 s");
+    assertThat(alone.recover("m1")).isInstanceOf(RaftDirectory.OpenResult.Refused.class);
+
+    mayApply.release();
+    Ready reopened =
+        (Ready)
+            await()
+                .atMost(TestGroup.PATIENCE)
+                .until(() -> alone.recover("m1"), Ready.class::isInstance);
+    reopened.directory().close();
   }
 
   private static TestGroup.Running leader() {

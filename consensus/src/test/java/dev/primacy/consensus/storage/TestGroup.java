@@ -7,6 +7,7 @@ import dev.primacy.consensus.ElectionTimeout;
 import dev.primacy.consensus.GroupChangeResult;
 import dev.primacy.consensus.Member;
 import dev.primacy.consensus.Recorder;
+import dev.primacy.consensus.ReplicatedStateMachine;
 import dev.primacy.consensus.SubmissionResult;
 import dev.primacy.consensus.ratis.Partition;
 import dev.primacy.consensus.ratis.RatisLog;
@@ -81,7 +82,8 @@ public final class TestGroup implements AutoCloseable {
     return startAll(CounterMachine.RIGHT);
   }
 
-  public TestGroup startAll(CounterMachine machine) throws IOException {
+  public TestGroup startAll(ReplicatedStateMachine<Long, Long, Boolean> machine)
+      throws IOException {
     for (Member member : members) {
       start(member.id().name(), machine);
     }
@@ -92,7 +94,8 @@ public final class TestGroup implements AutoCloseable {
     return start(id, CounterMachine.RIGHT);
   }
 
-  public Running start(String id, CounterMachine machine) throws IOException {
+  public Running start(String id, ReplicatedStateMachine<Long, Long, Boolean> machine)
+      throws IOException {
     OpenResult opening =
         Files.exists(directory(id).resolve("identity")) ? recover(id) : bootstrap(id);
     if (!(opening instanceof OpenResult.Ready(RaftDirectory directory))) {
@@ -116,7 +119,7 @@ public final class TestGroup implements AutoCloseable {
     passerBy.shutdownNow();
   }
 
-  OpenResult recover(String id) throws IOException {
+  public OpenResult recover(String id) throws IOException {
     return RaftDirectory.recover(directory(id), new ManagerId(id), member(id).address());
   }
 
@@ -178,7 +181,8 @@ public final class TestGroup implements AutoCloseable {
     return newcomer;
   }
 
-  private Running run(String id, RaftDirectory directory, CounterMachine machine)
+  private Running run(
+      String id, RaftDirectory directory, ReplicatedStateMachine<Long, Long, Boolean> machine)
       throws IOException {
     Running started =
         new Running(
