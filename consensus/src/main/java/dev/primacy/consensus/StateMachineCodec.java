@@ -2,14 +2,11 @@ package dev.primacy.consensus;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.primacy.consensus.AppliedState.Checkpoint;
 import dev.primacy.consensus.ReplicatedStateMachine.After;
 import dev.primacy.consensus.SubmissionResult.Proof;
 import dev.primacy.log.v1.Confirm;
 import dev.primacy.log.v1.LogEntry;
 import dev.primacy.log.v1.Snapshot;
-import dev.primacy.log.v1.StateHash;
-import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -37,9 +34,8 @@ public final class StateMachineCodec<E, S, R> {
      * The entry was applied.
      *
      * @param result the state machine's result for a command; a proof for a confirmation
-     * @param hashed whether the state was hashed after this entry, for comparison
      */
-    record Moved<S>(AppliedState<S> progress, Object result, boolean hashed) implements Step<S> {}
+    record Moved<S>(AppliedState<S> progress, Object result) implements Step<S> {}
 
     /** Applying the command failed, in the same way on every manager. It changes nothing. */
     record Failed<S>(AppliedState<S> progress, RuntimeException bug) implements Step<S> {}
@@ -72,14 +68,6 @@ public final class StateMachineCodec<E, S, R> {
         .toByteArray();
   }
 
-  public byte[] encodeStateHash(Checkpoint checkpoint) {
-    return LogEntry.newBuilder()
-        .setLevel(LEVEL)
-        .setStateHash(write(checkpoint))
-        .build()
-        .toByteArray();
-  }
-
   /**
    * Determines the effect of one committed entry on {@code before}.
    *
@@ -104,11 +92,10 @@ public final class StateMachineCodec<E, S, R> {
     return switch (entry.getBodyCase()) {
       case COMMAND ->
           isOutdated(entry, term)
-              ? new Step.Outdated<>(before.advance(machine, before.state(), entry.getLevel()))
+              ? new Step.Outdated<>(before.advance(before.state(), entry.getLevel()))
               : apply(before, Objects.requireNonNull(command), entry.getLevel(), index);
       case CONFIRM ->
           advanceState(before, new After<>(before.state(), Proof.OF_LEADERSHIP), entry.getLevel());
-      case STATE_HASH -> compareStateHash(before, read(entry.getStateHash()));
       case BODY_NOT_SET ->
           new Step.Stopped<>(
               "a log entry is of a kind that this version does not know; install the"
@@ -148,36 +135,21 @@ public final class StateMachineCodec<E, S, R> {
     } catch (RuntimeException bug) {
       // If this exception were thrown further, it would end every manager, and again after each
       // restart.
-      return new Step.Failed<>(before.advance(machine, before.state(), level), bug);
+      return new Step.Failed<>(before.advance(before.state(), level), bug);
     }
     return advanceState(before, change, level);
   }
 
   private Step<S> advanceState(AppliedState<S> before, After<S, ?> change, int level) {
-    AppliedState<S> after = before.advance(machine, change.state(), level);
-    return new Step.Moved<>(after, change.result(), after.isAtCheckpoint());
-  }
-
-  private Step<S> compareStateHash(AppliedState<S> before, Checkpoint theirs) {
-    for (Checkpoint ours : before.recent()) {
-      if (ours.entries() == theirs.entries() && ours.hash() != theirs.hash()) {
-        return new Step.Stopped<>(
-            ("the state after %d entries differs from the leader's (%016x here, %016x there), so"
-                    + " one of the two managers has diverged")
-                .formatted(ours.entries(), ours.hash(), theirs.hash()));
-      }
-    }
-    return new Step.Moved<>(before, theirs, false);
+    return new Step.Moved<>(before.advance(change.state(), level), change.result());
   }
 
   public byte[] encodeSnapshot(AppliedState<S> progress) {
-    Snapshot.Builder snapshot =
-        Snapshot.newBuilder()
-            .setLevel(progress.level())
-            .setEntries(progress.entries())
-            .setState(ByteString.copyFrom(machine.writeState(progress.state())));
-    progress.recent().forEach(checkpoint -> snapshot.addRecent(write(checkpoint)));
-    return snapshot.build().toByteArray();
+    return Snapshot.newBuilder()
+        .setLevel(progress.level())
+        .setState(ByteString.copyFrom(machine.writeState(progress.state())))
+        .build()
+        .toByteArray();
   }
 
   public AppliedState<S> readSnapshot(byte[] bytes) throws UnreadableException {
@@ -185,13 +157,9 @@ public final class StateMachineCodec<E, S, R> {
       Snapshot snapshot = Snapshot.parseFrom(bytes);
       requireKnown(snapshot.getLevel());
       UnknownFieldCheck.requireKnown(snapshot);
-      List<Checkpoint> recent =
-          snapshot.getRecentList().stream().map(StateMachineCodec::read).toList();
       return new AppliedState<>(
-          machine.readState(snapshot.getState().toByteArray()),
-          snapshot.getEntries(),
-          snapshot.getLevel(),
-          recent);
+          machine.readState(snapshot.getState().toByteArray()), snapshot.getLevel());
+
     } catch (InvalidProtocolBufferException | RuntimeException e) {
       throw new UnreadableException("cannot read a snapshot: " + e.getMessage(), e);
     }
@@ -203,16 +171,5 @@ public final class StateMachineCodec<E, S, R> {
       throw new UnreadableException(
           "the log needs feature level %d, but this version knows only %d".formatted(level, known));
     }
-  }
-
-  private static StateHash write(Checkpoint checkpoint) {
-    return StateHash.newBuilder()
-        .setEntries(checkpoint.entries())
-        .setHash(checkpoint.hash())
-        .build();
-  }
-
-  private static Checkpoint read(StateHash hash) {
-    return new Checkpoint(hash.getEntries(), hash.getHash());
   }
 }

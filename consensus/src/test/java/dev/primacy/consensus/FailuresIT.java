@@ -7,14 +7,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.consensus.SubmissionResult.Applied;
+import dev.primacy.consensus.SubmissionResult.NotLeading;
 import dev.primacy.consensus.SubmissionResult.Proof;
 import dev.primacy.consensus.SubmissionResult.Unknown;
 import dev.primacy.consensus.ratis.RatisLog;
+import dev.primacy.consensus.storage.RaftDirectory.OpenResult;
 import dev.primacy.consensus.storage.TestGroup;
 import dev.primacy.core.id.ManagerId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -161,21 +164,89 @@ final class FailuresIT {
   }
 
   @Test
-  void aManagerWhoseStateDivergesStops() throws IOException {
+  void aDivergedFollowerStops() throws IOException {
     try (TestGroup group = TestGroup.of(directory, 3)) {
       group.start("m1");
       group.start("m2");
       group.leader();
       group.start("m3", CounterMachine.WRONG);
 
-      group.addOnes(AppliedState.INTERVAL);
+      group.add(5);
 
-      awaitFailure(group, "m3", "diverged");
-      assertThat(group.get("m1").heard().failure).isEmpty();
-      assertThat(group.get("m2").heard().failure).isEmpty();
-      group.stop("m3");
-      assertThat(group.add(1)).isInstanceOf(Applied.class);
+      assertOnlyM3Stops(group);
     }
+  }
+
+  @Test
+  void aDivergedLeaderStopsAloneAndReturnsOnlyAsANewMember() throws IOException {
+    try (TestGroup group = TestGroup.of(directory, 3)) {
+      group.start("m1");
+      group.start("m2");
+      group.start("m3", CounterMachine.WRONG);
+      makeM3Lead(group);
+
+      group.add(5);
+
+      assertOnlyM3Stops(group);
+      assertThat(group.recover("m3")).isInstanceOf(OpenResult.Lost.class);
+      assertThat(group.add(group.startNewcomer("m3", 7))).isEqualTo(new GroupChangeResult.Done());
+      group.awaitState(6);
+      assertThat(group.directory("m3").resolve("diverged")).doesNotExist();
+    }
+  }
+
+  @Test
+  void ofTwoThatDifferNoneLeadsOrStopsUntilTheThirdDecides() throws IOException {
+    try (TestGroup group = TestGroup.of(directory, 3)) {
+      group.start("m1");
+      group.start("m3", CounterMachine.WRONG);
+      makeM3Lead(group);
+      group.add(5);
+      await().atMost(TestGroup.PATIENCE).until(() -> !group.leads("m3"));
+
+      // After a restart, each replays its log to the same state as before.
+      group.stopAll();
+      group.start("m1");
+      group.start("m3", CounterMachine.WRONG);
+      await()
+          .atMost(TestGroup.PATIENCE)
+          .until(() ->
+              group.division("m1").getInfo().isLeaderReady()
+                  || group.division("m3").getInfo().isLeaderReady());
+      for (TestGroup.Running member : List.of(group.get("m1"), group.get("m3"))) {
+        assertThat(answer(member.log().submit(100L))).isInstanceOf(NotLeading.class);
+        assertThat(answer(member.log().confirmLeadership())).isInstanceOf(NotLeading.class);
+        assertThat(member.log().status().role()).isNotEqualTo(LogStatus.Role.LEADER);
+        assertThat(member.heard().failure).isEmpty();
+      }
+      Recorder<Long> diverged = group.get("m3").heard();
+
+      group.start("m2");
+
+      assertOnlyM3Stops(group);
+      assertThat(diverged.heard).noneMatch(event -> event.startsWith("leads"));
+    }
+  }
+
+  /** Raft does not promise that a transfer succeeds. */
+  private static void makeM3Lead(TestGroup group) {
+    await()
+        .atMost(TestGroup.PATIENCE)
+        .until(() -> {
+          group.handOver(new ManagerId("m3"));
+          return group.leader().equals("m3");
+        });
+  }
+
+  private static void assertOnlyM3Stops(TestGroup group) {
+    awaitFailure(group, "m3", "diverged");
+    assertThat(group.leads("m3")).isFalse();
+    assertThat(answer(group.get("m3").log().submit(100L))).isInstanceOf(NotLeading.class);
+    group.stop("m3");
+    assertThat(group.add(1)).isInstanceOf(Applied.class);
+    group.awaitState(6);
+    assertThat(group.get("m1").heard().failure).isEmpty();
+    assertThat(group.get("m2").heard().failure).isEmpty();
   }
 
   /** No callback of Ratis tells of this one. */

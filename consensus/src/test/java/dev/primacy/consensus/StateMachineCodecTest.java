@@ -6,14 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
-import dev.primacy.consensus.AppliedState.Checkpoint;
 import dev.primacy.consensus.StateMachineCodec.Step;
 import dev.primacy.consensus.StateMachineCodec.Step.Moved;
 import dev.primacy.consensus.StateMachineCodec.Step.Stopped;
 import dev.primacy.log.v1.LogEntry;
 import dev.primacy.log.v1.Snapshot;
 import java.util.HexFormat;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class StateMachineCodecTest {
@@ -37,7 +35,6 @@ final class StateMachineCodecTest {
             outdated -> {
               AppliedState<?> after = outdated.progress();
               assertThat(after.state()).isEqualTo(start.state());
-              assertThat(after.entries()).isEqualTo(start.entries() + 1);
             });
     assertThat(entries.applyEntry(start, entries.encodeCommand(7L, 5), 5, 1))
         .isInstanceOf(Moved.class);
@@ -57,7 +54,7 @@ final class StateMachineCodecTest {
   }
 
   @Test
-  void aCommandWhoseApplicationFailsChangesNothingAndIsCounted() {
+  void aCommandWhoseApplicationFailsChangesNothing() {
     Step<Long> step = entries.applyEntry(start, entries.encodeCommand(0L, ANY_TERM), 1, 1);
 
     assertThat(step)
@@ -65,7 +62,6 @@ final class StateMachineCodecTest {
             Step.Failed.class,
             failed -> {
               assertThat(failed.progress().state()).isEqualTo(0L);
-              assertThat(failed.progress().entries()).isEqualTo(1);
             });
   }
 
@@ -114,58 +110,6 @@ final class StateMachineCodecTest {
   }
 
   @Test
-  void hashesTheStateEveryHundredCommandsAndConfirmations() {
-    AppliedState<Long> progress = after(start, 99);
-
-    Step<Long> step = entries.applyEntry(progress, entries.encodeConfirmation(), 1, 100);
-
-    assertThat(step).isInstanceOfSatisfying(Moved.class, m -> assertThat(m.hashed()).isTrue());
-  }
-
-  @Test
-  void aHashDoesNotCountSoThatItCallsForNoFurtherHash() {
-    AppliedState<Long> progress = after(start, 100);
-
-    Step<Long> step =
-        entries.applyEntry(progress, entries.encodeStateHash(progress.latestCheckpoint()), 1, 101);
-
-    assertThat(step)
-        .isInstanceOfSatisfying(
-            Moved.class,
-            moved -> {
-              assertThat(moved.hashed()).isFalse();
-              assertThat(moved.progress()).isEqualTo(progress);
-            });
-  }
-
-  @Test
-  void stopsWhereItsOwnStateHashedToSomethingElse() {
-    AppliedState<Long> progress = after(start, 100);
-    Checkpoint theirs = new Checkpoint(100, progress.latestCheckpoint().hash() + 1);
-
-    assertThat(entries.applyEntry(progress, entries.encodeStateHash(theirs), 1, 101))
-        .isInstanceOfSatisfying(
-            Stopped.class, stopped -> assertThat(stopped.reason()).contains("diverged"));
-  }
-
-  @Test
-  void aRestartFromASnapshotDoesNotForgetTheHashThatIsComparedNext() throws Exception {
-    AppliedState<Long> progress = after(start, 105);
-    Checkpoint theirs = new Checkpoint(100, progress.latestCheckpoint().hash() + 1);
-
-    AppliedState<Long> restarted = entries.readSnapshot(entries.encodeSnapshot(progress));
-
-    assertThat(restarted).isEqualTo(progress);
-    assertThat(entries.applyEntry(restarted, entries.encodeStateHash(theirs), 1, 106))
-        .isInstanceOf(Stopped.class);
-  }
-
-  @Test
-  void keepsABoundedNumberOfHashes() {
-    assertThat(after(start, 3000).recent()).hasSize(8);
-  }
-
-  @Test
   void refusesASnapshotThatNeedsAHigherLevel() {
     StateMachineCodec<Long, Long, Boolean> newer = new StateMachineCodec<>(CounterMachine.NEWER);
     Step<Long> step = newer.applyEntry(start, newer.encodeCommand(5000L, ANY_TERM), 1, 1);
@@ -199,15 +143,11 @@ final class StateMachineCodecTest {
   void readsTheEntriesAndTheSnapshotsOfYesterday() throws Exception {
     byte[] command = HexFormat.of().parseHex("0801120137");
     byte[] confirmation = HexFormat.of().parseHex("08011a00");
-    byte[] hash = HexFormat.of().parseHex("0801220b086411efcdab8967452301");
-    byte[] snapshot = HexFormat.of().parseHex("080110691a03313035220b086411efcdab8967452301");
+    byte[] snapshot = HexFormat.of().parseHex("08011a03313035");
 
     assertThat(entries.encodeCommand(7L, ANY_TERM)).isEqualTo(command);
     assertThat(entries.encodeConfirmation()).isEqualTo(confirmation);
-    assertThat(entries.encodeStateHash(new Checkpoint(100, 0x0123456789abcdefL))).isEqualTo(hash);
-    assertThat(entries.readSnapshot(snapshot))
-        .isEqualTo(
-            new AppliedState<>(105L, 105, 1, List.of(new Checkpoint(100, 0x0123456789abcdefL))));
+    assertThat(entries.readSnapshot(snapshot)).isEqualTo(new AppliedState<>(105L, 1));
   }
 
   private AppliedState<Long> after(AppliedState<Long> progress, int count) {

@@ -56,7 +56,7 @@ public final class KnownLeader {
   }
 
   /** All voting members, including this one. */
-  List<Member> members() throws IOException {
+  public List<Member> members() throws IOException {
     return raftDivision().getRaftConf().getCurrentPeers().stream().map(Member::of).toList();
   }
 

@@ -45,7 +45,7 @@ public final class LeaderCrashDetector extends ServerTransportFilter implements 
 
   private final KnownLeader knownLeader;
   private final Function<Member, PortProbeResult> portProbe;
-  private final LeaderCrashCheckClient checkClient;
+  private final MemberCheckClient checkClient;
   private final BackgroundTask scheduler;
   private final AtomicBoolean checkRequested = new AtomicBoolean();
 
@@ -57,7 +57,7 @@ public final class LeaderCrashDetector extends ServerTransportFilter implements 
       String name,
       KnownLeader knownLeader,
       Function<Member, PortProbeResult> portProbe,
-      LeaderCrashCheckClient checkClient) {
+      MemberCheckClient checkClient) {
     this.checkClient = checkClient;
     this.knownLeader = knownLeader;
     this.portProbe = portProbe;

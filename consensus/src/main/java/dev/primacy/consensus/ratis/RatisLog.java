@@ -1,6 +1,5 @@
 package dev.primacy.consensus.ratis;
 
-import dev.primacy.consensus.AppliedState;
 import dev.primacy.consensus.ElectionTimeout;
 import dev.primacy.consensus.GroupChangeResult;
 import dev.primacy.consensus.LogListener;
@@ -12,10 +11,12 @@ import dev.primacy.consensus.StateMachineCodec;
 import dev.primacy.consensus.SubmissionResult;
 import dev.primacy.consensus.SubmissionResult.Proof;
 import dev.primacy.consensus.leadership.KnownLeader;
-import dev.primacy.consensus.leadership.LeaderCrashCheckClient;
 import dev.primacy.consensus.leadership.LeaderCrashDetector;
+import dev.primacy.consensus.leadership.MemberCheckClient;
+import dev.primacy.consensus.leadership.StateComparison;
+import dev.primacy.consensus.leadership.StateVerdict;
 import dev.primacy.consensus.storage.RaftDirectory;
-import dev.primacy.consensus.transport.LeaderCrashCheckService;
+import dev.primacy.consensus.transport.MemberCheckService;
 import dev.primacy.consensus.transport.RaftAppendLock;
 import dev.primacy.consensus.transport.RaftPortLimiter;
 import dev.primacy.consensus.transport.RaftPortSecurity;
@@ -29,6 +30,7 @@ import java.io.UncheckedIOException;
 import java.lang.Thread.UncaughtExceptionHandler;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -44,9 +46,13 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage.StartupOption;
 import org.apache.ratis.util.ExitUtils;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The replicated log, implemented with Apache Ratis: one server and one group in one directory. */
 public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
+
+  private static final Logger LOGGER = LoggerFactory.getLogger(RatisLog.class);
 
   private static final long EVERY_MILLIS = 1_000;
   private static final int HANDSHAKE_SECONDS = 5;
@@ -57,6 +63,8 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
   private final StateMachineCodec<E, S, R> entries;
   private final RaftEvents<S> events;
   private final RatisStateMachine<E, S, R> replicated;
+  private final StateComparison<S> comparison;
+  private final KnownLeader knownLeader;
   private final LeaderCrashDetector crashDetector;
   private final RaftServer server;
   private final EntrySubmitter submissions;
@@ -79,16 +87,18 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
     this.machine = machine;
     entries = new StateMachineCodec<>(machine);
     events = new RaftEvents<>(directory.self().id().name());
-    replicated = new RatisStateMachine<>(machine, events, this::compareAmongManagers);
+    MemberCheckClient others = new MemberCheckClient(tls);
+    comparison =
+        new StateComparison<>(
+            directory.self(), others, timeout, machine::writeState, this::onVerdict);
+    replicated = new RatisStateMachine<>(machine, events, comparison, this::compareStates);
+    knownLeader = new KnownLeader(this::server, directory.group().getGroupId(), appendLock);
     crashDetector =
         new LeaderCrashDetector(
-            directory.self().id().name(),
-            new KnownLeader(this::server, directory.group().getGroupId(), appendLock),
-            hooks::probePort,
-            new LeaderCrashCheckClient(tls));
+            directory.self().id().name(), knownLeader, hooks::probePort, others);
     server = buildServer(tls, timeout, hooks);
     submissions = new EntrySubmitter(server, directory.group().getGroupId(), events, timeout);
-    confirmations = new LeadershipConfirmer(() -> submissions.submit(entries.encodeConfirmation()));
+    confirmations = new LeadershipConfirmer(() -> submitEntry(entries.encodeConfirmation()));
     admin = new RaftGroupAdmin(server, directory.group().getGroupId(), timeout);
   }
 
@@ -174,7 +184,8 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
               .channelFactory(RaftPortLimiter::createServerChannel)
               .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
               .addTransportFilter(crashDetector)
-              .addService(LeaderCrashCheckService.createService(crashDetector::answerCheck));
+              .addService(
+                  MemberCheckService.createService(crashDetector::answerCheck, comparison::answer));
           services.intercept(appendLock);
           hooks.interceptors().forEach(services::intercept);
           tls.ifPresent(own -> services.intercept(new RaftRevocationCheck(own.revoked())));
@@ -197,7 +208,7 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
       return CompletableFuture.completedStage(
           new SubmissionResult.Refused<>("an older manager would stop at this entry"));
     }
-    return submissions.submit(entries.encodeCommand(command, term));
+    return submitEntry(entries.encodeCommand(command, term));
   }
 
   @Override
@@ -220,10 +231,43 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
     return admin.removeMember(manager);
   }
 
-  private void compareAmongManagers(AppliedState.Checkpoint checkpoint) {
-    // If this entry is lost, the next one follows a hundred entries later, and no caller waits for
-    // it.
-    submissions.submit(entries.encodeStateHash(checkpoint));
+  private <T> CompletionStage<SubmissionResult<T>> submitEntry(byte[] entry) {
+    return comparison.mayLead() || readLeaderTerm().isEmpty() // Ratis then names the leader
+        ? submissions.submit(entry)
+        : CompletableFuture.completedStage(new SubmissionResult.NotLeading<>(Optional.empty()));
+  }
+
+  private OptionalLong readLeaderTerm() {
+    try {
+      return RatisStatusReader.readLeaderTerm(
+          server.getDivision(directory.group().getGroupId()).getInfo());
+    } catch (IOException | RuntimeException e) {
+      return OptionalLong.empty(); // checkServer reports it
+    }
+  }
+
+  private void correctLeadership() {
+    events.correctLeadership(
+        () -> readLeaderTerm().stream().filter(_ -> comparison.mayLead()).findAny());
+  }
+
+  private void compareStates() {
+    try {
+      comparison.compareWith(knownLeader.members());
+    } catch (IOException e) {
+      LOGGER.debug("the log is closing", e);
+    }
+  }
+
+  private void onVerdict(StateVerdict verdict) {
+    correctLeadership();
+    if (verdict == StateVerdict.DIVERGED) {
+      events.run(() -> events.reportFailure(directory.markDiverged()));
+    } else if (verdict == StateVerdict.DISPUTED) {
+      LOGGER.error(
+          "the managers' states differ, and no majority shows which is right; PostgreSQL runs on,"
+              + " but there may be no failover: start the managers that `primacy managers` shows as missing");
+    }
   }
 
   @Override
@@ -238,7 +282,7 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
 
   @Override
   public LogStatus status() {
-    return RatisStatusReader.read(server, directory.group());
+    return RatisStatusReader.read(server, directory.group(), comparison::mayLead);
   }
 
   private static void scheduleRepeatedly(
@@ -255,7 +299,8 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
             "its Raft server has shut down, as it does after a stall of a minute or a failed disk");
         return;
       }
-      events.correctLeadership(() -> RatisStatusReader.readLeaderTerm(info));
+      correctLeadership();
+      compareStates();
       events.postLeaderChanged(Optional.ofNullable(info.getLeaderId()).map(Member::parseManagerId));
       directory.raiseHighWaterMark(
           Math.min(

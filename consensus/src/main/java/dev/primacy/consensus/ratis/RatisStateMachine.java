@@ -1,13 +1,14 @@
 package dev.primacy.consensus.ratis;
 
 import dev.primacy.consensus.AppliedState;
-import dev.primacy.consensus.AppliedState.Checkpoint;
 import dev.primacy.consensus.Member;
 import dev.primacy.consensus.ReplicatedLog.Published;
 import dev.primacy.consensus.ReplicatedStateMachine;
 import dev.primacy.consensus.StateMachineCodec;
 import dev.primacy.consensus.StateMachineCodec.Step;
+import dev.primacy.consensus.SubmissionResult.Proof;
 import dev.primacy.consensus.UnreadableException;
+import dev.primacy.consensus.leadership.StateComparison;
 import dev.primacy.consensus.ratis.EntryResult.Result;
 import dev.primacy.consensus.ratis.EntryResult.Result.Done;
 import dev.primacy.consensus.ratis.EntryResult.Result.Failed;
@@ -17,7 +18,6 @@ import java.io.IOException;
 import java.util.Collection;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
@@ -52,24 +52,25 @@ final class RatisStateMachine<E, S, R> extends BaseStateMachine {
   private final SnapshotFiles snapshots = new SnapshotFiles();
   private final StateMachineCodec<E, S, R> entries;
   private final RaftEvents<S> events;
-  private final Consumer<Checkpoint> checkpoints;
+  private final StateComparison<S> comparison;
+  private final Runnable compareStates;
 
   private AppliedState<S> progress;
   private volatile Published<S> published;
-  private volatile boolean leads;
   private long termOfConfiguration;
 
   /**
-   * @param checkpoints receives the hash of the state if this manager is the leader, to compare it
-   *     among managers
+   * @param compareStates asks the other members at once, for a leader that waits for their answer
    */
   RatisStateMachine(
       ReplicatedStateMachine<E, S, R> machine,
       RaftEvents<S> events,
-      Consumer<Checkpoint> checkpoints) {
+      StateComparison<S> comparison,
+      Runnable compareStates) {
     this.entries = new StateMachineCodec<>(machine);
     this.events = events;
-    this.checkpoints = checkpoints;
+    this.comparison = comparison;
+    this.compareStates = compareStates;
     this.progress = AppliedState.initial(machine);
     this.published = new Published<>(progress.state(), TermIndex.INITIAL_VALUE.getIndex(), 0);
     events.postApplied(published);
@@ -126,21 +127,18 @@ final class RatisStateMachine<E, S, R> extends BaseStateMachine {
     LogEntryProto entry = transaction.getLogEntry();
     byte[] bytes = entry.getStateMachineLogEntry().getLogData().toByteArray();
     return switch (entries.applyEntry(progress, bytes, entry.getTerm(), entry.getIndex())) {
-      case Step.Moved<S>(var after, var result, var hashed) -> {
-        moveTo(after, entry.getTerm(), entry.getIndex());
-        if (hashed && leads) {
-          checkpoints.accept(after.latestCheckpoint());
-        }
+      case Step.Moved<S>(var after, var result) -> {
+        moveTo(after, entry.getTerm(), entry.getIndex(), !(result instanceof Proof));
         yield buildReply(entry, new Done(result));
       }
       case Step.Failed<S>(var after, var bug) -> {
         LOGGER.error(
             "the log entry {} has no effect, because applying it failed", entry.getIndex(), bug);
-        moveTo(after, entry.getTerm(), entry.getIndex());
+        moveTo(after, entry.getTerm(), entry.getIndex(), true);
         yield buildReply(entry, new Failed());
       }
       case Step.Outdated<S>(var after) -> {
-        moveTo(after, entry.getTerm(), entry.getIndex());
+        moveTo(after, entry.getTerm(), entry.getIndex(), true);
         yield buildReply(entry, new Outdated());
       }
       case Step.Stopped<S>(var reason) -> {
@@ -152,8 +150,9 @@ final class RatisStateMachine<E, S, R> extends BaseStateMachine {
     };
   }
 
-  private void moveTo(AppliedState<S> after, long term, long index) {
+  private void moveTo(AppliedState<S> after, long term, long index, boolean isCommand) {
     progress = after;
+    comparison.onApplied(after.state(), index, isCommand);
     published = new Published<>(after.state(), index, term);
     updateLastAppliedTermIndex(term, index);
     events.postApplied(published);
@@ -165,7 +164,7 @@ final class RatisStateMachine<E, S, R> extends BaseStateMachine {
 
   @Override
   public void notifyTermIndexUpdated(long term, long index) {
-    moveTo(progress, term, index);
+    moveTo(progress, term, index, false);
   }
 
   @Override
@@ -187,6 +186,7 @@ final class RatisStateMachine<E, S, R> extends BaseStateMachine {
     }
     TermIndex last = snapshot.getTermIndex();
     setLastAppliedTermIndex(last);
+    comparison.onApplied(progress.state(), last.getIndex(), true);
     published = new Published<>(progress.state(), last.getIndex(), last.getTerm());
     events.postApplied(published);
   }
@@ -209,6 +209,9 @@ final class RatisStateMachine<E, S, R> extends BaseStateMachine {
   @Override
   public void notifyConfigurationChanged(
       long term, long index, RaftConfigurationProto configuration) {
+    if (term != termOfConfiguration) {
+      comparison.onNewTerm();
+    }
     termOfConfiguration = term;
   }
 
@@ -218,15 +221,17 @@ final class RatisStateMachine<E, S, R> extends BaseStateMachine {
    */
   @Override
   public void notifyLeaderReady() {
-    leads = true;
     // Ratis reports the configuration entry that begins the leader's term directly before this
     // call.
-    events.postLeadershipGained(termOfConfiguration);
+    if (comparison.mayLead()) {
+      events.postLeadershipGained(termOfConfiguration);
+    } else {
+      compareStates.run();
+    }
   }
 
   @Override
   public void notifyNotLeader(Collection<TransactionContext> pending) {
-    leads = false;
     events.postLeadershipLost();
   }
 

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.proto.RaftProtos.ServerRpcProto;
@@ -31,9 +32,9 @@ final class RatisStatusReader {
 
   private RatisStatusReader() {}
 
-  static LogStatus read(RaftServer server, RaftGroup group) {
+  static LogStatus read(RaftServer server, RaftGroup group, BooleanSupplier mayLead) {
     try {
-      return read(server, server.getDivision(group.getGroupId()));
+      return read(server, server.getDivision(group.getGroupId()), mayLead);
     } catch (IOException | IllegalStateException e) {
       return new LogStatus(
           Role.NONE, 0, Optional.empty(), -1, -1, listMembersWithoutProgress(group), -1, false);
@@ -44,7 +45,8 @@ final class RatisStatusReader {
     return group.getPeers().stream().map(peer -> readMember(peer, Map.of(), Map.of())).toList();
   }
 
-  private static LogStatus read(RaftServer server, RaftServer.Division division) {
+  private static LogStatus read(
+      RaftServer server, RaftServer.Division division, BooleanSupplier mayLead) {
     DivisionInfo info = division.getInfo();
     Map<RaftPeerId, Long> commits = new HashMap<>();
     for (CommitInfoProto commit : division.getCommitInfos()) {
@@ -53,7 +55,7 @@ final class RatisStatusReader {
     Map<RaftPeerId, Follower> followers = readFollowers(info, extraHeartbeatMillis(server));
     RaftConfiguration members = division.getRaftConf();
     return new LogStatus(
-        readRole(info),
+        readRole(info, mayLead),
         info.getCurrentTerm(),
         Optional.ofNullable(info.getLeaderId()).map(Member::parseManagerId),
         division.getRaftLog().getLastCommittedIndex(),
@@ -77,9 +79,9 @@ final class RatisStatusReader {
     };
   }
 
-  private static Role readRole(DivisionInfo info) {
+  private static Role readRole(DivisionInfo info, BooleanSupplier mayLead) {
     return switch (info.getCurrentRole()) {
-      case LEADER -> info.isLeaderReady() ? Role.LEADER : Role.CANDIDATE;
+      case LEADER -> info.isLeaderReady() && mayLead.getAsBoolean() ? Role.LEADER : Role.CANDIDATE;
       case CANDIDATE -> Role.CANDIDATE;
       case FOLLOWER -> Role.FOLLOWER;
       case LISTENER, UNRECOGNIZED -> Role.NONE;

@@ -44,7 +44,8 @@ final class StalledLeader {
       RaftLog log = server.getDivision(group.getGroupId()).getRaftLog();
       TermIndex last = log.getLastEntryTermIndex();
       if (last != null && disk.detectStall(last.getIndex(), log.getFlushIndex())) {
-        chooseSuccessor(RatisStatusReader.read(server, group)).ifPresent(this::transferLeadership);
+        chooseSuccessor(RatisStatusReader.read(server, group, () -> true))
+            .ifPresent(this::transferLeadership);
       }
     } catch (IOException | RuntimeException e) {
       LOGGER.debug("the log is closing", e); // RatisLog reports a division that closed by itself

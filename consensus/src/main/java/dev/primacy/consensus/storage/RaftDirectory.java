@@ -38,8 +38,17 @@ public final class RaftDirectory implements AutoCloseable {
    */
   private static final String LEAVE = "leave";
 
+  /**
+   * Name of the file that keeps a diverged member from replaying its way to the same wrong state.
+   */
+  private static final String DIVERGED = "diverged";
+
+  private static final String DIVERGED_REASON =
+      "its state has diverged from that of most managers, which go on without it";
+
   private static final String LOCK = "lock";
-  private static final List<String> FILES = List.of("identity", "mark", "raft", "removed", LEAVE);
+  private static final List<String> FILES =
+      List.of("identity", "mark", "raft", "removed", DIVERGED, LEAVE);
 
   private final Path root;
   private final DirectoryLock lock;
@@ -68,7 +77,7 @@ public final class RaftDirectory implements AutoCloseable {
 
     /**
      * This manager can no longer take part as the same member, because it may have lost a vote or
-     * an entry. It must be replaced. Nothing on disk was changed.
+     * an entry, or has diverged. It must be replaced. Nothing on disk was changed.
      */
     record Lost(String reason) implements OpenResult {}
   }
@@ -211,6 +220,9 @@ public final class RaftDirectory implements AutoCloseable {
           "the group expects %s at %s, not at %s (you can also restore the old address)"
               .formatted(self, identity.self().address(), address));
     }
+    if (Files.exists(root.resolve(DIVERGED))) {
+      return new OpenResult.Lost(DIVERGED_REASON);
+    }
     Path group = groupDirectory(root, identity);
     if (!Files.isRegularFile(group.resolve("current").resolve("raft-meta"))) {
       // A member that is still being created has no vote to lose, so its bootstrap continues.
@@ -328,6 +340,18 @@ public final class RaftDirectory implements AutoCloseable {
       identity = identity.withStageFormed();
       identity.write(root.resolve("identity"));
     }
+  }
+
+  /** Makes every later start wait for a replacement. Returns the reason and the remedy. */
+  public String markDiverged() {
+    try {
+      DurableFiles.write(root.resolve(DIVERGED), DIVERGED_REASON + "\n");
+    } catch (IOException e) {
+      LOGGER.warn("cannot write to {}, so the next start compares the states again", root, e);
+    }
+    return DIVERGED_REASON
+        + "; when it has restarted, run: primacy managers replace "
+        + self().id();
   }
 
   public void raiseHighWaterMark(long committed) throws IOException {

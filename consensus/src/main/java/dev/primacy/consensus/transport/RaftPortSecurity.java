@@ -50,8 +50,8 @@ public final class RaftPortSecurity {
   }
 
   /**
-   * Lets only Raft calls and leader checks through to the Raft port. Ratis also offers calls that
-   * change the configuration, transfer leadership and write, and it does not authenticate the
+   * Lets only Raft calls and the members' checks through to the Raft port. Ratis also offers calls
+   * that change the configuration, transfer leadership and write, and it does not authenticate the
    * caller.
    *
    * <p>Separate ports on loopback would still serve every user of this host. A configured port 0
@@ -65,7 +65,7 @@ public final class RaftPortSecurity {
         ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
       String service = call.getMethodDescriptor().getServiceName();
       if (RaftServerProtocolServiceGrpc.SERVICE_NAME.equals(service)
-          || LeaderCrashCheckService.SERVICE.equals(service)) {
+          || MemberCheckService.SERVICE.equals(service)) {
         return next.startCall(call, headers);
       }
       call.close(

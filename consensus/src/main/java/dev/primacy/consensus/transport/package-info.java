@@ -1,4 +1,4 @@
-/** Protects the Raft port, and answers other members' questions about a crashed leader. */
+/** Protects the Raft port, and answers other members' questions about the leader and the state. */
 @NullMarked
 package dev.primacy.consensus.transport;
 

@@ -4,6 +4,7 @@ import dev.primacy.consensus.Member;
 import dev.primacy.consensus.RaftSettings;
 import dev.primacy.consensus.leadership.PortProbeResult;
 import dev.primacy.raft.v1.LeaderCheckRequest;
+import dev.primacy.raft.v1.StateHashRequest;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -146,6 +147,7 @@ public final class Partition {
           case StartLeaderElectionRequestProto m -> peer(m.getServerRequest());
           case ReadIndexRequestProto m -> peer(m.getServerRequest());
           case LeaderCheckRequest m -> m.getAsker();
+          case StateHashRequest m -> m.getAsker();
           default -> throw new IllegalStateException("who sent " + message.getClass() + "?");
         };
     return peer.substring(0, peer.lastIndexOf('.'));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.primacy.raft.v1.LeaderCheckRequest;
 import dev.primacy.raft.v1.LeaderCheckResponse;
+import dev.primacy.raft.v1.StateHashResponse;
 import dev.primacy.tls.CertificateRole;
 import dev.primacy.tls.TestCa;
 import dev.primacy.tls.TlsFiles;
@@ -40,8 +41,9 @@ final class RaftRevocationCheckTest {
                     .clientAuth(TlsServerCredentials.ClientAuth.REQUIRE)
                     .build())
             .addService(
-                LeaderCrashCheckService.createService(
-                    _ -> LeaderCheckResponse.getDefaultInstance()))
+                MemberCheckService.createService(
+                    _ -> LeaderCheckResponse.getDefaultInstance(),
+                    _ -> StateHashResponse.getDefaultInstance()))
             .intercept(new RaftRevocationCheck(own.revoked()))
             .build()
             .start();
@@ -64,7 +66,7 @@ final class RaftRevocationCheckTest {
   private static LeaderCheckResponse call(ManagedChannel channel) {
     return ClientCalls.blockingUnaryCall(
         channel,
-        LeaderCrashCheckService.CHECK_LEADER,
+        MemberCheckService.CHECK_LEADER,
         CallOptions.DEFAULT,
         LeaderCheckRequest.getDefaultInstance());
   }

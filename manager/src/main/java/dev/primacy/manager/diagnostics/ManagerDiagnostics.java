@@ -80,7 +80,8 @@ final class ManagerDiagnostics {
     long members = count(status, ManagerRole.MANAGER_ROLE_FOLLOWER);
     if (members >= needed) {
       return NO_LEADER.create(
-          "The managers are just electing a leader", "repeat the command in a second");
+          "The managers are just electing a leader",
+          "repeat the command in a second; if this lasts, read their logs: journalctl -u primacy-manager -p err");
     }
     return NO_LEADER.create(
         "The managers have no leader: %d of %d take part, and %d are needed (seen by %s). The databases continue to run. Without a leader there is no failover, no switchover and no rejoin"

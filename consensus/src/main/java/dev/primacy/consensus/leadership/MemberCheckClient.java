@@ -3,10 +3,12 @@ package dev.primacy.consensus.leadership;
 import dev.primacy.consensus.Member;
 import dev.primacy.consensus.leadership.KnownLeader.LeaderTerm;
 import dev.primacy.consensus.leadership.LeaderSuccession.Survivor;
-import dev.primacy.consensus.transport.LeaderCrashCheckService;
+import dev.primacy.consensus.transport.MemberCheckService;
 import dev.primacy.consensus.transport.RaftPortSecurity;
 import dev.primacy.raft.v1.LeaderCheckRequest;
 import dev.primacy.raft.v1.LeaderCheckResponse;
+import dev.primacy.raft.v1.StateHashRequest;
+import dev.primacy.raft.v1.StateHashResponse;
 import dev.primacy.tls.TlsFiles;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -21,12 +23,16 @@ import org.apache.ratis.thirdparty.io.grpc.CallOptions;
 import org.apache.ratis.thirdparty.io.grpc.ChannelCredentials;
 import org.apache.ratis.thirdparty.io.grpc.ConnectivityState;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.ClientCalls;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 
-/** Asks the other members whether they, too, find the leader's process gone. */
-public final class LeaderCrashCheckClient implements AutoCloseable {
+/**
+ * Asks the other members whether they, too, find the leader's process gone, and for the hashes of
+ * their states.
+ */
+public final class MemberCheckClient implements AutoCloseable {
 
   /** A live member answers within milliseconds; a silent one must not delay the others. */
   private static final long DEADLINE_MILLIS = 250;
@@ -39,7 +45,7 @@ public final class LeaderCrashCheckClient implements AutoCloseable {
   private final ChannelCredentials credentials;
   private long rounds; // only the caller of keepReady uses it
 
-  public LeaderCrashCheckClient(Optional<TlsFiles> tls) {
+  public MemberCheckClient(Optional<TlsFiles> tls) {
     credentials = RaftPortSecurity.createChannelCredentials(tls);
   }
 
@@ -83,15 +89,28 @@ public final class LeaderCrashCheckClient implements AutoCloseable {
   }
 
   private CompletableFuture<LeaderCheckResponse> ask(Member member, LeaderCheckRequest question) {
+    return call(member, MemberCheckService.CHECK_LEADER, question, limitTo(DEADLINE_MILLIS));
+  }
+
+  /**
+   * Also waits for a connection that is just being opened, because a new leader needs the answer.
+   */
+  CompletableFuture<StateHashResponse> askForHash(
+      Member member, StateHashRequest question, long millis) {
+    return call(
+        member, MemberCheckService.HASH_STATE, question, limitTo(millis).withWaitForReady());
+  }
+
+  private static CallOptions limitTo(long millis) {
+    return CallOptions.DEFAULT.withDeadlineAfter(millis, TimeUnit.MILLISECONDS);
+  }
+
+  private <Q, R> CompletableFuture<R> call(
+      Member member, MethodDescriptor<Q, R> method, Q question, CallOptions options) {
     ManagedChannel channel = getOrOpenChannel(member);
     channel.resetConnectBackoff();
-    ResponseObserver answered = new ResponseObserver();
-    ClientCalls.asyncUnaryCall(
-        channel.newCall(
-            LeaderCrashCheckService.CHECK_LEADER,
-            CallOptions.DEFAULT.withDeadlineAfter(DEADLINE_MILLIS, TimeUnit.MILLISECONDS)),
-        question,
-        answered);
+    ResponseObserver<R> answered = new ResponseObserver<>();
+    ClientCalls.asyncUnaryCall(channel.newCall(method, options), question, answered);
     return answered.result;
   }
 
@@ -106,6 +125,11 @@ public final class LeaderCrashCheckClient implements AutoCloseable {
         m ->
             NettyChannelBuilder.forAddress(m.host(), m.port(), credentials)
                 .directExecutor()
+                .proxyDetector(_ -> null) // as for Ratis' own connections
+                // After a long cut, TCP would retry only after minutes. A keepalive also makes gRPC
+                // set TCP_USER_TIMEOUT.
+                .keepAliveTime(10, TimeUnit.MINUTES)
+                .keepAliveTimeout(5, TimeUnit.SECONDS)
                 .idleTimeout(NEVER_IDLE_DAYS, TimeUnit.DAYS)
                 .build());
   }
@@ -115,12 +139,12 @@ public final class LeaderCrashCheckClient implements AutoCloseable {
     channels.values().forEach(ManagedChannel::shutdownNow);
   }
 
-  private static final class ResponseObserver implements StreamObserver<LeaderCheckResponse> {
+  private static final class ResponseObserver<R> implements StreamObserver<R> {
 
-    private final CompletableFuture<LeaderCheckResponse> result = new CompletableFuture<>();
+    private final CompletableFuture<R> result = new CompletableFuture<>();
 
     @Override
-    public void onNext(LeaderCheckResponse response) {
+    public void onNext(R response) {
       result.complete(response);
     }
 
