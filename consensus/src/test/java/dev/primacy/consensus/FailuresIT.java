@@ -15,10 +15,16 @@ import dev.primacy.consensus.storage.RaftDirectory.OpenResult;
 import dev.primacy.consensus.storage.TestGroup;
 import dev.primacy.core.id.ManagerId;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -136,6 +142,35 @@ final class FailuresIT {
       group.awaitState(1);
       assertThat(answer(group.get(leader).log().confirmLeadership()))
           .isInstanceOfSatisfying(Applied.class, a -> assertThat(a.term()).isEqualTo(term));
+    }
+  }
+
+  /** After a long cut, TCP leaves the old connections silent for up to two minutes more. */
+  @Test
+  @Tag("nightly")
+  void aLeaderGivesUpSilentConnectionsToAFollower() throws IOException {
+    List<Socket> silent = new CopyOnWriteArrayList<>();
+    try (TestGroup group = TestGroup.of(directory, 3)) {
+      try (ServerSocket port =
+          new ServerSocket(group.member("m3").port(), 50, InetAddress.getLoopbackAddress())) {
+        Thread.startVirtualThread(
+            new FutureTask<>(() -> {
+              while (true) {
+                silent.add(port.accept());
+              }
+            }));
+        group.start("m1");
+        group.start("m2");
+        group.add(5);
+      }
+
+      group.start("m3");
+
+      await().atMost(Duration.ofMinutes(1)).until(() -> group.get("m3").log().state() == 5);
+    } finally {
+      for (Socket connection : silent) {
+        connection.close();
+      }
     }
   }
 

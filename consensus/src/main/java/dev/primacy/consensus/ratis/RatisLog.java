@@ -55,6 +55,7 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
   private static final Logger LOGGER = LoggerFactory.getLogger(RatisLog.class);
 
   private static final long EVERY_MILLIS = 1_000;
+  private static final long RECONNECT_MILLIS = 10_000;
   private static final int HANDSHAKE_SECONDS = 5;
   private static final Duration LONGEST_CLOSE = Duration.ofSeconds(20);
 
@@ -75,6 +76,7 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
   // A Ratis server that fails by itself reports nothing, so it is checked regularly.
   private final BackgroundTask serverCheck = BackgroundTask.create("raft-server-check");
   private final BackgroundTask diskCheck = BackgroundTask.create("raft-disk-check");
+  private final BackgroundTask reconnection = BackgroundTask.create("raft-reconnect");
 
   private RatisLog(
       RaftDirectory directory,
@@ -132,6 +134,8 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
       scheduleRepeatedly(log.serverCheck, EVERY_MILLIS, log::checkServer);
       StalledLeader stalls = new StalledLeader(log.server, directory.group(), log.admin);
       scheduleRepeatedly(log.diskCheck, StalledDisk.EVERY_MILLIS, stalls::check);
+      long silence = timeout.scaleUpOnly(RECONNECT_MILLIS);
+      scheduleRepeatedly(log.reconnection, silence, () -> log.reconnectFollowersSilentFor(silence));
       return log;
     } catch (IOException | RuntimeException e) {
       log.close();
@@ -314,6 +318,19 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
     }
   }
 
+  /** Ratis never gives a connection up, and after a long cut TCP retries only after minutes. */
+  private void reconnectFollowersSilentFor(long millis) {
+    for (LogStatus.Member follower : status().members()) {
+      if (follower.silentMillis().orElse(0) > millis) {
+        Member peer = new Member(follower.id(), follower.incarnation(), follower.address(), "");
+        server
+            .getServerRpc()
+            .handleException(
+                peer.toRaftPeer().getId(), new TimeoutException(), /* reconnect= */ true);
+      }
+    }
+  }
+
   private boolean isBeingWritten(TermIndex entry) {
     try {
       RaftLog log = server.getDivision(directory.group().getGroupId()).getRaftLog();
@@ -339,6 +356,7 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
     events.close();
     serverCheck.cancel();
     diskCheck.cancel();
+    reconnection.cancel();
     crashDetector.close();
     submissions.close();
     FutureTask<RaftServer> closing =
