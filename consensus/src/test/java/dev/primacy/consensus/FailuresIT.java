@@ -200,7 +200,7 @@ final class FailuresIT {
 
   @Test
   void aDivergedFollowerStops() throws IOException {
-    try (TestGroup group = TestGroup.of(directory, 3)) {
+    try (TestGroup group = TestGroup.of(directory, 3).useTls()) {
       group.start("m1");
       group.start("m2");
       group.leader();

@@ -14,6 +14,8 @@ import dev.primacy.consensus.ratis.RatisLog;
 import dev.primacy.consensus.storage.RaftDirectory.OpenResult;
 import dev.primacy.core.TestPorts;
 import dev.primacy.core.id.ManagerId;
+import dev.primacy.tls.TestCa;
+import dev.primacy.tls.TlsFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,6 +39,7 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.io.grpc.ConnectivityState;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
+import org.jspecify.annotations.Nullable;
 
 /** A group of real Ratis servers on loopback, each with a directory of its own below one. */
 public final class TestGroup implements AutoCloseable {
@@ -52,6 +55,7 @@ public final class TestGroup implements AutoCloseable {
   private final List<Member> joined = new ArrayList<>();
   private final Partition network = new Partition();
   private final SortedMap<String, Running> running = new TreeMap<>();
+  private @Nullable TestCa ca;
 
   /** A started member and the events that it has reported. */
   public record Running(RatisLog<Long, Long, Boolean> log, Recorder<Long> heard) {}
@@ -71,6 +75,12 @@ public final class TestGroup implements AutoCloseable {
     }
 
     return new TestGroup(root, members);
+  }
+
+  /** Gives a certificate to each member that starts from now on. */
+  public TestGroup useTls() throws IOException {
+    ca = TestCa.create(Files.createDirectories(root.resolve("ca")));
+    return this;
   }
 
   /** The same members with directories below another one. */
@@ -184,10 +194,11 @@ public final class TestGroup implements AutoCloseable {
   private Running run(
       String id, RaftDirectory directory, ReplicatedStateMachine<Long, Long, Boolean> machine)
       throws IOException {
+    Optional<TlsFiles> tls =
+        ca == null ? Optional.empty() : Optional.of(ca.issueAndOpen("manager/" + id));
     Running started =
         new Running(
-            RatisLog.open(
-                directory, machine, Optional.empty(), ElectionTimeout.DEFAULT, network.around(id)),
+            RatisLog.open(directory, machine, tls, ElectionTimeout.DEFAULT, network.around(id)),
             new Recorder<>());
     started.log().addListener(started.heard());
     running.put(id, started);
