@@ -38,6 +38,7 @@ public final class CloneSlots implements Subject<SortedMap<String, Lsn>, CloneSl
 
   private final Supplier<LocalServerSettings> config;
   private final Path slotsFile;
+  private volatile List<String> releasable = List.of();
 
   public CloneSlots(Supplier<LocalServerSettings> config) {
     this.config = config;
@@ -96,9 +97,14 @@ public final class CloneSlots implements Subject<SortedMap<String, Lsn>, CloneSl
     return name;
   }
 
-  /** Lets the runner release the slots that are no longer needed. */
+  /**
+   * Lets the runner release the slots that are no longer needed. They are listed in the turn:
+   * before the round runs, a clone or rewind may have begun to create its slot.
+   */
   public void addTo(UpkeepRunner runner) {
-    runner.add(new CloneSlotPlan(CAUGHT_UP_BYTES), this, new TaskWorker("clone-slots"));
+    CloneSlotPlan plan = new CloneSlotPlan(CAUGHT_UP_BYTES);
+    runner.addCheck(plan::schedule, _ -> releasable = listSlots());
+    runner.add(plan, this, new TaskWorker("clone-slots"));
   }
 
   /** Returns the lines of the file, each a source and a name. Damaged ones are left out. */
@@ -118,7 +124,7 @@ public final class CloneSlots implements Subject<SortedMap<String, Lsn>, CloneSl
   @Override
   public SortedMap<String, Lsn> read(Turn turn) throws IOException {
     SortedMap<String, Lsn> ends = new TreeMap<>();
-    for (String slot : listSlots()) {
+    for (String slot : releasable) {
       try (Connection connection = connectToSourceOf(slot)) {
         ends.put(slot, CopySource.identifySystem(connection).end());
       } catch (SQLException e) {

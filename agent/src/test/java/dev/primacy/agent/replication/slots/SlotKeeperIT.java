@@ -14,7 +14,10 @@ import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.upkeep.AgentMode;
+import dev.primacy.core.upkeep.Turn;
+import dev.primacy.core.upkeep.UpkeepRunner;
 import dev.primacy.core.upkeep.slots.SlotChange;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
@@ -22,6 +25,7 @@ import dev.primacy.core.wal.Timeline;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.config.HostOwnedFiles;
 import dev.primacy.postgres.config.SlotLimit;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.process.Libc;
 import dev.primacy.postgres.session.KeptSession;
@@ -267,8 +271,18 @@ class SlotKeeperIT {
 
   @Test
   void aCloneKeepsItsWalBeforeItsBackupBegins() throws Exception {
-    List<String> options = new CloneSlots(() -> b.config).create(a.config.listen());
+    CloneSlots slots = new CloneSlots(() -> b.config);
+    Turn earlier = new Turn(a.local.observe(), new Goal.Detached(), new MonoTime(0), false);
+    List<String> options = slots.create(a.config.listen());
+    assertThat(slots.read(earlier))
+        .as("what a late round of an earlier turn may release")
+        .isEmpty();
     assertThat(slot(a, options.getLast().replace("--slot=", ""), "restart_lsn")).isNotEmpty();
+
+    UpkeepRunner upkeep = new UpkeepRunner(b.local.gate());
+    slots.addTo(upkeep);
+    assertThat(upkeep.run(earlier)).isEmpty();
+    await(() -> Files.notExists(AgentFile.CLONE_SLOTS.pathIn(b.config)));
   }
 
   @Test
