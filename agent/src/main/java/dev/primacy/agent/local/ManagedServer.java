@@ -142,7 +142,6 @@ final class ManagedServer implements AutoCloseable {
             rebuilder,
             shutdown::recordRequest);
 
-    // A failure ends the turn, so what only begins background work comes first.
     repairs = new UpkeepRunner(instance.gate());
     backlog.addTo(repairs);
     timelines.addTo(repairs);

@@ -4,6 +4,7 @@ import dev.primacy.core.time.MonoTime;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -26,6 +27,7 @@ public final class UpkeepRunner {
 
   private final Gate gate;
   private final List<Job> jobs = new ArrayList<>();
+  private long failures;
 
   public UpkeepRunner(Gate gate) {
     this.gate = gate;
@@ -58,17 +60,20 @@ public final class UpkeepRunner {
 
   /**
    * Runs or begins what is due. A failure ends the turn, and its cause is returned: on a server
-   * that hangs, each further round would delay the agent's report by another timeout.
+   * that hangs, each further round would delay the agent's report by another timeout. In the next
+   * turn, that job comes last, so that a lasting failure holds up no other.
    */
   public Optional<String> run(Turn turn) {
-    try {
-      for (Job job : jobs) {
+    for (Job job : jobs.stream().sorted(Comparator.comparingLong(one -> one.failure)).toList()) {
+      try {
         job.advance(turn);
+        job.failure = 0;
+      } catch (IOException | SQLException e) {
+        job.failure = ++failures;
+        return Optional.of(String.valueOf(e.getMessage()));
       }
-      return Optional.empty();
-    } catch (IOException | SQLException e) {
-      return Optional.of(String.valueOf(e.getMessage()));
     }
+    return Optional.empty();
   }
 
   /**
@@ -92,6 +97,7 @@ public final class UpkeepRunner {
     private final Check check;
     private final @Nullable Worker worker;
     private @Nullable Object situation;
+    private long failure; // the number of the failure in its last turn, or 0
     private boolean hasRun; // in this situation
     private MonoTime since = new MonoTime(0); // the last round, or else the situation, began then
 
@@ -115,7 +121,7 @@ public final class UpkeepRunner {
       if (worker != null && !worker.tryStart(schedule.interval(), () -> check.run(turn))) {
         return;
       }
-      hasRun = true; // also if it fails, so that the later jobs get the next turn
+      hasRun = true; // also if it fails
       since = turn.now();
       if (worker == null) {
         check.run(turn);

@@ -97,6 +97,28 @@ class UpkeepRunnerTest {
   }
 
   @Test
+  void jobsThatFailInEachTurnStarveNoOtherAndGetTheirPlacesBack() {
+    List<String> broken = new ArrayList<>(List.of("a", "b"));
+    StringBuilder order = new StringBuilder();
+    for (String name : List.of("a", "b", "c")) {
+      runner.addCheck(_ -> {
+        order.append(name);
+        if (broken.contains(name)) {
+          throw new IOException(name);
+        }
+      });
+    }
+    for (int turn = 0; turn < 6; turn++) {
+      if (turn == 4) {
+        broken.clear();
+      }
+      assertThat(runner.run(turnAt(turn)).isPresent()).isEqualTo(turn < 4);
+      order.append(' ');
+    }
+    assertThat(order).hasToString("a b ca cb cab abc ");
+  }
+
+  @Test
   void aPauseThatBeginsDuringARoundRefusesEachLaterChangeByItsKind() {
     List<ChangeKind> made = new ArrayList<>();
     runner.add(
