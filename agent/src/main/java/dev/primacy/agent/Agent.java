@@ -50,6 +50,7 @@ import dev.primacy.metrics.GaugeReadings;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.monitor.AcknowledgedCommitProbe;
 import dev.primacy.monitor.ActivityInspector;
+import dev.primacy.monitor.HostNames;
 import dev.primacy.monitor.InventoryScan;
 import dev.primacy.monitor.RecentInventory;
 import dev.primacy.os.BackgroundTask;
@@ -157,7 +158,8 @@ public final class Agent implements AutoCloseable {
             postgres,
             this::wakeLoop,
             settings.settings().acknowledge(),
-            took -> metrics.recordDuration(AgentMetric.COMMIT, took));
+            took -> metrics.recordDuration(AgentMetric.COMMIT, took),
+            new HostNames());
     serverWatch = new ServerWatch(postgres, settings.cluster().name());
     peerProber =
         new PeerProber(

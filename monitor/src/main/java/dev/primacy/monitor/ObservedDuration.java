@@ -9,7 +9,7 @@ import java.time.Duration;
  *
  * <p>Not thread-safe.
  */
-public final class ObservedDuration {
+final class ObservedDuration {
 
   static final Duration MAX_OBSERVATION_GAP = Duration.ofMillis(500);
 
@@ -29,13 +29,13 @@ public final class ObservedDuration {
       observedAt = since;
       nanos = 0;
     }
-    nanos += countObservedTime(observedAt, now, MAX_OBSERVATION_GAP).toNanos();
+    nanos += countObservedTime(observedAt, now).toNanos();
     observedAt = now;
     return Duration.ofNanos(nanos);
   }
 
   /** Returns how much of the time between two observations counts as observed. */
-  public static Duration countObservedTime(long earlierNanos, long laterNanos, Duration most) {
-    return Duration.ofNanos(Math.min(laterNanos - earlierNanos, most.toNanos()));
+  static Duration countObservedTime(long earlierNanos, long laterNanos) {
+    return Duration.ofNanos(Math.min(laterNanos - earlierNanos, MAX_OBSERVATION_GAP.toNanos()));
   }
 }

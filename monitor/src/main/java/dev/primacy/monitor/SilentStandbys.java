@@ -26,9 +26,7 @@ final class SilentStandbys {
 
   /** Takes one observation of the walsenders into account. */
   void observe(List<Sender> senders, long nowNanos) {
-    Duration step =
-        ObservedDuration.countObservedTime(
-            observedAt, nowNanos, ObservedDuration.MAX_OBSERVATION_GAP);
+    Duration step = ObservedDuration.countObservedTime(observedAt, nowNanos);
     observedAt = nowNanos;
     all =
         senders.stream()

@@ -80,10 +80,6 @@ public final class BackgroundTask {
     return new BackgroundTask(name, true);
   }
 
-  public boolean isDue() {
-    return due.hasPassed();
-  }
-
   /** Makes the task due after this time, whenever it last ran. */
   public void postpone(Duration time) {
     due = Deadline.after(time);
@@ -91,7 +87,7 @@ public final class BackgroundTask {
 
   /** Starts a run if the task is due and not in progress. It is due again after the interval. */
   public synchronized void start(Duration interval, Work work) {
-    if (isDue()) {
+    if (due.hasPassed()) {
       tryStart(interval, work);
     }
   }

@@ -47,7 +47,6 @@ import dev.primacy.os.Deadline;
 import dev.primacy.postgres.EpochMarkerTable;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.datadir.DataDirectory;
-import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.process.Postmaster;
 import dev.primacy.postgres.session.Checkpoints;
@@ -59,103 +58,34 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Carries out the controller's {@link LocalEffect}s on the real server, one at a time. */
-final class EffectRunner {
-  private static final Logger LOGGER = LoggerFactory.getLogger(EffectRunner.class);
+record EffectRunner(
+    LocalInstance instance,
+    IncarnationObservations observations,
+    ReceivedConfiguration configuration,
+    Supplier<ServerAdoption> adoption,
+    EpochMarkerTable marker,
+    Checkpoints checkpoints,
+    TlsWatch tls,
+    UpstreamIpAddress ipAddress,
+    UnloggedTables unlogged,
+    CatalogReconciler catalog,
+    SlotKeeper slots,
+    BacklogKeeper backlog,
+    TimelineWatch timelines,
+    ArchiverHandover handover,
+    StandbyRebuilder rebuilder,
+    LongConsumer onCleanStop,
+    StandbyPromoter promoter) {
   // No report is sent meanwhile, so this is one heartbeat. The controller repeats the release.
   private static final Duration FOR_UNFINISHED_CHANGES = Duration.ofMillis(250);
 
-  private final LocalInstance instance;
-  private final IncarnationObservations observations;
-  private final ReceivedConfiguration configuration;
-  private final Supplier<ServerAdoption> adoption;
-  private final EpochMarkerTable marker;
-  private final Checkpoints checkpoints;
-  private final TlsWatch tls;
-  private final UpstreamIpAddress ipAddress;
-  private final UnloggedTables unlogged;
-  private final CatalogReconciler catalog;
-  private final SlotKeeper slots;
-  private final BacklogKeeper backlog;
-  private final TimelineWatch timelines;
-  private final ArchiverHandover handover;
-  private final StandbyRebuilder rebuilder;
-  private final LongConsumer onCleanStop;
-  private final LocalServerSettings config;
-  private final StandbyPromoter promoter;
-  private volatile Optional<String> trouble = Optional.empty();
-
-  EffectRunner(
-      LocalInstance instance,
-      IncarnationObservations observations,
-      ReceivedConfiguration configuration,
-      Supplier<ServerAdoption> adoption,
-      EpochMarkerTable marker,
-      Checkpoints checkpoints,
-      TlsWatch tls,
-      UpstreamIpAddress ipAddress,
-      UnloggedTables unlogged,
-      CatalogReconciler catalog,
-      SlotKeeper slots,
-      BacklogKeeper backlog,
-      TimelineWatch timelines,
-      ArchiverHandover handover,
-      StandbyRebuilder rebuilder,
-      LongConsumer onCleanStop) {
-    this.instance = instance;
-    this.observations = observations;
-    this.configuration = configuration;
-    this.adoption = adoption;
-    this.marker = marker;
-    this.checkpoints = checkpoints;
-    this.tls = tls;
-    this.ipAddress = ipAddress;
-    this.unlogged = unlogged;
-    this.catalog = catalog;
-    this.slots = slots;
-    this.backlog = backlog;
-    this.timelines = timelines;
-    this.handover = handover;
-    this.rebuilder = rebuilder;
-    this.onCleanStop = onCleanStop;
-    this.config = instance.config();
-    this.promoter = new StandbyPromoter(instance);
-  }
-
-  /** Returns why the last effect has failed. */
-  Optional<String> lastFailure() {
-    return trouble;
-  }
-
-  void clearFailure() {
-    trouble = Optional.empty();
-  }
-
-  boolean perform(LocalEffect effect) {
+  EffectOutcome perform(LocalEffect effect) {
     instance.lock().beginEffect();
-    EffectOutcome outcome =
-        describeMissingConfiguration(effect)
-            .map(EffectOutcome::failed)
-            .orElseGet(() -> attempt(effect));
-    Optional<String> before = trouble;
-    trouble =
-        switch (outcome) {
-          case EffectOutcome.Done _ -> Optional.empty();
-          case EffectOutcome.Failed failed ->
-              Optional.of(EffectFailureMessage.describeFailure(effect, failed.reason()));
-        };
-    if (instance.lock().isEffectCancelled()) {
-      // That is no fault, and a server that was launched goes on starting.
-      if (trouble.isPresent() && !(effect instanceof StartDetached)) {
-        LOGGER.info("the agent no longer tries to {}", EffectFailureMessage.describeEffect(effect));
-      }
-    } else if (!trouble.equals(before)) {
-      trouble.ifPresent(message -> LOGGER.warn("{}", message));
-    }
-    return outcome instanceof EffectOutcome.Done;
+    return describeMissingConfiguration(effect)
+        .map(EffectOutcome::failed)
+        .orElseGet(() -> attempt(effect));
   }
 
   /** A database is created only with the newest configuration, and no server starts without any. */
@@ -193,12 +123,12 @@ final class EffectRunner {
 
   private Duration timeoutFor(LocalEffect effect) {
     return switch (effect) {
-      case CreateDatabaseCluster _ -> config.times().bootstrap();
+      case CreateDatabaseCluster _ -> instance.config().times().bootstrap();
       case Promote _, StartDetached _, LocalEffect.TakeOver _, LocalEffect.LetGo _ ->
-          config.times().patience();
-      case Clone _, Rewind _, LocalEffect.OpenDrill _ -> config.times().copy();
+          instance.config().times().patience();
+      case Clone _, Rewind _, LocalEffect.OpenDrill _ -> instance.config().times().copy();
       case Stop _, StopCleanly _, Checkpoint _, Detach _, Attach _, LoadRule _, WriteMarker _ ->
-          config.times().effect();
+          instance.config().times().effect();
     };
   }
 
@@ -207,7 +137,9 @@ final class EffectRunner {
    * must not, because observations wait for them.
    */
   private Duration queryTimeoutFor(LocalEffect effect) {
-    return effect instanceof CreateDatabaseCluster ? timeoutFor(effect) : config.times().effect();
+    return effect instanceof CreateDatabaseCluster
+        ? timeoutFor(effect)
+        : instance.config().times().effect();
   }
 
   private EffectOutcome executeLocked(LocalEffect effect, Deadline deadline)
@@ -246,7 +178,7 @@ final class EffectRunner {
       }
       return execute(effect, deadline);
     } finally {
-      instance.setQueryTimeout(config.times().observation());
+      instance.setQueryTimeout(instance.config().times().observation());
       instance.closeSpareSession();
     }
   }
@@ -346,7 +278,7 @@ final class EffectRunner {
       return EffectOutcome.DONE;
     }
     catalog.postpone();
-    ServerLogExcerpt serverLog = ServerLogExcerpt.startAtCurrentEnd(config);
+    ServerLogExcerpt serverLog = ServerLogExcerpt.startAtCurrentEnd(instance.config());
     try {
       Optional<Position> end = findFinalWalEnd();
       unlogged.beginPromotion(end);

@@ -90,17 +90,8 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
       LocalServerSettings config,
       Runnable observeSoon,
       boolean acknowledges,
-      Consumer<Duration> committed) {
-    this(config, observeSoon, acknowledges, committed, new HostNames());
-  }
-
-  public LocalPostgres(
-      LocalServerSettings config,
-      Runnable observeSoon,
-      boolean acknowledges,
       Consumer<Duration> committed,
       HostNames names) {
-
     instance = new LocalInstance(config);
     gate = instance.gate();
     configuration = new ReceivedConfiguration(instance);
@@ -219,7 +210,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
         observer.details().toBuilder().setConfigurationVersion(settings().cluster().version());
     configuration.describeRefusal().ifPresent(found::addFindings);
     details = found.build();
-    return loginRefusal.or(managed.effects()::lastFailure).map(facts::withTrouble).orElse(facts);
+    return loginRefusal.or(managed::lastFailure).map(facts::withTrouble).orElse(facts);
   }
 
   /** Returns the display-only part of a report. May be called from any thread. */
@@ -247,7 +238,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
    */
   public void clearFailureIfWorking(ObservedServer server) {
     if (server instanceof ObservedServer.Primary || details.getReplayPace().getStreaming()) {
-      managed.effects().clearFailure();
+      managed.clearFailure();
     }
   }
 
@@ -363,7 +354,6 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
 
   /** Takes over a changed tag {@code acknowledge}. May be called from any thread. */
   public void mayAcknowledge(boolean may) {
-
     acknowledges = may;
   }
 

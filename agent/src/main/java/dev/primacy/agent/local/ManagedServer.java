@@ -14,6 +14,7 @@ import dev.primacy.agent.replication.slots.SlotKeeper;
 import dev.primacy.agent.server.lifecycle.ReplayUnblocker;
 import dev.primacy.agent.server.lifecycle.ShutdownSupervisor;
 import dev.primacy.agent.server.lifecycle.SourceArchive;
+import dev.primacy.agent.server.lifecycle.StandbyPromoter;
 import dev.primacy.agent.server.lifecycle.StreamGuard;
 import dev.primacy.agent.server.lifecycle.UnloggedTables;
 import dev.primacy.agent.server.lifecycle.UpstreamIpAddress;
@@ -44,6 +45,7 @@ import dev.primacy.monitor.IncarnationObservations;
 import dev.primacy.monitor.LocalFactsCollector;
 import dev.primacy.postgres.EpochMarkerTable;
 import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.session.Checkpoints;
 import java.io.IOException;
 import java.time.Duration;
@@ -53,12 +55,16 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Composes the observation, upkeep and effects of a server under Primacy. A release replaces this
  * object, because the data may then be exchanged.
  */
 final class ManagedServer implements AutoCloseable {
+  private static final Logger LOGGER = LoggerFactory.getLogger(ManagedServer.class);
+
   private final LocalInstance instance;
   private final ReceivedConfiguration configuration;
   private final IncarnationObservations observations = new IncarnationObservations();
@@ -79,6 +85,7 @@ final class ManagedServer implements AutoCloseable {
   private final ArchiverHandover handover;
   private final StandbyRebuilder rebuilder;
   private final EffectRunner effects;
+  private volatile Optional<String> failure = Optional.empty(); // of the last effect
 
   // Rests in the middle of an effect, and on data that are not this node's.
   private final UpkeepRunner repairs;
@@ -140,7 +147,8 @@ final class ManagedServer implements AutoCloseable {
             timelines,
             handover,
             rebuilder,
-            shutdown::recordRequest);
+            shutdown::recordRequest,
+            new StandbyPromoter(instance));
 
     repairs = new UpkeepRunner(instance.gate());
     backlog.addTo(repairs);
@@ -235,7 +243,7 @@ final class ManagedServer implements AutoCloseable {
             .filter(copy -> copy.getDoneBytes() > 0)
             .isPresent();
     return rebuilder.addRewindState(
-        effects.lastFailure().filter(_ -> !copies).map(seen::withTrouble).orElse(seen));
+        failure.filter(_ -> !copies).map(seen::withTrouble).orElse(seen));
   }
 
   ServerDetails.Builder collectBasicDetails(LocalFacts facts) {
@@ -254,11 +262,24 @@ final class ManagedServer implements AutoCloseable {
   }
 
   boolean perform(LocalEffect effect) {
-    try {
-      return effects.perform(effect);
-    } finally {
-      copying.clear();
+    EffectOutcome outcome = effects.perform(effect);
+    copying.clear();
+    Optional<String> before = failure;
+    failure =
+        switch (outcome) {
+          case EffectOutcome.Done _ -> Optional.empty();
+          case EffectOutcome.Failed failed ->
+              Optional.of(EffectFailureMessage.describeFailure(effect, failed.reason()));
+        };
+    if (instance.lock().isEffectCancelled()) {
+      // That is no fault, and a server that was launched goes on starting.
+      if (failure.isPresent() && !(effect instanceof LocalEffect.StartDetached)) {
+        LOGGER.info("the agent no longer tries to {}", EffectFailureMessage.describeEffect(effect));
+      }
+    } else if (!failure.equals(before)) {
+      failure.ifPresent(message -> LOGGER.warn("{}", message));
     }
+    return outcome instanceof EffectOutcome.Done;
   }
 
   void recordGoal(Goal goal) {
@@ -280,8 +301,12 @@ final class ManagedServer implements AutoCloseable {
     catalog.setRemoteApply(wanted);
   }
 
-  EffectRunner effects() {
-    return effects;
+  Optional<String> lastFailure() {
+    return failure;
+  }
+
+  void clearFailure() {
+    failure = Optional.empty();
   }
 
   HostSettingsWatch hostSettings() {

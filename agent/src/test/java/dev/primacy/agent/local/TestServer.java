@@ -16,6 +16,7 @@ import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
+import dev.primacy.monitor.HostNames;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.datadir.LocalServerSettings;
@@ -53,7 +54,7 @@ public final class TestServer implements AutoCloseable {
   TestServer(Path binDir, Path root, String name, boolean apart) throws IOException {
     this.node = new NodeId(name);
     this.config = config(binDir, root, name, apart);
-    this.local = new LocalPostgres(config, ends::incrementAndGet, true, _ -> {});
+    this.local = new LocalPostgres(config, ends::incrementAndGet, true, _ -> {}, new HostNames());
     local.setOwnNode(node);
     manage();
   }
@@ -162,7 +163,7 @@ public final class TestServer implements AutoCloseable {
   /** Restarts the agent with another configuration of the same server. */
   public void restartAgent(LocalServerSettings changed) {
     local.close();
-    local = new LocalPostgres(changed, ends::incrementAndGet, true, _ -> {});
+    local = new LocalPostgres(changed, ends::incrementAndGet, true, _ -> {}, new HostNames());
     local.setOwnNode(node);
     manage();
   }

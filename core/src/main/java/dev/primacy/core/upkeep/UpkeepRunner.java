@@ -12,8 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the plans and checks that are due, in the order in which they were added. It keeps their
- * timers, and passes each change of a plan through the gate. Only the agent's loop may call it,
- * except for {@link #runRound}.
+ * timers, and passes each change of a plan through the gate. Only the agent's loop may call it.
  */
 public final class UpkeepRunner {
   /**
@@ -76,19 +75,12 @@ public final class UpkeepRunner {
     return Optional.empty();
   }
 
-  /**
-   * Reads, decides and acts once, in the caller's thread. Returns the changes that the gate has
-   * allowed.
-   */
-  public <F, C extends Change> List<C> runRound(Plan<F, C> plan, Subject<F, C> subject, Turn turn)
+  /** Reads, decides and acts once. */
+  public <F, C extends Change> void runRound(Plan<F, C> plan, Subject<F, C> subject, Turn turn)
       throws IOException, SQLException {
-    List<C> made = new ArrayList<>();
     for (C change : plan.decide(subject.read(turn), turn)) {
-      if (gate.run(change.kind(), () -> subject.apply(change))) {
-        made.add(change);
-      }
+      gate.run(change.kind(), () -> subject.apply(change));
     }
-    return made;
   }
 
   /** A plan or check with its timer. */

@@ -28,13 +28,14 @@ public final class ChangeGate implements Gate {
 
   @Override
   public boolean run(ChangeKind kind, Action change) throws IOException, SQLException {
-    return call(
-            kind,
-            () -> {
-              change.run();
-              return true;
-            })
-        .isPresent();
+    return call(kind, withResult(change)).isPresent();
+  }
+
+  private static ChangeWithResult<Boolean> withResult(Action change) {
+    return () -> {
+      change.run();
+      return true;
+    };
   }
 
   /** Runs the change in the caller's thread. Returns empty if the mode refuses it. */
@@ -57,13 +58,7 @@ public final class ChangeGate implements Gate {
 
   /** Like {@link #run}, for a change that handles its own failures. */
   public void runUnchecked(ChangeKind kind, Action change) {
-    var _ =
-        callUnchecked(
-            kind,
-            () -> {
-              change.run();
-              return true;
-            });
+    var _ = callUnchecked(kind, withResult(change));
   }
 
   /** Like {@link #call}, for a change that handles its own failures. */

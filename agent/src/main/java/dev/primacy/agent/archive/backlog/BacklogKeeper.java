@@ -91,7 +91,8 @@ public final class BacklogKeeper implements AutoCloseable {
                 .anewWhen(last)
                 .onlyIf(
                     mayArchive(turn.facts().incarnation())
-                        && (turn.answers() || turn.server() instanceof ObservedServer.Standby)),
+                        && (turn.primary().isPresent()
+                            || turn.server() instanceof ObservedServer.Standby)),
         _ -> round.run(),
         new TaskWorker(rounds));
   }

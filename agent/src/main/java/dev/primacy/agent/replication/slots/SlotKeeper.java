@@ -8,7 +8,6 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.upkeep.ChangeKind;
-import dev.primacy.core.upkeep.Schedule;
 import dev.primacy.core.upkeep.Turn;
 import dev.primacy.core.upkeep.UpkeepRunner;
 import dev.primacy.core.upkeep.Worker;
@@ -113,7 +112,7 @@ public final class SlotKeeper implements AutoCloseable {
 
   /** Lets the runner keep the slots. */
   public void addTo(UpkeepRunner runner) {
-    runner.addCheck(_ -> Schedule.EACH_TURN, this::followSituation);
+    runner.addCheck(this::followSituation);
     runner.add(new StreamingSlotPlan(), streaming);
     runner.addCheck(
         turn -> current.situation.schedule(turn, current.waitIsKnown),

@@ -90,8 +90,7 @@ public final class CatalogReconciler implements AutoCloseable {
 
   /** Checks a primary in the background. */
   public void addTo(UpkeepRunner upkeep) {
-    upkeep.addCheck(
-        turn -> turn.primary().ifPresent(_ -> recordIncarnation(turn.facts().incarnation())));
+    upkeep.addCheck(this::recordIncarnation);
     upkeep.addCheck(
         turn ->
             Schedule.every(INTERVAL)
@@ -113,9 +112,9 @@ public final class CatalogReconciler implements AutoCloseable {
     }
   }
 
-  private void recordIncarnation(long current) {
-    if (current != incarnation) {
-      incarnation = current;
+  private void recordIncarnation(Turn turn) {
+    if (turn.primary().isPresent() && turn.facts().incarnation() != incarnation) {
+      incarnation = turn.facts().incarnation();
       closeSession();
       trouble = Optional.empty();
     }

@@ -11,7 +11,6 @@ import dev.primacy.core.upkeep.ChangeKind;
 import dev.primacy.core.upkeep.Schedule;
 import dev.primacy.core.upkeep.Turn;
 import dev.primacy.core.upkeep.UpkeepRunner;
-import dev.primacy.core.upkeep.Worker;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.FailureText;
 import dev.primacy.postgres.Findings;
@@ -128,22 +127,18 @@ public final class TlsWatch implements AutoCloseable {
    * Checks in the background, and more often while there is a finding or a standby gets no stream.
    */
   public void addTo(UpkeepRunner upkeep) {
-    Worker worker = new TaskWorker("postgres-tls");
-    UpkeepRunner.Check round =
-        turn -> instance.gate().run(ChangeKind.STATE_DIRECTORY, () -> check(findUnreached(turn)));
-    upkeep.addCheck(
-        _ ->
-            Schedule.every(findings.isEmpty() ? INTERVAL : SHORT_INTERVAL).anewWhen(requests.get()),
-        round,
-        worker);
     upkeep.addCheck(
         turn ->
             findUnreached(turn)
                 .filter(_ -> findings.isEmpty())
                 .map(upstream -> Schedule.every(SHORT_INTERVAL).anewWhen(upstream, SHORT_INTERVAL))
                 .orElse(Schedule.NEVER),
-        round,
-        worker);
+        _ -> checkSoon());
+    upkeep.addCheck(
+        _ ->
+            Schedule.every(findings.isEmpty() ? INTERVAL : SHORT_INTERVAL).anewWhen(requests.get()),
+        turn -> instance.gate().run(ChangeKind.STATE_DIRECTORY, () -> check(findUnreached(turn))),
+        new TaskWorker("postgres-tls"));
   }
 
   private static Optional<Address> findUnreached(Turn turn) {

@@ -11,6 +11,7 @@ import dev.primacy.agent.local.TestServer;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
+import dev.primacy.monitor.HostNames;
 import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.datadir.StandbyNote;
 import java.io.IOException;
@@ -70,7 +71,8 @@ class OnlyObservingIT {
       String walBefore = a.sql("select pg_current_wal_lsn()");
       int logged = log(a).size() + log(b).size();
 
-      try (LocalPostgres withoutOrder = new LocalPostgres(a.config, () -> {}, true, _ -> {});
+      try (LocalPostgres withoutOrder =
+              new LocalPostgres(a.config, () -> {}, true, _ -> {}, new HostNames());
           LocalPostgres observing = b.local) {
         observing.setGoal(new Goal.Observe(false, true));
         observeForAWhile(withoutOrder, observing);
@@ -111,7 +113,8 @@ class OnlyObservingIT {
   void saysWhyItDoesNotLogIn() throws Exception {
     try (TestCluster cluster = new TestCluster()) {
       TestServer a = HandMadeServers.primary(cluster.server("a"));
-      try (LocalPostgres agent = new LocalPostgres(a.config, () -> {}, true, _ -> {})) {
+      try (LocalPostgres agent =
+          new LocalPostgres(a.config, () -> {}, true, _ -> {}, new HostNames())) {
         restartWithRule(a, "local all all reject");
         observeForAWhile(agent);
         awaitWords(agent, "peer' first in pg_hba.conf");

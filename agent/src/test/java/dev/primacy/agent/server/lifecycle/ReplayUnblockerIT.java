@@ -13,6 +13,7 @@ import dev.primacy.core.node.LocalEffect.Promote;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Timeline;
+import dev.primacy.monitor.HostNames;
 import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
@@ -54,7 +55,7 @@ class ReplayUnblockerIT {
   @Test
   void aReaderStaysOnAStandbyThatNeverAcknowledges() throws Exception {
     b.local.close();
-    b.local = new LocalPostgres(b.config, () -> {}, false, _ -> {});
+    b.local = new LocalPostgres(b.config, () -> {}, false, _ -> {}, new HostNames());
     b.manage();
     try (HeldReplay held = new HeldReplay()) {
       followsWhileBlocked(held);
