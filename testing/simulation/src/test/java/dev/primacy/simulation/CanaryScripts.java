@@ -127,6 +127,12 @@ final class CanaryScripts {
     all.put(
         Safeguard.FORCE_NEEDS_PRIMARY_DOWN, new Script(CanaryScripts::forceBesideWorkingPrimary));
     all.put(Safeguard.CHECK_HISTORY_BEFORE_ATTACH, new Script(CanaryScripts::restoreDivergedWal));
+    all.put(
+        Safeguard.WAIT_FOR_LONGEST_LEASE,
+        new Script(
+            draft -> draft.required(0).maxLagLastSeen(1 << 30).leaseMillis(1500),
+            CanaryScripts::setLeaseUnheard));
+    all.put(Safeguard.UNUSED_GRANT_COUNTS, new Script(CanaryScripts::loseSuccessorBeforeAttach));
     return Collections.unmodifiableSortedMap(all);
   }
 
@@ -319,7 +325,8 @@ final class CanaryScripts {
 
   /** An operator sets a short lease just as the primary is cut off. */
   private void setLeaseUnheard() {
-    stage.pass(1000);
+    stage.pass(2000); // only an agent that has worked for a whole lease must keep it
+
     stage.inject(SimulatedFault.CUT_NODE, a);
     new SimulatedOperator(stage.world())
         .inject(
@@ -368,6 +375,19 @@ final class CanaryScripts {
     stage.restore(a);
     stage.agent(a).start();
     stage.restartManagers();
+  }
+
+  /** The chosen node is lost before its standby has heard of its grant. The other two can go on. */
+  private void loseSuccessorBeforeAttach() {
+    NodeId chosen = failOver().candidate();
+    NodeId standby = chosen.equals(b) ? c : b;
+    powerOff(chosen, standby);
+    stage.inject(SimulatedFault.FALSE_SUSPICION, chosen);
+    stage.pass(100);
+    List.of(a, standby).forEach(node -> stage.agent(node).power(true));
+    if (!stage.world().runUntil(10_000_000, stage.world().clients().nextCommit())) {
+      throw new InvariantViolation("WritesResume", "no commit in " + stage.state().operation());
+    }
   }
 
   private void recoverWithoutHearingNodes() {

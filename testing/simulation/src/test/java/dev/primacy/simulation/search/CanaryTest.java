@@ -35,9 +35,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  *
  * <p>Random scenarios ({@link CanaryWorlds}) find many missing safeguards. The others need a
  * scripted schedule ({@link ScriptedCanaryTest}).
- *
- * <p>Two are noticed only because a cluster does not recover: without {@code
- * DELETE_STALE_HISTORY_FILES} and {@code UNUSED_GRANT_COUNTS}, no data is lost.
  */
 @ExtendWith(LowestPriority.class)
 final class CanaryTest {
