@@ -27,6 +27,7 @@ public final class RaftAppendLock implements ServerInterceptor {
   private static final Duration LONGEST_WRITE = Duration.ofMinutes(1);
 
   private final Predicate<TermIndex> isBeingWritten;
+  private volatile long termOfLastAppend = -1;
 
   /**
    * @param isBeingWritten whether an entry is in this member's log, but not yet on its disk
@@ -50,11 +51,18 @@ public final class RaftAppendLock implements ServerInterceptor {
     return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
       @Override
       public void onMessage(Q message) {
+        if (isHeartbeatOfSameLeader(message)) {
+          super.onMessage(message);
+          return;
+        }
         // A message that waits too long is lost, as it may be in the network.
         Deadline deadline = Deadline.after(LONGEST_WRITE);
         while (!deadline.hasPassed()) {
           synchronized (RaftAppendLock.this) {
             if (!repeatsUnwrittenEntries(message)) {
+              if (message instanceof AppendEntriesRequestProto append) {
+                termOfLastAppend = append.getLeaderTerm();
+              }
               super.onMessage(message);
               return;
             }
@@ -71,6 +79,15 @@ public final class RaftAppendLock implements ServerInterceptor {
         }
       }
     };
+  }
+
+  /**
+   * It need not wait, because a leader never replaces an entry that its own heartbeat has matched.
+   */
+  private boolean isHeartbeatOfSameLeader(Object message) {
+    return message instanceof AppendEntriesRequestProto append
+        && append.getEntriesCount() == 0
+        && append.getLeaderTerm() == termOfLastAppend;
   }
 
   /** Ratis would find nothing to write, and acknowledge these entries at once. */
