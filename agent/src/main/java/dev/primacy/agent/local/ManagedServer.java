@@ -116,7 +116,9 @@ final class ManagedServer implements AutoCloseable {
     collector =
         new LocalFactsCollector(
             instance, observations, marker, checkpoints, observeSoon, committed);
-    slots = new SlotKeeper(instance, observeSoon);
+    slots =
+        new SlotKeeper(
+            instance, observeSoon, () -> collector.details().getReplayPace().getStreaming());
     logicalSlots = new LogicalSlotWatch(instance);
     shutdown = new ShutdownSupervisor(instance, collector, logicalSlots);
     hostSettings = new HostSettingsWatch(instance, reverted);

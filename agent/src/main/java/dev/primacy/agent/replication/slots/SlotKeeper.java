@@ -38,6 +38,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -59,6 +60,7 @@ public final class SlotKeeper implements AutoCloseable {
 
   private final LocalInstance instance;
   private final Runnable wake;
+  private final BooleanSupplier seenStreaming;
   private final KeptSession session;
   private final StreamingSlot streaming;
   private final ReplacedSlots replaced;
@@ -75,10 +77,12 @@ public final class SlotKeeper implements AutoCloseable {
    * Begins nothing before the first observation.
    *
    * @param wake asks for an observation at once
+   * @param seenStreaming whether the last observation found a standby that streams
    */
-  public SlotKeeper(LocalInstance instance, Runnable wake) {
+  public SlotKeeper(LocalInstance instance, Runnable wake, BooleanSupplier seenStreaming) {
     this.instance = instance;
     this.wake = wake;
+    this.seenStreaming = seenStreaming;
     this.session = new KeptSession(instance.config(), Optional.empty());
     this.streaming = new StreamingSlot(instance);
     this.replaced = new ReplacedSlots(instance.config());
@@ -130,6 +134,7 @@ public final class SlotKeeper implements AutoCloseable {
       current.stop();
       current = new Rounds(now);
     }
+    current.streams = seenStreaming.getAsBoolean();
     if (!SlotSituation.waitsForWal(turn)) {
       current.waitIsKnown = false;
     }
@@ -163,6 +168,9 @@ public final class SlotKeeper implements AutoCloseable {
     private final Worker atSource = new TaskWorker("source-slot");
     private volatile boolean over;
     private volatile boolean waitIsKnown;
+    // If a login takes longer than wal_retrieve_retry_interval, a refused standby tries again at
+    // once, and is never seen waiting for WAL. So only a stream shows that its slot works.
+    private volatile boolean streams;
     private SlotTimers timers = SlotTimers.NONE;
     private int failures;
 
@@ -203,7 +211,7 @@ public final class SlotKeeper implements AutoCloseable {
       Optional<Address> source = situation.upstream().flatMap(u -> Address.parse(u.address()));
       if (!belongsTo(turn)
           || source.isEmpty()
-          || (!waits && streaming.readName().equals(instance.config().source().slot()))) {
+          || (streams && streaming.readName().equals(instance.config().source().slot()))) {
         return;
       }
       boolean usable = false;
@@ -302,13 +310,13 @@ public final class SlotKeeper implements AutoCloseable {
 
     private void recordOwnSlotState(boolean usable, boolean waits) {
       synchronized (this) {
-        if (over || !(usable || waits)) {
+        if (over || (!usable && streams)) {
           return;
         }
         streaming.recordState(
             situation.leads() ? instance.config().source().slot() : ownName, usable);
       }
-      if (!usable && expectedSlot().isPresent()) {
+      if (!usable && waits && expectedSlot().isPresent()) {
         wake.run();
       }
     }

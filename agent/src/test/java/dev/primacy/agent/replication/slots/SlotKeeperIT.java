@@ -182,8 +182,17 @@ class SlotKeeperIT {
   void aStandbyStreamsWhileThereIsNoRoomForItsSlotOrADeadConnectionHoldsIt() throws Exception {
     a.execute("select pg_create_physical_replication_slot('s' || i) from generate_series(1, 10) i");
     name("a", "b-1");
-    attach();
-    await(() -> streams() == 1 && finds(a, SERVER_FINDING_KIND_SLOTS_NOT_KEPT));
+    await(() -> finds(a, SERVER_FINDING_KIND_SLOTS_NOT_KEPT));
+    try (SuperuserSession session = a.session()) {
+      // After a slow login, a refused standby tries again without a pause.
+      session.execute("alter system set pre_auth_delay = 1");
+      session.execute("select pg_reload_conf()");
+      attach();
+      String streaming = "select from pg_stat_replication where state = 'streaming'";
+      await(() -> !session.query(streaming, _ -> true).isEmpty());
+      session.execute("alter system reset pre_auth_delay");
+      session.execute("select pg_reload_conf()");
+    }
     a.execute("select pg_drop_replication_slot('s' || i) from generate_series(1, 10) i");
     await(this::streamsThroughSlot);
 
