@@ -485,13 +485,13 @@ public final class CandidateProof {
    */
   private boolean holdsEarlierCommits(
       FailoverCandidate r, PrimaryEpoch primaryEpoch, LoggedDurabilityRule logged) {
-    boolean endsAtPromotion =
+    boolean holdsPromotion =
         primaryEpoch.origin() == PrimaryEpoch.Origin.PROMOTED
             && logged.floor().filter(Floor.FirstWal.class::isInstance).isPresent()
-            && r.end().equals(primaryEpoch.start());
+            && r.lineage().holds(r.end(), primaryEpoch.start());
     return logged.floor().filter(f -> holdsFloor(r, f)).isPresent()
         || (view.state().policy().lossInForce().limitsOnlyLag()
-            && (logged.stage() == LoggedDurabilityRule.Stage.PENDING || endsAtPromotion));
+            && (logged.stage() == LoggedDurabilityRule.Stage.PENDING || holdsPromotion));
   }
 
   private static long computeBytesBehind(FailoverCandidate candidate, Position sampled) {

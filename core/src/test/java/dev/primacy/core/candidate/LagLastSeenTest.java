@@ -91,6 +91,13 @@ final class LagLastSeenTest {
   }
 
   @Test
+  void aNodeWithMoreThanTheFirstFailoverKeptWillDoForTheSecond() {
+    loseHost("a").candidate("b", "1:110").choosePromotion("b", "1:110", "", 0).confirm("1:110 2");
+    loseHost("b").candidate("c", "1:130").given(v -> v.sampled("2:120"));
+    assertThat(loss().map(FloorHeld::distanceBytes)).contains(10L);
+  }
+
+  @Test
   void aCrashedPrimaryIsWaitedForIfItAloneHoldsWal() {
     cluster.begin().promised("a").sees("a", new ObservedServer.Down(false));
     cluster.candidate("b", "1:100").candidate("c", "1:100").given(v -> v.sampled("1:110"));
