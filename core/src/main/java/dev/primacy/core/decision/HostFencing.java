@@ -92,7 +92,7 @@ public final class HostFencing {
   /**
    * Whether the host shows signs of life, so that its agent may yet stop the server or have it
    * reinstated. An agent that was ordered to stop the server and cannot, as on a hung disk, is
-   * waited for only so long.
+   * waited for only so long. So is one that has lost its data directory.
    */
   private static boolean mayStopByItself(ClusterView view, ChoosingPrimary begun, NodeId node) {
     boolean overdue = view.hasOperationLasted(view.times().stuck());
@@ -101,7 +101,9 @@ public final class HostFencing {
         .map(report ->
             !(overdue
                 && report.obeys(view.state().epoch(), begun.index())
-                && report.memory().goal() instanceof Goal.Stopped))
+                && (report.memory().goal() instanceof Goal.Stopped
+                    || (report.server().lacksData()
+                        && view.hasOperationLasted(view.times().patience())))))
         .orElse(!overdue && view.judgement().reachedByOthers());
   }
 

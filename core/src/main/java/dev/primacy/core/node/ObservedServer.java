@@ -14,6 +14,10 @@ import java.util.stream.Stream;
 
 /** The state of a PostgreSQL server at one moment, as its agent observed it. */
 public sealed interface ObservedServer {
+  /** Without a usable data directory, an agent cannot tell whether a server still runs. */
+  default boolean lacksData() {
+    return this instanceof Absent || this instanceof Unusable;
+  }
 
   /** The timeline on which the server's WAL ends; empty while it is unknown. */
   default Optional<Timeline> newestTimeline() {

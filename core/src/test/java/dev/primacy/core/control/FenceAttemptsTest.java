@@ -3,6 +3,7 @@ package dev.primacy.core.control;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.cluster.LossPolicy;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.control.ControllerOutput.SwitchOff;
@@ -141,6 +142,21 @@ final class FenceAttemptsTest {
       report("b");
     }
     assertThat(requests()).as("it cannot, as on a hung disk").hasSize(1);
+  }
+
+  @Test
+  void anAgentWithoutItsDataDirectoryIsNotWaitedForWithoutEnd() {
+    silentPrimary(Policy.ASYNC.withLoss(LossPolicy.AUTO));
+    cluster.begin().promised("a").sees("a", new ObservedServer.Absent());
+    report("a");
+    committed();
+    for (int second = 0; second < 30; second++) {
+      assertThat(requests()).as("its volume may be late").isEmpty();
+      now = now.plus(Duration.ofSeconds(1));
+      report("a");
+      report("b");
+    }
+    assertThat(requests()).hasSize(1);
   }
 
   @Test
