@@ -71,6 +71,8 @@ public final class CandidateProof {
   /** The fences that a check takes for granted, to learn what would be possible with them. */
   private enum Assumed {
     NOTHING,
+    /** Nor do the statements of the forced failover under way count. */
+    NEW_REQUEST,
     LEASES_OVER,
     LEASES_OVER_AND_HOSTS_OFF
   }
@@ -86,7 +88,10 @@ public final class CandidateProof {
     this.candidates = List.copyOf(candidates);
     this.primaryEpochs = view.state().primaryEpochs();
     this.safeguards = view.safeguards();
-    this.statement = OperatorEvidence.of(view);
+    this.statement =
+        assumed == Assumed.NEW_REQUEST
+            ? new OperatorEvidence(view, Optional.empty())
+            : OperatorEvidence.of(view);
   }
 
   /**
@@ -189,7 +194,7 @@ public final class CandidateProof {
     }
     // If a server has outlived its lease, more waiting is of no use.
     boolean awaited =
-        (assumed == Assumed.NOTHING || view.isLeaseOver(node))
+        (assumed == Assumed.NOTHING || assumed == Assumed.NEW_REQUEST || view.isLeaseOver(node))
             && isBegun()
             && safeguards.isOn(WAIT_FOR_LEASE_EXPIRY);
     return awaited
@@ -208,6 +213,11 @@ public final class CandidateProof {
     return new CandidateProof(view, candidates, Assumed.LEASES_OVER)
         .findFences(reinstated)
         .isPresent();
+  }
+
+  /** A new forced failover replaces the one under way, with all that its operator has stated. */
+  public CandidateProof forNewRequest() {
+    return new CandidateProof(view, candidates, Assumed.NEW_REQUEST);
   }
 
   CandidateProof withHostsOff() {

@@ -14,7 +14,9 @@ import dev.primacy.core.evidence.FencingEvidence;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.operation.Operation;
 import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.view.NoActionReason;
 import dev.primacy.core.wal.Position;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -89,7 +91,7 @@ public record ForcedFailoverPreflight(
     List<FailoverCandidate> candidates = listCandidates(view, to);
     Optional<FailoverCandidate> node =
         candidates.stream().filter(r -> r.node().equals(to)).findFirst();
-    CandidateProof proof = new CandidateProof(view, candidates);
+    CandidateProof proof = new CandidateProof(view, candidates).forNewRequest();
     List<Gap> gaps =
         proof.findUnprovenRules().stream().map(ForcedFailoverPreflight::toGap).toList();
     Optional<FailoverCandidate> caughtUp =
@@ -102,12 +104,19 @@ public record ForcedFailoverPreflight(
         runChecks(view, to, candidates, node),
         assessFencing(view, last.primary(), proof),
         gaps,
-        gaps.isEmpty()
+        gaps.isEmpty() || view.runningStandby(to).isEmpty()
             ? Optional.empty()
             : caughtUp.flatMap(r -> computeMissingBytes(view, r, proof)),
         caughtUp.map(FailoverCandidate::end),
         shortfall.flatMap(MissingWal::seen),
         view.observations(last.primary()).report().map(h -> view.now().millisSince(h.at())));
+  }
+
+  /** Whether a request has nothing to do. A failed primary may be the only node with data. */
+  public static boolean isAlreadyPrimary(ClusterView view, NodeId to) {
+    return view.state().operation() instanceof Operation.Steady
+        && view.state().primary().equals(Optional.of(to))
+        && NoActionReason.forVerdict(view.judgement().verdict()).isPresent();
   }
 
   /** Returns the loss that the policy allows, so that the operator need not accept it. */
@@ -171,7 +180,7 @@ public record ForcedFailoverPreflight(
                         !(f instanceof FencingEvidence.HostOff)
                             || view.hostFences().isOff(f.primary())))
             .isPresent();
-    if (fenced || view.findFreshReport(primary).isPresent()) {
+    if (fenced || view.findFreshReport(primary).filter(r -> !r.server().lacksData()).isPresent()) {
       return Fencing.PROVABLE;
     }
     return OperatorEvidence.isSeenAlive(view, primary)

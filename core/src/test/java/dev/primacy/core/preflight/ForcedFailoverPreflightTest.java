@@ -4,15 +4,22 @@ import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.PromotionPriority;
+import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.evidence.EpochCause;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.StandbyBuilder;
 import dev.primacy.core.given.Texts;
+import dev.primacy.core.id.Epoch;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.operation.ForcedFailover;
 import dev.primacy.core.preflight.ForcedFailoverPreflight.Check;
 import dev.primacy.core.preflight.ForcedFailoverPreflight.Fencing;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the checks that an operator sees before a forced failover. */
 final class ForcedFailoverPreflightTest {
@@ -131,5 +138,45 @@ final class ForcedFailoverPreflightTest {
     assertThat(missing("b")).containsExactly(Check.NODE_ANSWERS);
     cluster.promotion("c", PromotionPriority.MUST_NOT);
     assertThat(missing("c")).containsExactly(Check.NODE_MAY_BE_PRIMARY);
+  }
+
+  /** The failover would otherwise wait for a fence that never comes. */
+  @Test
+  void anAgentWithoutItsDataDirectoryCannotConfirmTheStop() {
+    cluster.silent("a", 0).silent("c", 60_000).sees("a", new ObservedServer.Absent());
+    assertThat(plan("b").fencing()).isEqualTo(Fencing.NEEDS_STATEMENT);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"HEALTHY, true", "SUSPECTED, true", "STATE_LOST, false", "CRASHED, false"})
+  void aFailedPrimaryMayBeNamedItself(Verdict verdict, boolean isDone) {
+    cluster.given(v -> v.judged(verdict));
+    assertThat(ForcedFailoverPreflight.isAlreadyPrimary(cluster.view(), Texts.node("a")))
+        .isEqualTo(isDone);
+  }
+
+  /** Its host may have been restored from an older copy. */
+  @Test
+  void whatAStoppedServerLacksIsUnknown() {
+    cluster
+        .silent("c", 60_000)
+        .sees("b", new ObservedServer.Down(false))
+        .given(v -> v.sampled("1:140"));
+    assertThat(plan("b").lacks()).isEmpty();
+  }
+
+  /** A new request replaces the earlier one, so it must repeat its statements. */
+  @Test
+  void theStatementsOfAFailoverUnderWayDoNotCount() {
+    var accepted = Optional.of(new ForcedFailover.Accepted(1000, Optional.empty()));
+    cluster
+        .silent("c", 60_000)
+        .apply(
+            new ReplicatedCommand.BeginForcedFailover(
+                new ForcedFailover(
+                    new Epoch(2), Texts.node("a"), Texts.node("b"), true, accepted, "an operator"),
+                new EpochCause(Texts.node("a"), Verdict.UNREACHABLE, List.of())));
+    assertThat(plan("b").losesNothing()).isFalse();
+    assertThat(plan("b").fencing()).isEqualTo(Fencing.NEEDS_STATEMENT);
   }
 }

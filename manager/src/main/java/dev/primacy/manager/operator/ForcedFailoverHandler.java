@@ -33,10 +33,10 @@ record ForcedFailoverHandler(ReplicatedClusters clusters) {
 
     ClusterView view = clusters.requireManagedView(request.getCluster());
     ClusterState state = view.state();
-    NodeId confirmed = ReplicatedClusters.requirePrimary(view);
+    ReplicatedClusters.requirePrimary(view);
     NodeId to = ReplicatedClusters.requireNode(state, request.getTo());
     ReplicatedClusters.requireNoPause(state, to);
-    if (to.equals(confirmed) && state.operation() instanceof Operation.Steady) {
+    if (ForcedFailoverPreflight.isAlreadyPrimary(view, to)) {
       return FailoverResponse.newBuilder().setFrom(to.name()).setTo(to.name()).build();
     }
     ForcedFailoverPreflight plan = ForcedFailoverPreflight.of(view, to);
