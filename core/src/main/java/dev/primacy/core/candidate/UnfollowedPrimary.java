@@ -1,5 +1,6 @@
 package dev.primacy.core.candidate;
 
+import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.evidence.Observation;
 import dev.primacy.core.evidence.Verdict;
@@ -11,6 +12,7 @@ import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.PeerConnections;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A new primary to which no other node can connect, for example because of a firewall or of its
@@ -41,6 +43,31 @@ public final class UnfollowedPrimary {
     return isSuspected(view)
         && !connections.isReached(primary)
         && !connections.listNodesThatCannotReach(primary).isEmpty();
+  }
+
+  /**
+   * Returns a standby that could commit as primary, if tags or zones leave the new primary too few
+   * standbys. A requested choice stands, so this happens only once.
+   */
+  public static Optional<NodeId> findNodeWithStandbys(ClusterView view) {
+    ClusterState state = view.state();
+    if (!isWaitingFor(view, view.times().patience())
+        || state.asyncFallbackDelay().isPresent()
+        || state.history().getLast().forced().isPresent()) {
+      return Optional.empty();
+    }
+    NodeId primary = state.primaryEpochs().getLast().primary();
+    List<NodeId> heard =
+        state.nodes().ids().stream()
+            .filter(n -> !view.observations(n).isSilentFor(view.now(), view.times().stuck()))
+            .toList();
+    return heard.stream()
+        .filter(n -> !view.hasStandbysAmong(heard, primary) && view.hasStandbysAmong(heard, n))
+        .filter(n -> state.nodes().grantOf(n).isPresent() && state.nodes().mayBePromoted(n))
+        .filter(n -> view.runningStandby(n).isPresent() && !state.isOutOfService(n))
+        .filter(
+            n -> !view.isDelayed(n) && !view.lacksFsync(n) && !view.fitness().isFitter(primary, n))
+        .findFirst();
   }
 
   private static boolean isWaitingFor(ClusterView view, Duration limit) {

@@ -8,6 +8,7 @@ import dev.primacy.core.candidate.UnfollowedPrimary;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Node;
 import dev.primacy.core.cluster.ReplicatedCommand.BeginEpoch;
+import dev.primacy.core.cluster.ReplicatedCommand.BeginForcedFailover;
 import dev.primacy.core.cluster.ReplicatedCommand.Choose;
 import dev.primacy.core.cluster.ReplicatedCommand.Confirm;
 import dev.primacy.core.cluster.ReplicatedCommand.ResumeFailovers;
@@ -22,6 +23,7 @@ import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.operation.ForcedFailover;
 import dev.primacy.core.operation.Operation.Adopting;
 import dev.primacy.core.operation.Operation.Bootstrapping;
 import dev.primacy.core.operation.Operation.ChoosingPrimary;
@@ -252,13 +254,20 @@ public final class Failover {
     };
   }
 
-  /** Whether the other node could acknowledge the commits of the chosen one, or the reverse. */
+  /**
+   * Whether the other node could acknowledge the commits of the chosen one, or the reverse. The
+   * reverse is worth a long wait only if tags or zones leave the chosen one too few standbys for
+   * ever.
+   */
   private static boolean couldEndWait(ClusterView view, NodeId chosen, NodeId other) {
+    List<NodeId> all = view.state().nodes().ids();
     return !view.isDelayed(other)
         && (view.canAcknowledgeFor(chosen, other)
             || (view.state().nodes().mayBePromoted(other)
                 && view.canAcknowledgeFor(other, chosen)
-                && !view.hasOperationLasted(view.times().grace())));
+                && (!view.hasOperationLasted(view.times().grace())
+                    || (!view.hasStandbysAmong(all, chosen)
+                        && view.hasStandbysAmong(all, other)))));
   }
 
   /**
@@ -445,8 +454,22 @@ public final class Failover {
     if (UnfollowedPrimary.isUnreachable(view)) {
       return replaceUnfollowed(view);
     }
-    return new Hold(
-        primary.isPresent() ? NoActionReason.WAITING_FOR_FIRST_COMMIT : NoActionReason.PROMOTING);
+    return UnfollowedPrimary.findNodeWithStandbys(view)
+        .map(next -> beginWithTarget(view, primaryEpoch.primary(), next))
+        .orElse(
+            new Hold(
+                primary.isPresent()
+                    ? NoActionReason.WAITING_FOR_FIRST_COMMIT
+                    : NoActionReason.PROMOTING));
+  }
+
+  /** The request attests and accepts nothing, so the choice needs the same evidence as always. */
+  private static Decision beginWithTarget(ClusterView view, NodeId from, NodeId to) {
+    return new Commit(
+        new BeginForcedFailover(
+            new ForcedFailover(
+                view.nextEpoch(), from, to, false, Optional.empty(), ForcedFailover.BY_MANAGERS),
+            new EpochCause(from, Verdict.PROMOTION_FAILED, List.of())));
   }
 
   private static Decision replaceUnfollowed(ClusterView view) {

@@ -4,6 +4,7 @@ import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.evidence.EpochCause;
 import dev.primacy.core.evidence.Observation;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.ForcedFailover;
 import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.units.Amounts;
 import java.util.Optional;
@@ -74,7 +75,10 @@ public final class VerdictText {
                 && !operation.hasProblem(OperationProblem.Kind.SITE_SWITCHOVER))
         .reduce((_, later) -> later)
         .map(failover ->
-            failover.forced().isPresent()
+            failover
+                        .forced()
+                        .filter(f -> !f.requestedBy().equals(ForcedFailover.BY_MANAGERS))
+                        .isPresent()
                     || failover.hasProblem(OperationProblem.Kind.SITE_PROMOTED)
                 ? "an operator has forced it"
                 : describe(failover.cause()));

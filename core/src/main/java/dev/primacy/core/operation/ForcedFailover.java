@@ -24,6 +24,8 @@ public record ForcedFailover(
     boolean fromIsDown,
     Optional<Accepted> accepted,
     String requestedBy) {
+  /** The {@code requestedBy} of a failover away from a new primary with too few standbys. */
+  public static final String BY_MANAGERS = "the managers";
 
   /**
    * A loss of data that the operator has accepted.

@@ -331,6 +331,12 @@ public record ClusterView(
         && new ZonePromise(state).allowsNow(primary, node);
   }
 
+  /** Whether W of these nodes could acknowledge the commits of this primary. */
+  public boolean hasStandbysAmong(List<NodeId> nodes, NodeId primary) {
+    return nodes.stream().filter(n -> canAcknowledgeFor(primary, n)).count()
+        >= state.policy().required();
+  }
+
   /** Whether the node gets the running primary's WAL through another standby. */
   public boolean isCascading(NodeId node) {
     return progress(node).steadySince().isPresent()

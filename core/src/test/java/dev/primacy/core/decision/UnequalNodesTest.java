@@ -16,6 +16,7 @@ import dev.primacy.core.given.Policies;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.operation.ForcedFailover;
 import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.preflight.SwitchoverPreflight;
 import dev.primacy.core.view.NoActionReason;
@@ -164,6 +165,55 @@ final class UnequalNodesTest {
         .isEqualTo(new Decision.Hold(NoActionReason.WAITING_FOR_CANDIDATES));
     assertThat(Failover.decide(cluster.silent("c", 2000).view()))
         .isEqualTo(new Decision.Hold(NoActionReason.OLD_PRIMARY_NEEDED_AS_STANDBY));
+  }
+
+  @Test
+  void aNewPrimaryWithoutStandbysYieldsOnceToANodeThatHasEnough() {
+    ClusterBuilder cluster =
+        withReportingNode().neverAcknowledges("a").begin().choosePromotion("b", "1:100", "", 1);
+    cluster
+        .admit("a")
+        .candidate("a", "1:100")
+        .promised("b")
+        .primary(p -> p.lineage("1:100 2").at("2:200"));
+    Decision waits = new Decision.Hold(NoActionReason.WAITING_FOR_FIRST_COMMIT);
+    assertThat(Failover.decide(cluster.given(v -> v.shortFor(29_999)).view())).isEqualTo(waits);
+
+    Decision decision = Failover.decide(cluster.given(v -> v.shortFor(30_000)).view());
+    assertThat(decision).isInstanceOf(Decision.Commit.class);
+    cluster.apply(((Decision.Commit) decision).command());
+    assertThat(cluster.state().history().getLast().forced())
+        .contains(
+            new ForcedFailover(
+                new Epoch(3),
+                Texts.node("b"),
+                Texts.node("a"),
+                false,
+                Optional.empty(),
+                "the managers"));
+
+    cluster
+        .choosePromotion("b", "1:100", "", 1)
+        .admit("a")
+        .promised("a b")
+        .primary(p -> p.lineage("1:100 3").at("3:200"));
+    assertThat(Failover.decide(cluster.view())).isEqualTo(waits);
+  }
+
+  /** As primary, b could never commit, and the old primary might diverge from it. */
+  @Test
+  void aFailoverWaitsForTheSlowStartOfTheOnlyNodeThatCouldCommit() {
+    ClusterBuilder cluster =
+        withReportingNode()
+            .neverAcknowledges("a")
+            .begin()
+            .candidate("b", "1:100")
+            .candidate("c", "1:100");
+    cluster.promised("a").sees("a", new ObservedServer.Unresponsive("starting"));
+
+    assertThat(Failover.decide(cluster.given(v -> v.operationMillis(29_999)).view()))
+        .isEqualTo(new Decision.Hold(NoActionReason.WAITING_FOR_OLD_PRIMARY));
+    assertThat(choice(cluster.candidate("a", "1:100")).candidate()).hasToString("a");
   }
 
   @Test
