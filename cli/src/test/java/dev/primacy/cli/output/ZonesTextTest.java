@@ -72,12 +72,4 @@ final class ZonesTextTest {
             line -> assertThat(line).contains("zone b", "too few for a failover"),
             line -> assertThat(line).contains("no zone is known for manager m1"));
   }
-
-  @Test
-  void waitingWritesNameTheWayOut() {
-    cluster.getCommitWaitBuilder().setRequired(1);
-
-    assertThat(Answers.listProblems(status.build()).getLast())
-        .endsWith("primacy config set orders synchronous.other_zone=false");
-  }
 }

@@ -43,7 +43,9 @@ final class PrimaryDiagnostics {
       }
       found.add(
           (isInDoubt ? PRIMARY_IN_DOUBT : NO_PRIMARY)
-              .create(waiting.isEmpty() ? describeOutage(cluster, isInDoubt) : waiting, remedy));
+              .create(
+                  waiting.isEmpty() ? describeOutage(cluster, isInDoubt) : waiting,
+                  cluster.hasCommitWait() ? remedy : addLastResort(remedy, cluster)));
     } else if (cluster.getPhase() != Phase.PHASE_STEADY) {
       found.add(
           MANAGERS_WAIT.create(
@@ -58,6 +60,10 @@ final class PrimaryDiagnostics {
       found.add(StalledCommitDiagnostics.create(cluster));
     }
     addPolicy(found, cluster);
+  }
+
+  static String addLastResort(String remedy, ClusterStatus cluster) {
+    return cluster.getLastResort().isEmpty() ? remedy : remedy + "; " + cluster.getLastResort();
   }
 
   private static boolean isInDoubt(ClusterStatus cluster, boolean hasLeader) {

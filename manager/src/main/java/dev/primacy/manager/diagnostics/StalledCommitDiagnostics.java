@@ -14,7 +14,6 @@ import dev.primacy.api.v1.NodeState;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.core.units.Amounts;
 import dev.primacy.wire.EnumMapping;
-import java.util.Optional;
 
 /** Explains to operators that commits hang, which standbys are missing, and what to do. */
 final class StalledCommitDiagnostics {
@@ -27,23 +26,7 @@ final class StalledCommitDiagnostics {
             .formatted(
                 Amounts.formatMillis(cluster.getCommitWait().getMillis()),
                 describeMissingStandbys(cluster)),
-        describeRemedy(cluster)
-            + ZoneDiagnostics.suggestRemedy(cluster)
-                .or(() -> suggestFallback(cluster))
-                .map(way -> "; " + way)
-                .orElse(""));
-  }
-
-  /** A fallback helps only against standbys that are not connected. */
-  private static Optional<String> suggestFallback(ClusterStatus cluster) {
-    CommitWait wait = cluster.getCommitWait();
-    return Optional.of(
-            "to let writes continue with fewer copies of each commit: "
-                + formatFallbackCommand(cluster))
-        .filter(_ ->
-            !wait.hasAsyncFallbackInMillis()
-                && wait.getMissingList().stream()
-                    .allMatch(m -> m.getAbsence() == Absence.ABSENCE_NOT_CONNECTED));
+        PrimaryDiagnostics.addLastResort(describeRemedy(cluster), cluster));
   }
 
   static String formatFallbackCommand(ClusterStatus cluster) {
@@ -101,9 +84,7 @@ final class StalledCommitDiagnostics {
       return cluster.getNodesList().stream()
           .filter(n -> wait.getMissingCount() == 0 && n.getState() == NODE_STATE_SILENT)
           .findFirst()
-          .map(n ->
-              "%s; bring %s back, or remove 'acknowledge: false' if a standby has that tag"
-                  .formatted(until, n.getName()))
+          .map(n -> "%s; bring %s back".formatted(until, n.getName()))
           .orElse(until);
     }
     if (findNodeState(cluster, first) != NODE_STATE_SILENT

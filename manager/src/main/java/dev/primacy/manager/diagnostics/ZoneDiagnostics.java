@@ -52,18 +52,6 @@ final class ZoneDiagnostics {
             found.add(ZONE_UNKNOWN.create(message, "set agent.tags.zone or manager.zone")));
   }
 
-  /** Returns the way out while commits wait for another zone. */
-  static Optional<String> suggestRemedy(ClusterStatus cluster) {
-    boolean hasFallenBack =
-        cluster.getDurability().getZonePromiseBroken()
-            && cluster.getPolicy().getAsyncFallback().hasAfter();
-    return cluster.getPolicy().getOtherZone() && !hasFallenBack
-        ? Optional.of(
-            "only standbys outside the primary's zone count; to go on within one zone: primacy config set %s synchronous.other_zone=false"
-                .formatted(cluster.getName()))
-        : Optional.empty();
-  }
-
   /** Names those for which the lines on the loss of each zone may be wrong. */
   private static Optional<String> describeMissingZones(
       ClusterStatus cluster, List<ManagerStatus> managers) {

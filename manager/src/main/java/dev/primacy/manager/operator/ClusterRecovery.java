@@ -110,7 +110,7 @@ final class ClusterRecovery {
         .orElseThrow(() ->
             Refusal.of(
                     Reason.UNKNOWN_CLUSTER,
-                    "no agent that answers has a record of '%s'; start its agents and repeat"
+                    "no agent that answers has a record of '%1$s'; start its agents and repeat; if all have lost their agent.state_dir: primacy cluster create %1$s --adopt"
                         .formatted(cluster))
                 .toException());
   }

@@ -1,16 +1,11 @@
 package dev.primacy.manager.operator;
 
 import dev.primacy.api.v1.FailoverResponse;
-import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.Defect.Weight;
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.preflight.ForcedFailoverPreflight;
+import dev.primacy.core.preflight.LastResort;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.NoActionReason;
-import dev.primacy.core.wal.Position;
-import java.util.Comparator;
 import java.util.Optional;
 
 /**
@@ -27,7 +22,7 @@ final class NoFailoverExplanation {
    */
   static Optional<FailoverResponse> explain(ClusterView view) {
     return isLost(view)
-        ? findBestStandby(view)
+        ? LastResort.findBestNode(view)
             .map(node -> ForcedFailoverPreflight.of(view, node))
             .filter(
                 p -> !p.losesNothing() || p.fencing() != ForcedFailoverPreflight.Fencing.PROVABLE)
@@ -49,23 +44,5 @@ final class NoFailoverExplanation {
       case Operation.Steady _, Operation.PreparingSwitchover _, Operation.Promoting _ ->
           NoActionReason.forVerdict(view.judgement().verdict()).isEmpty();
     };
-  }
-
-  private static Optional<NodeId> findBestStandby(ClusterView view) {
-    Comparator<NodeId> order =
-        Comparator.comparing(view.state().nodes()::mayBePromoted)
-            .thenComparing(view.fitness().compareBy(Weight.CRITICAL, Weight.SERIOUS).reversed())
-            .thenComparing(id -> findWalEnd(view, id).orElseThrow())
-            .thenComparing(Comparator.<NodeId>naturalOrder().reversed());
-    return view.state().nodes().ids().stream()
-        .filter(id -> findWalEnd(view, id).isPresent())
-        .max(order);
-  }
-
-  private static Optional<Position> findWalEnd(ClusterView view, NodeId id) {
-    return view.findFreshReport(id)
-        .map(AgentReport::server)
-        .flatMap(
-            s -> s instanceof ObservedServer.Standby b ? Optional.of(b.end()) : Optional.empty());
   }
 }

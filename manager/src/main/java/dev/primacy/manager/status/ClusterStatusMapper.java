@@ -18,6 +18,7 @@ import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.preflight.FailoverReadiness;
+import dev.primacy.core.preflight.LastResort;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.NoActionReason;
 import dev.primacy.core.view.StalledCommits;
@@ -64,6 +65,8 @@ public final class ClusterStatusMapper {
         .ifPresent(builder::setCommitWait);
     state.systemId().ifPresent(id -> builder.setSystemId(Long.toUnsignedString(id)));
     waiting.map(ApiEnums.NO_ACTION_REASON::write).ifPresent(builder::setWaiting);
+    LastResort.find(view, waiting.orElse(NoActionReason.NOTHING_TO_DO))
+        .ifPresent(advice -> builder.setLastResort(advice.describe(state.id())));
     view.judgement().evidence().stream().map(OperationMapper::write).forEach(builder::addEvidence);
     Optional<FailoverReadiness> readiness = FailoverReadiness.of(view);
     readiness.map(FailoverReadiness::isPossible).ifPresent(builder::setFailoverPossible);

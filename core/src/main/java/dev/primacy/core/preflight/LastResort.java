@@ -1,0 +1,158 @@
+package dev.primacy.core.preflight;
+
+import dev.primacy.core.candidate.CandidateRanking;
+import dev.primacy.core.candidate.FailoverCandidate;
+import dev.primacy.core.cluster.ZonePromise;
+import dev.primacy.core.events.LogLine;
+import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.view.NoActionReason;
+import dev.primacy.core.view.StalledCommits;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * What an operator can do to end an outage if no missing host returns. {@code check} prints it, and
+ * the simulated operator does it.
+ *
+ * @param nodes the nodes that the action names
+ */
+public record LastResort(Action action, List<NodeId> nodes) {
+  /** Each action gives something up, so the managers never take it themselves. */
+  public enum Action {
+    ALLOW_ACKNOWLEDGING(
+        "to let %2$s acknowledge commits, remove 'acknowledge: false' there, then: primacy reload %1$s"),
+    STAY_IN_ONE_ZONE(
+        "only standbys outside the primary's zone count; to go on within one zone: primacy config set %s synchronous.other_zone=false"),
+    FALL_BACK(
+        "to let writes continue with fewer copies of each commit: primacy config set %s synchronous.fallback=10s"),
+    ALLOW_PROMOTION(
+        "to let %2$s become primary, remove 'promotion: must_not' there, then: primacy reload %1$s"),
+    FORCE_FAILOVER(
+        "if no missing host can return, see what a forced failover would lose: primacy failover %s --to %s --dry-run"),
+    PROMOTE_OTHER_SITE(
+        "if no host with data can return, type at the other site: primacy site promote %s --dry-run"),
+    RESTORE(
+        "if no host with data can return, restore a backup and adopt it; begin with: primacy release %s --force");
+
+    private final String text;
+
+    Action(String text) {
+      this.text = text;
+    }
+  }
+
+  /** Returns empty while writes work, or while the managers can end the outage themselves. */
+  public static Optional<LastResort> find(ClusterView view, NoActionReason waiting) {
+    boolean lacksPrimary =
+        EnumSet.of(
+                NoActionReason.NOBODY_COULD_REPLACE_IT,
+                NoActionReason.WAITING_FOR_CANDIDATES,
+                NoActionReason.OLD_PRIMARY_NOT_FENCED,
+                NoActionReason.FENCE_COMMAND_FAILED,
+                NoActionReason.CANDIDATES_INCOMPLETE,
+                NoActionReason.LOSS_BEYOND_ACCEPTED,
+                NoActionReason.ONLY_EXCLUDED_NODES_ARE_COMPLETE,
+                NoActionReason.CATCHING_UP,
+                NoActionReason.OLD_PRIMARY_NEEDED_AS_STANDBY)
+            .contains(waiting);
+    return lacksPrimary
+            && view.state().hasHadPrimary()
+            && view.hasOperationLasted(view.times().stuck())
+        ? findWithoutPrimary(view)
+        : StalledCommits.of(view).flatMap(stalled -> findWithoutStandbys(view, stalled));
+  }
+
+  /** Returns the advice, with the command to type. */
+  public String describe(ClusterId cluster) {
+    return action.text.formatted(cluster, LogLine.joinWithAnd(nodes));
+  }
+
+  private static Optional<LastResort> findWithoutPrimary(ClusterView view) {
+    Optional<NodeId> best = findBestNode(view);
+    if (best.isPresent()) {
+      return best.map(node ->
+          new LastResort(
+              view.state().nodes().mayBePromoted(node)
+                  ? Action.FORCE_FAILOVER
+                  : Action.ALLOW_PROMOTION,
+              List.of(node)));
+    }
+    List<AgentReport> heard =
+        view.state().nodes().ids().stream()
+            .flatMap(id -> view.findFreshReport(id).stream())
+            .toList();
+    boolean hasOtherSite =
+        new SitePreflight(view)
+            .listSourceServers()
+            .anyMatch(s -> s.isUsableFor(view.state().systemId()));
+    return of(hasOtherSite ? Action.PROMOTE_OTHER_SITE : Action.RESTORE)
+        .filter(_ ->
+            !heard.isEmpty()
+                && heard.stream()
+                    .allMatch(r ->
+                        r.server() instanceof ObservedServer.Absent
+                            || view.hasVoidData(r)
+                            || view.state().isObserved(r.node())));
+  }
+
+  /**
+   * Returns the node for a forced failover. It has {@code promotion: must_not} only if no other can
+   * get the newest WAL.
+   */
+  public static Optional<NodeId> findBestNode(ClusterView view) {
+    List<FailoverCandidate> all = FailoverCandidate.listPotential(view);
+    List<FailoverCandidate> running =
+        all.stream().filter(c -> view.runningStandby(c.node()).isPresent()).toList();
+    List<FailoverCandidate> compared = running.isEmpty() ? all : running;
+    return compared.stream()
+        .max(Comparator.comparing(FailoverCandidate::common))
+        .map(most ->
+            new CandidateRanking(view, compared, Optional.empty())
+                .findBest()
+                .filter(best ->
+                    !view.progress(best.node())
+                        .catchUp()
+                        .isStalledFor(view.times().stuck(), view.state().epoch()))
+                .orElse(most)
+                .node());
+  }
+
+  private static Optional<LastResort> findWithoutStandbys(
+      ClusterView view, StalledCommits stalled) {
+    ZonePromise zones = new ZonePromise(view.state());
+    NodeId primary = view.state().primaryEpochs().getLast().primary();
+    List<NodeId> running =
+        view.state().nodes().ids().stream()
+            .filter(id ->
+                view.runningStandby(id).isPresent()
+                    && !view.isDelayed(id)
+                    && zones.allowsNow(primary, id))
+            .toList();
+    List<NodeId> tagged =
+        running.stream()
+            .filter(id -> !view.state().nodes().find(id).orElseThrow().settings().acknowledge())
+            .toList();
+    if (!tagged.isEmpty() && running.size() >= stalled.required()) {
+      return Optional.of(new LastResort(Action.ALLOW_ACKNOWLEDGING, tagged));
+    }
+    if (zones.isEnabled() && !zones.hasFallenBack()) {
+      return of(Action.STAY_IN_ONE_ZONE);
+    }
+    // A fallback helps only against standbys that are not connected.
+    return of(Action.FALL_BACK)
+        .filter(_ ->
+            stalled.untilAsyncFallback().isEmpty()
+                && stalled.missing().stream()
+                    .allMatch(m -> m.absence() == StalledCommits.Absence.NOT_CONNECTED));
+  }
+
+  private static Optional<LastResort> of(Action action) {
+    return Optional.of(new LastResort(action, List.of()));
+  }
+}
