@@ -13,7 +13,7 @@ import dev.primacy.simulation.cluster.World;
 import dev.primacy.simulation.engine.SeededRandom;
 import dev.primacy.simulation.fault.FaultInjector;
 import dev.primacy.simulation.operator.SimulatedOperator;
-import dev.primacy.simulation.operator.UnavoidableOutageCheck;
+import dev.primacy.simulation.outage.ExcuseFinder;
 import dev.primacy.simulation.postgres.SimulatedDurations;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.scenario.SimulatedFault;
@@ -89,7 +89,7 @@ public final class Drill {
     boolean promised = isFailoverPromised();
     NodeId lost = random.oneOf(standbys);
     injector.injectForGood(SimulatedFault.POWER_OFF, lost);
-    if (new UnavoidableOutageCheck(world).areTooFew(world.present())) {
+    if (new ExcuseFinder(world).findLackOfStandbys().isPresent()) {
       return false;
     }
     awaitNewReports();
@@ -179,7 +179,9 @@ public final class Drill {
   /** The slowest start, promotion and replay of this run, and some rounds of reports. */
   private long longestWriteGap() {
     SimulatedDurations pace = world.scenario().pace();
-    boolean hasSilentHost = world.present().size() < world.scenario().nodes();
+    boolean hasSilentHost =
+        world.present().size() < world.scenario().nodes()
+            || world.host(primary()).hasOrphanedWalsender();
     return (hasSilentHost ? SimulatedDurations.STALLED_SHUTDOWN : 0)
         + 8 * pace.start()
         + pace.promotion()

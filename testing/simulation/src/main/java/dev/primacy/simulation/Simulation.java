@@ -7,13 +7,13 @@ import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.simulation.cluster.InvariantViolation;
-import dev.primacy.simulation.cluster.SimulatedManager;
 import dev.primacy.simulation.cluster.World;
 import dev.primacy.simulation.fault.FaultScheduler;
 import dev.primacy.simulation.invariant.Invariants;
 import dev.primacy.simulation.operator.SimulatedOperator;
 import dev.primacy.simulation.operator.SimulatedPauses;
-import dev.primacy.simulation.operator.UnavoidableOutageCheck;
+import dev.primacy.simulation.outage.ExcuseFinder;
+import dev.primacy.simulation.outage.OperatorOnCall;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.scenario.HostSettings;
 import dev.primacy.simulation.scenario.Scenario;
@@ -33,17 +33,18 @@ import java.util.function.Supplier;
 public final class Simulation {
 
   private static final int TRACED = Integer.getInteger("trace", 80);
-  private static final int ROUNDS = 30;
 
   private final Scenario scenario;
   private final World world;
-  private final UnavoidableOutageCheck outages;
+  private final ExcuseFinder excuses;
+  private final OperatorOnCall onCall;
   private final Optional<SimulatedPauses> pauses;
 
   private Simulation(Scenario scenario, int traced) {
     this.scenario = scenario;
     this.world = createWorld(scenario, traced);
-    this.outages = new UnavoidableOutageCheck(world);
+    this.excuses = new ExcuseFinder(world);
+    this.onCall = new OperatorOnCall(world);
     this.pauses = scenario.pauses() ? Optional.of(new SimulatedPauses(world)) : Optional.empty();
   }
 
@@ -108,17 +109,16 @@ public final class Simulation {
   private SimulationResult comeToRest() {
     world.alsoCheck(new Invariants.FailoversEnd());
     world.makeDelaysLong(true);
-    boolean writes =
-        recovers(
-            "WritesResume", () -> world.raft().state().operation() instanceof Operation.Steady);
+    recover(
+        "WritesResume",
+        () ->
+            !world.raft().isLost() && world.raft().state().operation() instanceof Operation.Steady);
     world.makeDelaysLong(false);
     // A delayed standby never catches up if its slot keeps less WAL than one delay brings.
     if (scenario.hosts().stream().anyMatch(HostSettings::delayed)) {
       world.network().hosts().forEach(SimulatedHost::keepAllWal);
     }
-    if (!writes || !recovers("Liveness", this::isWell)) {
-      return new SimulationResult.Passed(numbers().asExcused());
-    }
+    recover("Liveness", this::isWell);
     world.ended();
     if (scenario.drill()) {
       new Drill(world).run();
@@ -126,20 +126,18 @@ public final class Simulation {
     return new SimulationResult.Passed(numbers());
   }
 
-  /** Waits for the condition and a commit. Returns false if the cluster is right to stay down. */
-  private boolean recovers(String property, BooleanSupplier condition) {
-    long before = world.clients().acknowledged();
-    // The time is long, because managers wait long for a lost state file.
-    for (int i = 0; i < ROUNDS; i++) {
-      if (awaitCommit(scenario.liveness() / ROUNDS, condition)) {
-        return true;
-      }
-      if (outages.holds()) {
-        return false;
-      }
-      new SimulatedOperator(world).reinitWaitingNodes(); // commits may wait for just such a node
+  /**
+   * Waits for the condition and a commit. If the full time passes, that needs an excuse, and the
+   * operator acts.
+   */
+  private void recover(String property, BooleanSupplier condition) {
+    while (!awaitCommit(scenario.liveness(), condition)) {
+      onCall.endOutage(
+          excuses
+              .find()
+              .orElseThrow(
+                  () -> new InvariantViolation(property, "no excuse: " + world.describe())));
     }
-    throw new InvariantViolation(property, "not well again: " + describe(before));
   }
 
   private RunStatistics.Numbers numbers() {
@@ -149,14 +147,6 @@ public final class Simulation {
   private static SimulationResult failed(World world, String invariant, String what) {
     return new SimulationResult.Failed(
         world.scenario().seed(), world.clock().events(), invariant, what, world.trace().lines());
-  }
-
-  private String describe(long acknowledgedBefore) {
-    return "%s, %d commits since, %s"
-        .formatted(
-            world.raft().leader().map(SimulatedManager::waiting),
-            world.clients().acknowledged() - acknowledgedBefore,
-            world.raft().state());
   }
 
   /** Runs for at most {@code micros}, until a commit is acknowledged while the condition holds. */
@@ -174,6 +164,8 @@ public final class Simulation {
           acknowledged = world.clients().acknowledged();
         } else if (acknowledged < world.clients().acknowledged()) {
           return true;
+        } else {
+          new SimulatedOperator(world).reinitWaitingNodes(); // commits may wait for such a node
         }
       }
     }
@@ -193,7 +185,7 @@ public final class Simulation {
     }
     PrimaryEpoch primaryEpoch = state.primaryEpochs().getLast();
     DurabilityRule rule = primaryEpoch.newestRule().rule();
-    List<NodeId> able = standbys.stream().filter(outages::canAcknowledge).toList();
+    List<NodeId> able = standbys.stream().filter(excuses::canAcknowledge).toList();
     List<NodeId> named =
         new ZonePromise(state).chooseFirstStandbys(primaryEpoch.primary(), able, _ -> true);
     int required = Math.min(state.policy().required(), named.size());
@@ -202,6 +194,7 @@ public final class Simulation {
     List<NodeId> wanted = required == 0 ? List.of() : untagged;
     return primaryEpoch.rules().size() == 1
         && world.host(primaryEpoch.primary()).isPrimary()
+        && excuses.isPrimaryIntactOrAlone()
         && standbys.stream().allMatch(n -> state.nodes().grantOf(n).isPresent())
         && rule.required() == required
         && (needsTagged

@@ -43,8 +43,8 @@ final class SimulationTest {
       assertThat(found.sum().acknowledged()).isGreaterThan(count * 20);
       assertThat(found.sum().faultDrills()).isGreaterThan(count / 10);
       assertThat(found.sum().switchoverDrills()).isGreaterThan(count / 10);
-      assertThat(found.sum().excused()).isLessThan(count / 2);
     }
+    ExcuseShares.check(found.sum());
   }
 
   private static String replay(long seed) {

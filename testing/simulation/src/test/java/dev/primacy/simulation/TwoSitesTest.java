@@ -43,8 +43,8 @@ final class TwoSitesTest {
       assertThat(moves.sum()).isGreaterThan(count * 2);
       assertThat(promotions.sum() - returns.sum()).isGreaterThan(count / 5);
       assertThat(returns.sum()).isGreaterThan(count / 3);
-      assertThat(found.sum().excused()).isLessThan(count / 3);
     }
+    ExcuseShares.check(found.sum());
   }
 
   @ParameterizedTest

@@ -136,6 +136,10 @@ public final class SimulatedHistoryArchive implements Invariant {
   @Override
   public void appended(
       World world, ClusterState before, ReplicatedCommand command, ClusterState after) {
+    if (command instanceof ReplicatedCommand.Adopted) {
+      // The simulated restore begins no timeline, so it needs an empty archive.
+      files.clear();
+    }
     if (before.epoch().isBefore(after.epoch())) {
       world
           .agents()

@@ -45,4 +45,9 @@ public final class SimulatedRecordCopies {
   public boolean isNewest(ClusterState record) {
     return newest >= 0 && copies.get(newest).revision() <= record.revision();
   }
+
+  /** An operator accepts that the newest record is lost. Any other will do then. */
+  public void giveUpNewest() {
+    newest = 0;
+  }
 }

@@ -27,7 +27,9 @@ import dev.primacy.simulation.scenario.Scenario;
 import dev.primacy.simulation.search.RunStatistics;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -37,6 +39,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /** Contains all parts of one simulated run, and passes each event to the invariants. */
 public final class World implements GlobalObserver {
@@ -68,7 +71,9 @@ public final class World implements GlobalObserver {
   private final Faults faultScheduler;
   private final CommitsAcknowledgedByForeignStandbys foreignStandbys =
       new CommitsAcknowledgedByForeignStandbys(this);
-  private final RunStatistics tally = new RunStatistics();
+  private final RunStatistics tally;
+  private final LossHistory losses = new LossHistory(this);
+  private final Map<NodeId, HostSettings> changedHosts = new HashMap<>();
 
   public World(
       Scenario scenario,
@@ -88,6 +93,7 @@ public final class World implements GlobalObserver {
     this.newInvariants = newInvariants;
     this.newFaults = newFaults;
     otherSite = first;
+    tally = first.map(World::tally).orElseGet(RunStatistics::new);
     clock = first.map(World::clock).orElseGet(EventScheduler::new);
     random = first.map(World::random).orElse(new SeededRandom(scenario.seed()));
     trace = first.map(World::trace).orElse(new Trace(clock, traced));
@@ -102,6 +108,7 @@ public final class World implements GlobalObserver {
     invariants.addAll(newInvariants.get());
     cascades = scenario.cascades() ? Optional.of(new SimulatedCascades(this)) : Optional.empty();
     cascades.ifPresent(invariants::add);
+    invariants.add(losses);
     for (int i = 1; i <= scenario.nodes(); i++) {
       SimulatedHost host =
           new SimulatedHost(
@@ -241,6 +248,23 @@ public final class World implements GlobalObserver {
     managers.forEach(SimulatedManager::restart);
   }
 
+  /**
+   * Lets new managers create the cluster for an adoption. All its numbers begin again, and so do
+   * the checks.
+   */
+  public void createAgain() {
+    Collections.copy(invariants, newInvariants.get());
+    losses.forgetGrants();
+    managers.forEach(SimulatedManager::forget);
+    present().forEach(node -> reconfigure(node, hostSettings(node)));
+    raft =
+        new SimulatedRaftLog(
+            this, new CreateCluster(SimulatedRaftLog.CLUSTER, raft.state().configuration(), true));
+    check(i -> i.recovered(raft.state()));
+    raft.watch();
+    managers.forEach(SimulatedManager::restart);
+  }
+
   // --- events ---
 
   public void appended(ClusterState before, InCluster change, ClusterState after) {
@@ -330,7 +354,7 @@ public final class World implements GlobalObserver {
   }
 
   public NodeSettings settingsOf(NodeId node) {
-    HostSettings host = scenario.host(node.name());
+    HostSettings host = hostSettings(node);
     String address = Network.address(node.name());
     return new NodeSettings(
         address,
@@ -416,5 +440,43 @@ public final class World implements GlobalObserver {
 
   public SimulatedHost host(NodeId node) {
     return agent(node).host();
+  }
+
+  public LossHistory losses() {
+    return losses;
+  }
+
+  /** Returns what the host's file says now. */
+  public HostSettings hostSettings(NodeId node) {
+    return changedHosts.getOrDefault(node, scenario.host(node.name()));
+  }
+
+  /** Changes the host's file, and restarts its agent. */
+  public void reconfigure(NodeId node, HostSettings settings) {
+    changedHosts.put(node, settings);
+    host(node).configure(settings.delayed(), settings.acknowledge());
+    agent(node).crash();
+    agent(node).start();
+  }
+
+  /** Describes the cluster and its hosts, for the report of a failure. */
+  public String describe() {
+    ClusterState state = raft.state();
+    List<Object> lines =
+        new ArrayList<>(
+            List.of(
+                raft.leader().map(SimulatedManager::waiting), state.operation(), state.policy()));
+    lines.addAll(state.primaryEpochs());
+    for (NodeId node : present()) {
+      lines.add(
+          "%s has %s, %s, %s, under %s"
+              .formatted(
+                  node,
+                  host(node).wal(),
+                  host(node).isRunning() ? "runs" : "is down",
+                  hostSettings(node),
+                  agent(node).stateFile().goal()));
+    }
+    return lines.stream().map(Object::toString).collect(Collectors.joining("\n  ", "", "\n"));
   }
 }

@@ -238,6 +238,7 @@ public final class FaultInjector {
   private void destroy(SimulatedAgent agent, Runnable destruction) {
     if (destroyed < world.scenario().destructions()) {
       destroyed++;
+      world.losses().noteDamage(agent.node());
       agent.crash();
       destruction.run();
       world.clock().after(random.between(1000, 50_000), agent::start);

@@ -36,9 +36,7 @@ public final class FaultScheduler implements Faults {
     injector.repairAll();
   }
 
-  /**
-   * Whether data or an agent's memory was lost. The cluster may then rightly wait for an operator.
-   */
+  /** Whether data or an agent's memory was lost. */
   @Override
   public boolean hasDestroyed() {
     return injector.hasDestroyed();

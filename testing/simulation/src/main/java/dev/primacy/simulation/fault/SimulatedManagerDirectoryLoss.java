@@ -59,6 +59,9 @@ final class SimulatedManagerDirectoryLoss {
   }
 
   private void requestPromise() {
+    if (!world.raft().isLost()) {
+      return;
+    }
     List<ClusterRecoverySource> heard = recoverySources();
     generation = RecoveryPlan.nextGeneration(heard, world.random().between(0, 1000));
     // Otherwise an order of the old managers could take effect after the records were collected.
@@ -76,6 +79,9 @@ final class SimulatedManagerDirectoryLoss {
   }
 
   private void takeOver() {
+    if (!world.raft().isLost()) {
+      return; // an operator has created the cluster again
+    }
     Optional<RecoveryPlan> plan =
         RecoveryPlan.of(recoverySources().stream().filter(this::hasPromised).toList());
     List<NodeId> gone = plan.map(this::givenUp).orElse(List.of());

@@ -204,7 +204,7 @@ public final class SimulatedOperator {
         : Optional.of(ScenarioDraft.leaseOf(heartbeatMillis * random.oneOf(List.of(6, 10, 30))));
   }
 
-  private void configure(Policy policy) {
+  public void configure(Policy policy) {
     inject(
         new ReplicatedCommand.ChangeConfiguration(
             policy, world.raft().state().configuration().postgres()));

@@ -419,6 +419,11 @@ public final class SimulatedHost {
     return instance != null && instance.isStopping();
   }
 
+  /** Whether a walsender has not noticed yet that its standby is gone, as after a power cut. */
+  public boolean hasOrphanedWalsender() {
+    return instance != null && instance.hasOrphanedWalsender();
+  }
+
   public boolean isFrozen() {
     return instance != null && instance.isFrozen();
   }
@@ -585,9 +590,14 @@ public final class SimulatedHost {
 
     /** Replaces the data by those of another database, as a major upgrade does. */
     public void createOtherDatabase() {
+      restoreEmptyDatabase(random.between(1, 1L << 40));
+    }
+
+    /** Replaces the data by those from before the first commit. */
+    public void restoreEmptyDatabase(long systemId) {
       wipe();
       SimulatedDataDirectory data =
-          new SimulatedDataDirectory(random.between(1, 1L << 40), SimulatedWalRecord.initial());
+          new SimulatedDataDirectory(systemId, SimulatedWalRecord.initial());
       data.names = SimulatedSyncStandbyNames.EMPTY;
       disk(data);
     }

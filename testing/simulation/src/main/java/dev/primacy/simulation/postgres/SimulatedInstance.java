@@ -151,6 +151,10 @@ final class SimulatedInstance {
     return shutdown != null;
   }
 
+  boolean hasOrphanedWalsender() {
+    return links.stream().anyMatch(SimulatedReplicationConnection::isOrphaned);
+  }
+
   void commit(SimulatedWalRecord.Payload content, Runnable acknowledged) {
     commit(content, SimulatedWalRecord.BYTES, acknowledged);
   }

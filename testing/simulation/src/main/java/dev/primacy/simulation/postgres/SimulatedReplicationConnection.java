@@ -55,6 +55,10 @@ final class SimulatedReplicationConnection {
     return flushed;
   }
 
+  boolean isOrphaned() {
+    return receiver.isEnded() || standby.isEnded();
+  }
+
   boolean isStreaming() {
     return streaming;
   }

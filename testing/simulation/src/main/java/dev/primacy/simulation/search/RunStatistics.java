@@ -4,6 +4,9 @@ import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.evidence.FencingEvidence;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * Counts the events of one simulated run, such as failovers. A run in which little happened proves
@@ -23,6 +26,7 @@ public final class RunStatistics {
   private int recovered;
   private int faultDrills;
   private int switchoverDrills;
+  private final Map<Excuse, Long> excuses = new EnumMap<>(Excuse.class);
 
   public void appended(ReplicatedCommand command, ClusterState after) {
     switch (command) {
@@ -70,6 +74,10 @@ public final class RunStatistics {
     }
   }
 
+  public void excused(Excuse excuse) {
+    excuses.put(excuse, 1L);
+  }
+
   public void fault() {
     faults++;
   }
@@ -104,7 +112,8 @@ public final class RunStatistics {
         faultDrills,
         switchoverDrills,
         acknowledged,
-        0);
+        excuses.isEmpty() ? 0 : 1,
+        excuses);
   }
 
   /** The summed counts of several runs. */
@@ -124,11 +133,15 @@ public final class RunStatistics {
       long faultDrills,
       long switchoverDrills,
       long acknowledged,
-      long excused) {
+      long excused,
+      Map<Excuse, Long> excuses) {
 
-    static final Numbers NONE = new Numbers(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
+    static final Numbers NONE =
+        new Numbers(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, Map.of());
 
     Numbers plus(Numbers other) {
+      Map<Excuse, Long> both = new TreeMap<>(excuses);
+      other.excuses.forEach((excuse, count) -> both.merge(excuse, count, Long::sum));
       return new Numbers(
           runs + other.runs,
           events + other.events,
@@ -145,27 +158,8 @@ public final class RunStatistics {
           faultDrills + other.faultDrills,
           switchoverDrills + other.switchoverDrills,
           acknowledged + other.acknowledged,
-          excused + other.excused);
-    }
-
-    public Numbers asExcused() {
-      return new Numbers(
-          runs,
-          events,
-          faults,
-          begun,
-          promoted,
-          reinstated,
-          outlived,
-          switchedOff,
-          confirmed,
-          rules,
-          rebuilt,
-          recovered,
-          faultDrills,
-          switchoverDrills,
-          acknowledged,
-          1);
+          excused + other.excused,
+          both);
     }
   }
 }

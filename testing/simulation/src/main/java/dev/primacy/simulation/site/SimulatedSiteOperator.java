@@ -11,7 +11,7 @@ import dev.primacy.core.wal.Position;
 import dev.primacy.simulation.cluster.World;
 import dev.primacy.simulation.engine.SeededRandom;
 import dev.primacy.simulation.operator.SimulatedOperator;
-import dev.primacy.simulation.operator.UnavoidableOutageCheck;
+import dev.primacy.simulation.outage.ExcuseFinder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -116,10 +116,10 @@ final class SimulatedSiteOperator {
         .filter(
             handover -> !hasLaterBranch(from, handover) && !hasLaterBranch(otherOf(from), handover))
         .filter(handover ->
-            new UnavoidableOutageCheck(from)
+            new ExcuseFinder(from)
                 .hasHolderOf(new Position(handover.lineage().current(), handover.end())))
         .filter(handover ->
-            new UnavoidableOutageCheck(otherOf(from))
+            new ExcuseFinder(otherOf(from))
                 .listWalEnds()
                 .anyMatch(wal -> handover.lineage().contains(wal.position())))
         .isPresent();
@@ -129,7 +129,7 @@ final class SimulatedSiteOperator {
    * A node that was promoted by hand looks like the newest history. Only a primary corrects that.
    */
   private static boolean hasLaterBranch(World site, Handover handover) {
-    return new UnavoidableOutageCheck(site)
+    return new ExcuseFinder(site)
         .listWalEnds()
         .anyMatch(wal -> wal.timeline().compareTo(handover.lineage().current()) > 0);
   }

@@ -5,7 +5,6 @@ import dev.primacy.core.cluster.PostgresConfiguration;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.cluster.SourceSettings;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.simulation.Simulation;
 import dev.primacy.simulation.cluster.Invariant;
@@ -15,7 +14,8 @@ import dev.primacy.simulation.cluster.SimulatedManager;
 import dev.primacy.simulation.cluster.World;
 import dev.primacy.simulation.operator.SimulatedOperator;
 import dev.primacy.simulation.operator.SimulatedPauses;
-import dev.primacy.simulation.operator.UnavoidableOutageCheck;
+import dev.primacy.simulation.outage.ExcuseFinder;
+import dev.primacy.simulation.outage.OperatorOnCall;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.postgres.SimulatedWalRecord;
 import dev.primacy.simulation.scenario.Scenario;
@@ -74,16 +74,18 @@ public final class TwoSiteSimulation implements Invariant {
         () -> {
           setUp();
           injectFaults();
-          boolean isWhole = comeToRest();
-          if (isWhole
-              && !isOutageUnavoidable()
-              && sites.stream().allMatch(site -> site.present().size() == scenario.nodes())) {
+          comeToRest();
+          if (sites.stream()
+              .allMatch(site ->
+                  site.present().size() == scenario.nodes()
+                      && site.raft().state().primaryEpochs().stream()
+                          .allMatch(new ExcuseFinder(site)::hasItsPrimary))) {
             moveOnceMore();
             replaceWritableSite();
           }
           RunStatistics.Numbers numbers =
               first.tally().numbers(first.clock().events(), first.clients().acknowledged());
-          return new SimulationResult.Passed(isWhole ? numbers : numbers.asExcused());
+          return new SimulationResult.Passed(numbers);
         });
   }
 
@@ -140,24 +142,33 @@ public final class TwoSiteSimulation implements Invariant {
     }
   }
 
-  /** Returns false if a site has lost so much that it is right to stay down. */
-  private boolean comeToRest() {
+  /**
+   * Waits until both sites are whole, and one commits. If the full time passes, that needs an
+   * excuse, and the operator acts.
+   */
+  private void comeToRest() {
     long settled = first.clock().micros() + scenario.longestFault();
-    BooleanSupplier isWhole = () -> sites.stream().anyMatch(this::isWholeWith);
-    repeatUntil(
-        "SitesBecomeWhole",
+    List<OperatorOnCall> onCall = sites.stream().map(OperatorOnCall::new).toList();
+    while (!repeat(
         operator::repair,
         () ->
-            first.clock().micros() > settled && (isWhole.getAsBoolean() || isOutageUnavoidable()));
-    return isWhole.getAsBoolean();
+            first.clock().micros() > settled && sites.stream().anyMatch(this::commitsAndIsWhole))) {
+      World excused =
+          sites.stream()
+              .filter(site -> new ExcuseFinder(site).find().isPresent())
+              .findFirst()
+              .orElseThrow(() ->
+                  new InvariantViolation(
+                      "SitesBecomeWhole", "no excuse: " + first.describe() + second.describe()));
+      onCall.get(sites.indexOf(excused)).endOutage(new ExcuseFinder(excused).find().orElseThrow());
+    }
   }
 
-  private boolean isOutageUnavoidable() {
-    return sites.stream()
-            .allMatch(site -> new UnavoidableOutageCheck(site).listWalEnds().findAny().isEmpty())
-        || sites.stream()
-            .filter(site -> site.raft().isLost() || !site.raft().state().isStandbyCluster())
-            .anyMatch(site -> new UnavoidableOutageCheck(site).holds());
+  private boolean commitsAndIsWhole(World site) {
+    return isWholeWith(site)
+        && site.runUntil(STEP * 5, site.clients().nextCommit())
+        && isWholeWith(site)
+        && new ExcuseFinder(site).isPrimaryIntactOrAlone();
   }
 
   private void moveOnceMore() {
@@ -263,13 +274,21 @@ public final class TwoSiteSimulation implements Invariant {
   }
 
   private void repeatUntil(String property, Runnable step, BooleanSupplier condition) {
-    for (long time = 0; !condition.getAsBoolean(); time += STEP) {
-      if (time > scenario.liveness()) {
-        throw new InvariantViolation(property, describe(first) + describe(second));
+    if (!repeat(step, condition)) {
+      throw new InvariantViolation(property, first.describe() + second.describe());
+    }
+  }
+
+  private boolean repeat(Runnable step, BooleanSupplier condition) {
+    long deadline = first.clock().micros() + scenario.liveness();
+    while (!condition.getAsBoolean()) {
+      if (first.clock().micros() > deadline) {
+        return false;
       }
       step.run();
       pass(STEP);
     }
+    return true;
   }
 
   private void pass(long micros) {
@@ -277,27 +296,6 @@ public final class TwoSiteSimulation implements Invariant {
     if (invariants.isSplit() && sites.stream().anyMatch(this::isWholeWith)) {
       invariants.endSplit();
     }
-  }
-
-  private static String describe(World site) {
-    StringBuilder text =
-        new StringBuilder(
-            "%s, %s%n"
-                .formatted(
-                    site.raft().leader().map(SimulatedManager::waiting),
-                    site.raft().state().operation()));
-    for (NodeId node : site.present()) {
-      SimulatedHost host = site.host(node);
-      text.append(
-          "  %s has %s of %s, from %s, under %s%n"
-              .formatted(
-                  node,
-                  host.wal(),
-                  host.wal().map(SimulatedWalRecord::lineage),
-                  host.upstreamOfStandby().map(ObservedServer.Upstream::address),
-                  site.agent(node).stateFile().goal()));
-    }
-    return text.toString();
   }
 
   @Override
