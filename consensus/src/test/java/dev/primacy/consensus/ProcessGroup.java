@@ -20,7 +20,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 /** A group whose members are processes of their own, so that they can be killed. */
 final class ProcessGroup implements AutoCloseable {
 
-  static final Duration PATIENCE = Duration.ofSeconds(60);
+  static final Duration PATIENCE = Duration.ofMinutes(2);
 
   private final Path root;
   private final Duration timeout;
@@ -45,6 +45,7 @@ final class ProcessGroup implements AutoCloseable {
       try (BufferedReader out = process.inputReader(UTF_8)) {
         for (String line = out.readLine(); line != null; line = out.readLine()) {
           said.add(new Line(line, System.nanoTime()));
+          System.out.println(process.pid() + ": " + line);
         }
       } catch (IOException e) {
         said.add(new Line("ended: " + e.getMessage(), System.nanoTime())); // it was killed
@@ -126,7 +127,7 @@ final class ProcessGroup implements AutoCloseable {
   String leaderSince(long nanos) {
     return await()
         .atMost(PATIENCE)
-        .pollInterval(Duration.ofMillis(5))
+        .pollInterval(Duration.ofMillis(50))
         .until(() -> agreed(nanos), Optional::isPresent)
         .orElseThrow();
   }

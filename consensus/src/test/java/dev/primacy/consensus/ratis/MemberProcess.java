@@ -8,6 +8,7 @@ import dev.primacy.consensus.LogListener;
 import dev.primacy.consensus.Member;
 import dev.primacy.consensus.RaftSettings;
 import dev.primacy.consensus.SubmissionResult.Applied;
+import dev.primacy.consensus.SubmissionResult.Unknown;
 import dev.primacy.consensus.storage.RaftDirectory;
 import dev.primacy.consensus.storage.RaftDirectory.OpenResult;
 import dev.primacy.core.id.ManagerId;
@@ -106,6 +107,8 @@ public final class MemberProcess implements LogListener<Long> {
             .whenComplete((answer, _) -> {
               if (answer instanceof Applied<?>) {
                 say("leads " + term);
+              } else if (answer instanceof Unknown<?>) {
+                onLeadershipGained(term); // a manager, too, asks again after a late answer
               }
             });
   }
