@@ -78,6 +78,9 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
   private final BackgroundTask diskCheck = BackgroundTask.create("raft-disk-check");
   private final BackgroundTask reconnection = BackgroundTask.create("raft-reconnect");
 
+  // It runs only once: a second close of Ratis returns while the first still hangs.
+  private final FutureTask<RaftServer> closing = new FutureTask<>(this::closeServerAndDirectory);
+
   private RatisLog(
       RaftDirectory directory,
       ReplicatedStateMachine<E, S, R> machine,
@@ -344,6 +347,13 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
     return server;
   }
 
+  private RaftServer closeServerAndDirectory() throws IOException {
+    try (directory) {
+      server.close();
+      return server;
+    }
+  }
+
   @Override
   public void close() {
     closeWithin(LONGEST_CLOSE);
@@ -359,13 +369,6 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
     reconnection.cancel();
     crashDetector.close();
     submissions.close();
-    FutureTask<RaftServer> closing =
-        new FutureTask<>(() -> {
-          try (directory) {
-            server.close();
-            return server;
-          }
-        });
     Thread.ofPlatform().name("raft-close").daemon().start(closing);
     try {
       closing.get(limit.toMillis(), TimeUnit.MILLISECONDS);

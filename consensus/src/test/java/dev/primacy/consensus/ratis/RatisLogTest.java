@@ -240,6 +240,8 @@ final class RatisLogTest {
         .failsWithin(TestGroup.PATIENCE)
         .withThrowableThat()
         .withMessageContaining("did not close within 1 s");
+    assertThatThrownBy(() -> log.closeWithin(Duration.ofSeconds(1)))
+        .hasMessageContaining("did not close");
     assertThat(alone.recover("m1")).isInstanceOf(RaftDirectory.OpenResult.Refused.class);
 
     mayApply.release();
