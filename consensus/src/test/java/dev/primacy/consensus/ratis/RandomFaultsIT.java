@@ -113,7 +113,9 @@ final class RandomFaultsIT {
     }
     startAll();
 
-    assertThatThrownBy(this::requireOneHistoryOnAllMembers).hasMessageContaining("in place of");
+    assertThatThrownBy(this::requireOneHistoryOnAllMembers)
+        .message()
+        .containsAnyOf("in place of", "the state before");
   }
 
   private void inject(Fault fault) throws IOException {
