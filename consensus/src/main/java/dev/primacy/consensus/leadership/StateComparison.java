@@ -55,7 +55,8 @@ public final class StateComparison<S> {
       Consumer<StateVerdict> onChange) {
     this.self = self;
     this.client = client;
-    this.deadlineMillis = timeout.scaleUpOnly(1_000);
+    // A member that lags holds a question for half of this, which is until the next one comes.
+    this.deadlineMillis = timeout.scaleUpOnly(2_000);
     this.encoder = encoder;
     this.onChange = onChange;
   }
