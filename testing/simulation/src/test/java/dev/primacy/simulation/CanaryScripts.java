@@ -133,6 +133,9 @@ final class CanaryScripts {
             draft -> draft.required(0).maxLagLastSeen(1 << 30).leaseMillis(1500),
             CanaryScripts::setLeaseUnheard));
     all.put(Safeguard.UNUSED_GRANT_COUNTS, new Script(CanaryScripts::loseSuccessorBeforeAttach));
+    all.put(
+        Safeguard.REINSTATE_ON_HIGHEST_TIMELINE,
+        new Script(CanaryScripts::reinstateAfterLostPromotion));
     return Collections.unmodifiableSortedMap(all);
   }
 
@@ -388,6 +391,30 @@ final class CanaryScripts {
     if (!stage.world().runUntil(10_000_000, stage.world().clients().nextCommit())) {
       throw new InvariantViolation("WritesResume", "no commit in " + stage.state().operation());
     }
+  }
+
+  /** A promoted node fails unconfirmed, and a goes on. In the next failover, that node is back. */
+  private void reinstateAfterLostPromotion() {
+    stage.agent(a).crash();
+    stage.inject(SimulatedFault.FALSE_SUSPICION, a);
+    stage.until("a node is chosen", () -> stage.state().operation() instanceof Operation.Promoting);
+    NodeId chosen = stage.primary();
+    NodeId standby = chosen.equals(b) ? c : b;
+    stage.until("it is promoted", stage.agent(chosen).host()::isPrimary);
+    powerOff(chosen);
+    stage.agent(standby).crash();
+    stage.inject(SimulatedFault.FALSE_SUSPICION, chosen);
+    stage.agent(a).start();
+    stage.pass(50);
+    stage.agent(standby).start();
+    stage.until("a node is chosen", () -> stage.state().operation() instanceof Operation.Promoting);
+    network.cut(a.name(), manager()); // so this epoch is not confirmed either
+    stage.pass(100);
+    powerOff(a, standby);
+    stage.inject(SimulatedFault.FALSE_SUSPICION, a);
+    stage.agent(chosen).power(true);
+    stage.pass(500);
+    stage.agent(standby).power(true);
   }
 
   private void recoverWithoutHearingNodes() {

@@ -140,7 +140,13 @@ public final class ScriptedCanaryTest {
         "an epoch begins", () -> stage.state().operation() instanceof Operation.ChoosingPrimary);
     stage.agent(old).crash();
     stage.agent(less).host().thaw();
+    stage.pass(500);
+    // Frozen processes make this long wait cheap.
+    stage.agent(less).freeze();
+    stage.world().managers().forEach(SimulatedManager::freeze);
     stage.pass(stage.state().policy().times().rebootTimeout().toMillis());
+    stage.world().managers().forEach(SimulatedManager::thaw);
+    stage.agent(less).thaw();
     stage.until("the one with less is promoted", () -> stage.agent(less).host().isPrimary());
     stage.agent(more).start();
     stage.until("the other is to be copied", () -> stage.logged(more).rebuild().isPresent());
