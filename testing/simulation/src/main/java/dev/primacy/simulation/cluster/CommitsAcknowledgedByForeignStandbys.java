@@ -23,7 +23,7 @@ public final class CommitsAcknowledgedByForeignStandbys {
   private final World world;
   private final List<Commit> unseen = new ArrayList<>();
 
-  public CommitsAcknowledgedByForeignStandbys(World world) {
+  CommitsAcknowledgedByForeignStandbys(World world) {
     this.world = world;
   }
 
@@ -32,7 +32,7 @@ public final class CommitsAcknowledgedByForeignStandbys {
   }
 
   /** Passes the commits that this report shows as acknowledged on to the invariants. */
-  public void seenBy(SimulatedManager manager, AgentReport report) {
+  void seenBy(SimulatedManager manager, AgentReport report) {
     if (unseen.isEmpty() || !(report.server() instanceof ObservedServer.Primary primary)) {
       return;
     }

@@ -82,11 +82,11 @@ public final class Network implements SimulatedServerNetwork {
     return isPortOpen(host.id().name());
   }
 
-  public boolean isOpen(String from, String to) {
+  boolean isOpen(String from, String to) {
     return cuts.isEmpty() || !cuts.containsKey(new Way(from, to));
   }
 
-  public boolean isOpenBothWays(String one, String other) {
+  boolean isOpenBothWays(String one, String other) {
     return isOpen(one, other) && isOpen(other, one);
   }
 
@@ -100,7 +100,7 @@ public final class Network implements SimulatedServerNetwork {
   }
 
   /** Sends a message that may be lost, late or out of order. */
-  public void send(String from, String to, Runnable arrival) {
+  void send(String from, String to, Runnable arrival) {
     if (isOpen(from, to) && !random.chance(loss)) {
       clock.after(latency(), arrival);
     }
@@ -122,7 +122,7 @@ public final class Network implements SimulatedServerNetwork {
   }
 
   /** Time until the result of a connection attempt is known, in microseconds. */
-  public long answerDelay(ProbeResult.Answer answer, long tick) {
+  long answerDelay(ProbeResult.Answer answer, long tick) {
     return switch (answer) {
       case TIMED_OUT, MUTE -> tick * 4;
       case ANSWERED, REJECTED, REFUSED, RESET, UNVERIFIED -> latency() * 2;

@@ -52,7 +52,7 @@ public final class SimulatedAgent {
   private Optional<NodeId> heardPrimary = Optional.empty();
   private Optional<AgentReport> lastReport = Optional.empty();
 
-  public SimulatedAgent(World world, SimulatedHost host) {
+  SimulatedAgent(World world, SimulatedHost host) {
     this.world = world;
     this.node = host.id();
     this.host = host;
@@ -182,7 +182,7 @@ public final class SimulatedAgent {
     return powered;
   }
 
-  public boolean isHostFrozen() {
+  boolean isHostFrozen() {
     return hostFrozen;
   }
 

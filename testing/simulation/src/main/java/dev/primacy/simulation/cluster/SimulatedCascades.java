@@ -13,18 +13,18 @@ import java.util.TreeMap;
  * Gives nodes the tag {@code upstream}, also wrong ones, and sometimes another at an agent's start.
  * Checks that no node is told to cascade while a rule names it.
  */
-public final class SimulatedCascades implements Invariant {
+final class SimulatedCascades implements Invariant {
   private final World world;
   private final SeededRandom random;
   private final SortedMap<NodeId, Optional<NodeId>> tags = new TreeMap<>();
   private final SortedMap<Long, ClusterState> byRevision = new TreeMap<>();
 
-  public SimulatedCascades(World world) {
+  SimulatedCascades(World world) {
     this.world = world;
     this.random = new SeededRandom(world.scenario().seed() ^ 0x1F83D9ABFB41BD6BL);
   }
 
-  public Optional<NodeId> tagAtStart(NodeId node) {
+  Optional<NodeId> tagAtStart(NodeId node) {
     if (!tags.containsKey(node) || random.chance(0.2)) {
       int number = random.chance(0.5) ? 2 : 1 + random.below(world.scenario().nodes() + 1);
       tags.put(

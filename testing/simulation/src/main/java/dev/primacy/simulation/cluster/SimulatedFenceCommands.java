@@ -26,7 +26,7 @@ public final class SimulatedFenceCommands {
   private boolean leavesHostsOff;
   private final Set<NodeId> failed = new TreeSet<>();
 
-  public SimulatedFenceCommands(World world) {
+  SimulatedFenceCommands(World world) {
     this.world = world;
   }
 

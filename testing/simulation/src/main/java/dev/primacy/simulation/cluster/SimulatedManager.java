@@ -43,7 +43,7 @@ public final class SimulatedManager {
   private long decidesAt;
   private boolean toldTheTime;
 
-  public SimulatedManager(
+  SimulatedManager(
       World world, ManagerId id, long clockOffset, Controller controller, int applied) {
     this.world = world;
     this.id = id;

@@ -37,7 +37,7 @@ public final class SimulatedRaftLog {
   /**
    * @param first the entry that creates or recovers the cluster's record
    */
-  public SimulatedRaftLog(World world, Change first) {
+  SimulatedRaftLog(World world, Change first) {
     this.world = world;
     states.add(AllClusters.NONE);
     append(first);
@@ -57,11 +57,11 @@ public final class SimulatedRaftLog {
     return stateAt(lastIndex());
   }
 
-  public ClusterState stateAt(int index) {
+  ClusterState stateAt(int index) {
     return states.get(index).find(CLUSTER).orElseThrow();
   }
 
-  public int lastIndex() {
+  int lastIndex() {
     return states.size() - 1;
   }
 
@@ -196,7 +196,7 @@ public final class SimulatedRaftLog {
   }
 
   /** Whether a manager belongs to a majority with a leader. */
-  public boolean knowsLeader(SimulatedManager manager) {
+  boolean knowsLeader(SimulatedManager manager) {
     return leader
         .filter(l -> l.isIncarnation(leaderIncarnation) && hasMajority(l))
         .filter(l -> l == manager || world.network().isOpenBothWays(l.name(), manager.name()))

@@ -83,7 +83,7 @@ public final class SimulationHistory {
     return writtenAt.getOrDefault(number, 0L);
   }
 
-  public void appended(World world, ReplicatedCommand command, ClusterState after) {
+  void appended(World world, ReplicatedCommand command, ClusterState after) {
     after.primaryEpochs().forEach(r -> mayAskNobody.put(r.epoch(), mayAskNobody(after, r)));
     switch (command) {
       case ReplicatedCommand.Bootstrap(NodeId node) -> choices.add(founded(after.epoch(), node));
