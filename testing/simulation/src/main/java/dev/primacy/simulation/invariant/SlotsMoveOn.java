@@ -4,6 +4,7 @@ import dev.primacy.core.wal.Lsn;
 import dev.primacy.simulation.cluster.Invariant;
 import dev.primacy.simulation.cluster.InvariantViolation;
 import dev.primacy.simulation.cluster.World;
+import dev.primacy.simulation.operator.SimulatedOperator;
 import dev.primacy.simulation.postgres.SimulatedHost;
 
 /**
@@ -29,6 +30,7 @@ final class SlotsMoveOn implements Invariant {
               "%s has %s, long after %s"
                   .formatted(host, host.slots().map(s -> s.list(mark)), mark));
         }
+        new SimulatedOperator(world).reinitWaitingNodes(); // such a node follows no primary
         world.runUntil(ROUND_MICROS, () -> false);
       }
     }
