@@ -153,7 +153,7 @@ public record ExcuseFinder(World world) {
       }
       Optional<Excuse> excuse = hasItsPrimary(epoch) ? Optional.empty() : judgeLostPrimary(epoch);
       if (excuse.isPresent()
-          || (epoch.origin() == PrimaryEpoch.Origin.PROMOTED && hasHolderOf(epoch.start()))) {
+          || (epoch.origin() == PrimaryEpoch.Origin.PROMOTED && hasKnownHolderOf(epoch.start()))) {
         return excuse;
       }
     }
@@ -244,14 +244,23 @@ public record ExcuseFinder(World world) {
       PrimaryEpoch epoch, LoggedDurabilityRule rule, boolean countsUnseen) {
     return switch (rule.floor().orElse(null)) {
       case null -> countsUnseen;
-      case LoggedDurabilityRule.Floor.At(Position floor) -> !hasHolderOf(floor);
+      case LoggedDurabilityRule.Floor.At(Position floor) -> !hasKnownHolderOf(floor);
       case LoggedDurabilityRule.Floor.FirstWal _ ->
           countsUnseen
               ? listWalEnds().noneMatch(wal -> wal.timeline().equals(epoch.timeline()))
-              : epoch.origin() == PrimaryEpoch.Origin.PROMOTED && !hasHolderOf(epoch.start());
+              : epoch.origin() == PrimaryEpoch.Origin.PROMOTED && !hasKnownHolderOf(epoch.start());
       case LoggedDurabilityRule.Floor.Marker(Epoch marker) ->
           listWalEnds().noneMatch(wal -> wal.marker().equals(marker));
     };
+  }
+
+  /** After a start, a delayed standby knows the end of its WAL only when the delay is over. */
+  private boolean hasKnownHolderOf(Position wanted) {
+    return listNodesWithData().stream()
+        .map(world::host)
+        .filter(host -> !host.isDelayed())
+        .flatMap(host -> host.wal().stream())
+        .anyMatch(wal -> wal.lineage().holds(wal.position(), wanted));
   }
 
   /** Whether a node whose data count has the WAL up to this position. */
