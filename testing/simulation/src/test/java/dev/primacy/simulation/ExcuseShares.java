@@ -33,8 +33,7 @@ final class ExcuseShares {
 
   private static double capInPercent(Excuse excuse) {
     return switch (excuse) {
-      case LOST_AFTER_PAUSE, TOO_FEW_STANDBYS -> 5;
-      case ALL_DATA_LOST -> 4;
+      case LOST_AFTER_PAUSE, TOO_FEW_STANDBYS, ALL_DATA_LOST -> 5;
       case TOO_FEW_WITNESSES, LOSS_ABOVE_LIMIT, LOSS_UNKNOWN, NO_FENCE -> 3;
       case STANDBYS_EXCLUDED, NONE_MAY_BE_PROMOTED -> 2;
       case NEWEST_WAL_EXCLUDED, SITE_WAL_LOST, NEWEST_RECORD_LOST -> 1;

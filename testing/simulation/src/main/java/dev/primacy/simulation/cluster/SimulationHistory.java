@@ -143,6 +143,7 @@ public final class SimulationHistory {
   /** An operator gives up all commits that these data lack, and lets them run without standbys. */
   public void discardAllBut(SimulatedWalRecord kept) {
     writtenAt.keySet().forEach(number -> discarded.set(Math.toIntExact(number)));
+    discarded.or(acknowledged); // also those that another site has handed over
     discarded.andNot(commits(kept));
     acknowledged.andNot(discarded);
     read.andNot(discarded);
