@@ -8,6 +8,7 @@ import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.operation.Operation;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.NoActionReason;
 import dev.primacy.core.view.StalledCommits;
@@ -21,8 +22,9 @@ import java.util.Optional;
  * the simulated operator does it.
  *
  * @param nodes the nodes that the action names
+ * @param missing the silent or stopped nodes whose commits the action may lose
  */
-public record LastResort(Action action, List<NodeId> nodes) {
+public record LastResort(Action action, List<NodeId> nodes, List<NodeId> missing) {
   /** Each action gives something up, so the managers never take it themselves. */
   public enum Action {
     ALLOW_ACKNOWLEDGING(
@@ -33,12 +35,11 @@ public record LastResort(Action action, List<NodeId> nodes) {
         "to let writes continue with fewer copies of each commit: primacy config set %s synchronous.fallback=10s"),
     ALLOW_PROMOTION(
         "to let %2$s become primary, remove 'promotion: must_not' there, then: primacy reload %1$s"),
-    FORCE_FAILOVER(
-        "if no missing host can return, see what a forced failover would lose: primacy failover %s --to %s --dry-run"),
+    FORCE_FAILOVER("see what a forced failover would lose: primacy failover %s --to %s --dry-run"),
     PROMOTE_OTHER_SITE(
-        "if no host with data can return, type at the other site: primacy site promote %s --dry-run"),
+        "to go on without the commits that only this site had, type at the other site: primacy site promote %s --dry-run"),
     RESTORE(
-        "if no host with data can return, restore a backup and adopt it; begin with: primacy release %s --force");
+        "if no volume with data can be mounted, restore a backup and adopt it, which loses every commit that is not in the backup or its archive; begin with: primacy release %s --force");
 
     private final String text;
 
@@ -51,37 +52,77 @@ public record LastResort(Action action, List<NodeId> nodes) {
   public static Optional<LastResort> find(ClusterView view, NoActionReason waiting) {
     boolean lacksPrimary =
         EnumSet.of(
-                NoActionReason.NOBODY_COULD_REPLACE_IT,
-                NoActionReason.WAITING_FOR_CANDIDATES,
-                NoActionReason.OLD_PRIMARY_NOT_FENCED,
-                NoActionReason.FENCE_COMMAND_FAILED,
-                NoActionReason.CANDIDATES_INCOMPLETE,
-                NoActionReason.LOSS_BEYOND_ACCEPTED,
-                NoActionReason.ONLY_EXCLUDED_NODES_ARE_COMPLETE,
-                NoActionReason.CATCHING_UP,
-                NoActionReason.OLD_PRIMARY_NEEDED_AS_STANDBY)
-            .contains(waiting);
+                    NoActionReason.NOBODY_COULD_REPLACE_IT,
+                    NoActionReason.WAITING_FOR_CANDIDATES,
+                    NoActionReason.OLD_PRIMARY_NOT_FENCED,
+                    NoActionReason.FENCE_COMMAND_FAILED,
+                    NoActionReason.CANDIDATES_INCOMPLETE,
+                    NoActionReason.LOSS_BEYOND_ACCEPTED,
+                    NoActionReason.ONLY_EXCLUDED_NODES_ARE_COMPLETE,
+                    NoActionReason.OLD_PRIMARY_NEEDED_AS_STANDBY)
+                .contains(waiting)
+            || (waiting == NoActionReason.CATCHING_UP
+                && view.state().nodes().ids().stream().anyMatch(id -> isStalled(view, id)));
     return lacksPrimary
             && view.state().hasHadPrimary()
             && view.hasOperationLasted(view.times().stuck())
+            && view.suspectedSince().stream()
+                .allMatch(at -> view.now().since(at).compareTo(view.times().stuck()) >= 0)
+            && view.state().nodes().ids().stream().noneMatch(id -> isExpected(view, id))
         ? findWithoutPrimary(view)
         : StalledCommits.of(view).flatMap(stalled -> findWithoutStandbys(view, stalled));
   }
 
   /** Returns the advice, with the command to type. */
   public String describe(ClusterId cluster) {
-    return action.text.formatted(cluster, LogLine.joinWithAnd(nodes));
+    String advice = action.text.formatted(cluster, LogLine.joinWithAnd(nodes));
+    return missing.isEmpty()
+        ? advice
+        : "first try to bring back %s, which may hold the newest commits; otherwise, %s"
+            .formatted(LogLine.joinWithAnd(missing), advice);
+  }
+
+  /** Whether the node has only just fallen silent, or is on its way to become a candidate. */
+  private static boolean isExpected(ClusterView view, NodeId id) {
+    if (view.observations(id).findFreshReport(view.now(), view.times().silent()).isEmpty()) {
+      return !view.observations(id).isSilentFor(view.now(), view.times().stuck());
+    }
+    boolean isStarting =
+        view.state().operation() instanceof Operation.ChoosingPrimary
+            && !view.hasOperationLasted(view.times().rebootTimeout())
+            && view.findFreshReport(id)
+                .filter(r -> !isWithoutData(view, r) && r.facts().trouble().isEmpty())
+                .isPresent()
+            && view.runningStandby(id).filter(s -> s.settled() || s.isCatchingUp()).isEmpty();
+    return view.isMemoryExpected(id)
+        || ((isStarting || view.progress(id).catchUp().fetching()) && !isStalled(view, id));
+  }
+
+  private static boolean isStalled(ClusterView view, NodeId id) {
+    return view.progress(id).catchUp().isStalledFor(view.times().stuck(), view.state().epoch());
+  }
+
+  private static boolean isWithoutData(ClusterView view, AgentReport report) {
+    return report.server() instanceof ObservedServer.Absent
+        || view.hasVoidData(report)
+        || view.state().isObserved(report.node());
   }
 
   private static Optional<LastResort> findWithoutPrimary(ClusterView view) {
-    Optional<NodeId> best = findBestNode(view);
+    Optional<NodeId> best = findStoppedPrimary(view).or(() -> findBestNode(view));
+    List<NodeId> missing =
+        view.state().nodes().ids().stream()
+            .filter(id -> !best.equals(Optional.of(id)) && view.runningStandby(id).isEmpty())
+            .filter(id -> view.findFreshReport(id).filter(r -> isWithoutData(view, r)).isEmpty())
+            .toList();
     if (best.isPresent()) {
       return best.map(node ->
           new LastResort(
               view.state().nodes().mayBePromoted(node)
                   ? Action.FORCE_FAILOVER
                   : Action.ALLOW_PROMOTION,
-              List.of(node)));
+              List.of(node),
+              missing));
     }
     List<AgentReport> heard =
         view.state().nodes().ids().stream()
@@ -91,14 +132,21 @@ public record LastResort(Action action, List<NodeId> nodes) {
         new SitePreflight(view)
             .listSourceServers()
             .anyMatch(s -> s.isUsableFor(view.state().systemId()));
-    return of(hasOtherSite ? Action.PROMOTE_OTHER_SITE : Action.RESTORE)
-        .filter(_ ->
-            !heard.isEmpty()
-                && heard.stream()
-                    .allMatch(r ->
-                        r.server() instanceof ObservedServer.Absent
-                            || view.hasVoidData(r)
-                            || view.state().isObserved(r.node())));
+    return Optional.of(
+            new LastResort(
+                hasOtherSite ? Action.PROMOTE_OTHER_SITE : Action.RESTORE, List.of(), missing))
+        .filter(_ -> !heard.isEmpty() && heard.stream().allMatch(r -> isWithoutData(view, r)));
+  }
+
+  /** Only a failover starts it again, and one to another node would not wait for its WAL. */
+  private static Optional<NodeId> findStoppedPrimary(ClusterView view) {
+    return view.state()
+        .primary()
+        .flatMap(view::findFreshReport)
+        .filter(r -> r.server() instanceof ObservedServer.Down && r.facts().trouble().isEmpty())
+        .filter(r -> !isWithoutData(view, r))
+        .map(AgentReport::node)
+        .filter(id -> view.state().nodes().mayBePromoted(id) && !view.state().isOutOfService(id));
   }
 
   /**
@@ -115,10 +163,7 @@ public record LastResort(Action action, List<NodeId> nodes) {
         .map(most ->
             new CandidateRanking(view, compared, Optional.empty())
                 .findBest()
-                .filter(best ->
-                    !view.progress(best.node())
-                        .catchUp()
-                        .isStalledFor(view.times().stuck(), view.state().epoch()))
+                .filter(best -> !isStalled(view, best.node()))
                 .orElse(most)
                 .node());
   }
@@ -139,7 +184,7 @@ public record LastResort(Action action, List<NodeId> nodes) {
             .filter(id -> !view.state().nodes().find(id).orElseThrow().settings().acknowledge())
             .toList();
     if (!tagged.isEmpty() && running.size() >= stalled.required()) {
-      return Optional.of(new LastResort(Action.ALLOW_ACKNOWLEDGING, tagged));
+      return Optional.of(new LastResort(Action.ALLOW_ACKNOWLEDGING, tagged, List.of()));
     }
     if (zones.isEnabled() && !zones.hasFallenBack()) {
       return of(Action.STAY_IN_ONE_ZONE);
@@ -153,6 +198,6 @@ public record LastResort(Action action, List<NodeId> nodes) {
   }
 
   private static Optional<LastResort> of(Action action) {
-    return Optional.of(new LastResort(action, List.of()));
+    return Optional.of(new LastResort(action, List.of(), List.of()));
   }
 }

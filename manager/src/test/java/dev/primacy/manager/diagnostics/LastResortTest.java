@@ -88,6 +88,62 @@ final class LastResortTest {
     assertThat(LastResort.findBestNode(cluster.view())).contains(Texts.node("b"));
   }
 
+  @Test
+  void aPrimaryThatHasOnlyJustFailedGetsTime() {
+    loseAllButB().given(v -> v.operationMillis(3_600_000).suspectedFor(9999));
+    assertThat(LastResort.find(cluster.view(), waiting())).isEmpty();
+  }
+
+  @Test
+  void aRestoreNeedsLastingSilenceAndNamesWhatItLoses() {
+    cluster
+        .unheard("a")
+        .sees("b", new ObservedServer.Absent())
+        .silent("c", 9999)
+        .given(v -> v.judged(Verdict.UNREACHABLE));
+    assertThat(LastResort.find(cluster.view(), waiting())).isEmpty();
+
+    cluster.silent("c", 10_000);
+    assertThat(String.join("\n", check()))
+        .contains("bring back a and c, which may hold the newest commits", "loses every commit");
+  }
+
+  @Test
+  void anOldPrimaryThatRecoversIsAwaitedAndThenNamed() {
+    cluster
+        .begin()
+        .unheard("c")
+        .candidate("b", "1:90")
+        .promised("a")
+        .sees("a", new ObservedServer.Unresponsive("starting"));
+    assertThat(LastResort.find(cluster.view(), waiting())).isEmpty();
+
+    cluster.given(v -> v.operationMillis(300_000));
+    assertThat(String.join("\n", check())).contains("bring back a and c", "--to b --dry-run");
+  }
+
+  @Test
+  void aStoppedPrimaryWithoutItsStateFileGoesBeforeAStandby() {
+    cluster
+        .unheard("c")
+        .reenrolled("a")
+        .sees("a", new ObservedServer.Down(false))
+        .given(v -> v.judged(Verdict.STATE_LOST));
+    assertThat(String.join("\n", check())).contains("--to a --dry-run");
+  }
+
+  @Test
+  void aCatchUpThatHasNotStalledNeedsNoOperator() {
+    cluster
+        .begin()
+        .unheard("a")
+        .candidate("b", "1:90")
+        .candidate("c", "1:100")
+        .promotion("c", PromotionPriority.MUST_NOT);
+    assertThat(waiting()).isEqualTo(NoActionReason.CATCHING_UP);
+    assertThat(LastResort.find(cluster.view(), waiting())).isEmpty();
+  }
+
   private ClusterBuilder loseStandbys() {
     for (String node : List.of("b", "c")) {
       cluster.unheard(node).primary(p -> p.noWalsender(cluster.grant(node).applicationName()));
