@@ -105,12 +105,12 @@ final class ClusterRecovery {
     return new ClusterId(name);
   }
 
-  private static RecoveryPlan buildPlan(ClusterId cluster, List<ClusterRecoverySource> sources) {
+  static RecoveryPlan buildPlan(ClusterId cluster, List<ClusterRecoverySource> sources) {
     return RecoveryPlan.of(sources)
         .orElseThrow(() ->
             Refusal.of(
                     Reason.UNKNOWN_CLUSTER,
-                    "no agent that answers has a record of '%1$s'; start its agents and repeat; if all have lost their agent.state_dir: primacy cluster create %1$s --adopt"
+                    "no agent that answers has a record of '%1$s'; start all its agents and repeat. A silent host may hold the newest commits, and an adoption without it loses them. Only if every host has lost its agent.state_dir or is gone for good: primacy cluster create %1$s --adopt"
                         .formatted(cluster))
                 .toException());
   }
