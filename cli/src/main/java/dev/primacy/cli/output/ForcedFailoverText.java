@@ -83,9 +83,14 @@ public final class ForcedFailoverText {
     }
     if (!plan.hasLacksBytes()) {
       return List.of(
-          "  ??  it is unknown how much would be lost: no manager knows how much %s had written"
-              .formatted(from),
-          "      decide how many bytes you accept to lose: --accept-data-loss BYTES");
+          "  ??  it is unknown how much would be lost: "
+              + (plan.hasSeen()
+                  ? "%s is stopped; the failover starts it, and waits if it lacks more known WAL than you accept"
+                      .formatted(plan.getTo())
+                  : "no manager knows how much %s had written".formatted(from)),
+          "      decide how many bytes you accept to lose%s: --accept-data-loss BYTES"
+              .formatted(
+                  plan.hasLacksAtLeastBytes() ? ", at least " + plan.getLacksAtLeastBytes() : ""));
     }
     return List.of(
         "  ??  up to %1$d bytes of the WAL of %2$s would be lost: %2$s was at %3$s"

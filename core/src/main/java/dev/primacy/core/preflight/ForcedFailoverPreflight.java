@@ -33,6 +33,7 @@ import java.util.Optional;
  *     nothing would be lost
  * @param lacks how many bytes of the old primary's known WAL the node lacks; empty if unknown, or
  *     if there is no gap
+ * @param lacksAtLeast how many bytes it certainly lacks; the failover waits if fewer are accepted
  * @param held where the node's WAL ends, once it has fetched what other nodes hold
  * @param seen the last known end of the old primary's WAL; empty if unknown
  * @param seenMillisAgo milliseconds since the old primary's agent last reported; empty if it never
@@ -45,6 +46,7 @@ public record ForcedFailoverPreflight(
     Fencing fencing,
     List<Gap> gaps,
     Optional<Long> lacks,
+    long lacksAtLeast,
     Optional<Position> held,
     Optional<Position> seen,
     Optional<Long> seenMillisAgo) {
@@ -98,15 +100,21 @@ public record ForcedFailoverPreflight(
         node.map(r -> Optional.of(findFurthest(r, candidates)).filter(r::isPrefixOf).orElse(r));
     Optional<MissingWal> shortfall =
         caughtUp.map(r -> MissingWal.of(view, last, r, Optional.empty()));
+    List<MissingWal> missing =
+        caughtUp.filter(_ -> view.runningStandby(to).isPresent()).stream()
+            .flatMap(r ->
+                proof.findUnprovenRules().stream()
+                    .map(g -> MissingWal.of(view, g.primaryEpoch(), r, Optional.empty())))
+            .toList();
+    Optional<Long> atLeast = missing.stream().map(MissingWal::atLeast).max(Long::compare);
     return new ForcedFailoverPreflight(
         last.primary(),
         to,
         runChecks(view, to, candidates, node),
         assessFencing(view, last.primary(), proof),
         gaps,
-        gaps.isEmpty() || view.runningStandby(to).isEmpty()
-            ? Optional.empty()
-            : caughtUp.flatMap(r -> computeMissingBytes(view, r, proof)),
+        atLeast.filter(_ -> missing.stream().allMatch(m -> m.bytes().isPresent())),
+        atLeast.orElse(0L),
         caughtUp.map(FailoverCandidate::end),
         shortfall.flatMap(MissingWal::seen),
         view.observations(last.primary()).report().map(h -> view.now().millisSince(h.at())));
@@ -148,17 +156,6 @@ public record ForcedFailoverPreflight(
                     .filter(s -> s.server() instanceof ObservedServer.Standby)
                     .isPresent())
         .toList();
-  }
-
-  private static Optional<Long> computeMissingBytes(
-      ClusterView view, FailoverCandidate node, CandidateProof proof) {
-    List<Optional<Long>> each =
-        proof.findUnprovenRules().stream()
-            .map(g -> MissingWal.of(view, g.primaryEpoch(), node, Optional.empty()).bytes())
-            .toList();
-    return each.stream().allMatch(Optional::isPresent)
-        ? each.stream().flatMap(Optional::stream).max(Comparator.naturalOrder())
-        : Optional.empty();
   }
 
   private static Gap toGap(CandidateProof.Gap gap) {

@@ -131,6 +131,9 @@ record ForcedFailoverHandler(ReplicatedClusters clusters) {
             .addAllGaps(plan.gaps().stream().map(ForcedFailoverHandler::toMessage).toList());
     plan.findAllowedLoss(view).map(OperationMapper::write).ifPresent(builder::setAllowedLoss);
     plan.lacks().ifPresent(builder::setLacksBytes);
+    if (plan.lacks().isEmpty() && plan.lacksAtLeast() > 0) {
+      builder.setLacksAtLeastBytes(plan.lacksAtLeast());
+    }
     plan.held().ifPresent(held -> builder.setOtherSiteBytes(measureOtherSiteBeyond(view, held)));
     plan.held().map(ValueMapper::write).ifPresent(builder::setHeld);
     plan.seen().map(ValueMapper::write).ifPresent(builder::setSeen);
