@@ -142,7 +142,7 @@ function operationCard(operation) {
   }
   const site = planned?.successor === undefined ? SITE_CHANGES[problem?.kind] : 'move to the other site';
   const order = planned ?? forced;
-  const kind = site ?? (planned ? 'switchover' : forced ? 'forced failover' : 'failover');
+  const kind = site ?? (planned ? 'switchover' : forced && forced.requested_by !== 'the managers' ? 'forced failover' : 'failover');
   return card({OUTCOME_CONFIRMED: 'good', OUTCOME_UNDER_WAY: 'busy'}[outcome] ?? 'bad', `Epoch ${operation.epoch}: ${kind}, ${words(outcome, 'OUTCOME')}`,
     line(element('small', '', when(new Date(Number(operation.begun_at_millis))))),
     !site && line(order ? `Requested by ${order.requested_by}: from ${order.from} to ${order.to}.` : `The primary ${cause.node} failed: ${words(cause.verdict, 'VERDICT')}.`),

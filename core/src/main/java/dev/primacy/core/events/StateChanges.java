@@ -267,8 +267,11 @@ final class StateChanges {
                 .forced()
                 .map(f ->
                     warning(
-                        "a forced failover from %s to %s begins (epoch %s), requested by %s"
-                            .formatted(f.from(), f.to(), f.epoch(), f.requestedBy()))))
+                        f.isByOperator()
+                            ? "a forced failover from %s to %s begins (epoch %s), requested by %s"
+                                .formatted(f.from(), f.to(), f.epoch(), f.requestedBy())
+                            : "a failover to %s begins (epoch %s), because tags or zones leave %s too few standbys"
+                                .formatted(f.to(), f.epoch(), f.from()))))
         .orElseGet(() ->
             warning(
                 "a failover begins (epoch %s), because %s"

@@ -75,10 +75,7 @@ public final class VerdictText {
                 && !operation.hasProblem(OperationProblem.Kind.SITE_SWITCHOVER))
         .reduce((_, later) -> later)
         .map(failover ->
-            failover
-                        .forced()
-                        .filter(f -> !f.requestedBy().equals(ForcedFailover.BY_MANAGERS))
-                        .isPresent()
+            failover.forced().filter(ForcedFailover::isByOperator).isPresent()
                     || failover.hasProblem(OperationProblem.Kind.SITE_PROMOTED)
                 ? "an operator has forced it"
                 : describe(failover.cause()));

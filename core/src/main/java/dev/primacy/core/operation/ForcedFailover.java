@@ -27,6 +27,11 @@ public record ForcedFailover(
   /** The {@code requestedBy} of a failover away from a new primary with too few standbys. */
   public static final String BY_MANAGERS = "the managers";
 
+  /** Whether a person has asked for it, and not the leader itself. */
+  public boolean isByOperator() {
+    return !requestedBy.equals(BY_MANAGERS);
+  }
+
   /**
    * A loss of data that the operator has accepted.
    *

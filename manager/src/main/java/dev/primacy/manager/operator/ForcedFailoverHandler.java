@@ -79,7 +79,8 @@ record ForcedFailoverHandler(ReplicatedClusters clusters) {
         plan.to(),
         request.getPrimaryIsDown(),
         accepted,
-        request.getRequestedBy());
+        // Without TLS, a caller can claim any name.
+        request.getRequestedBy().replace(ForcedFailover.BY_MANAGERS, "an operator"));
   }
 
   /**

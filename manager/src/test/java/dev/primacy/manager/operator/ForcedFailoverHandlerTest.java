@@ -9,6 +9,7 @@ import dev.primacy.api.v1.Fencing;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Texts;
+import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.ForcedFailover;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.manager.control.FakeLog;
@@ -98,5 +99,18 @@ final class ForcedFailoverHandlerTest {
     FailoverResponse answer = sendRequest(to("a"));
     assertThat(answer.getFrom()).isEqualTo(answer.getTo());
     assertThat(requested()).isEmpty();
+  }
+
+  @Test
+  void theKnownPartOfAnUnknownLossIsTold() {
+    cluster.silent("c", 60_000).sees("a", new ObservedServer.Absent()).given(v -> v.longUnseen());
+    assertThat(sendRequest(to("b")).hasLacksBytes()).isFalse();
+    assertThat(sendRequest(to("b")).getLacksAtLeastBytes()).isEqualTo(40);
+  }
+
+  @Test
+  void noCallerPassesForTheManagers() {
+    sendRequest(to("b").setRequestedBy(ForcedFailover.BY_MANAGERS));
+    assertThat(requested().orElseThrow().requestedBy()).isEqualTo("an operator");
   }
 }
