@@ -489,9 +489,9 @@ public final class CandidateProof {
   }
 
   /**
-   * Whether the candidate holds the commits from before the rule. If only the lag is limited, it
-   * need not have received anything since. The rules before a pending one have their own evidence,
-   * and a promotion began with all earlier commits.
+   * Whether the candidate holds the commits from before the rule. A promotion began with all of
+   * them. If only the lag is limited, a pending rule needs no floor: the rules before it have their
+   * own evidence.
    */
   private boolean holdsEarlierCommits(
       FailoverCandidate r, PrimaryEpoch primaryEpoch, LoggedDurabilityRule logged) {
@@ -500,16 +500,23 @@ public final class CandidateProof {
             && logged.floor().filter(Floor.FirstWal.class::isInstance).isPresent()
             && r.lineage().holds(r.end(), primaryEpoch.start());
     return logged.floor().filter(f -> holdsFloor(r, f)).isPresent()
+        || holdsPromotion
         || (view.state().policy().lossInForce().limitsOnlyLag()
-            && (logged.stage() == LoggedDurabilityRule.Stage.PENDING || holdsPromotion));
+            && logged.stage() == LoggedDurabilityRule.Stage.PENDING);
   }
 
-  private static long computeBytesBehind(FailoverCandidate candidate, Position sampled) {
+  private long computeBytesBehind(FailoverCandidate candidate, Position sampled) {
     if (candidate.lineage().holds(candidate.end(), sampled)) {
       return 0;
     }
-    return candidate.common().timeline().equals(sampled.timeline())
-        ? sampled.lsn().bytesSince(candidate.common().lsn())
+    if (candidate.common().timeline().equals(sampled.timeline())) {
+      return sampled.lsn().bytesSince(candidate.common().lsn());
+    }
+    // It has not reached the primary's timeline, so it lacks all that was written there.
+    PrimaryEpoch last = primaryEpochs.getLast();
+    return last.origin() == PrimaryEpoch.Origin.PROMOTED
+            && candidate.lineage().holds(candidate.end(), last.start())
+        ? sampled.lsn().bytesSince(last.start().lsn())
         : FAR;
   }
 

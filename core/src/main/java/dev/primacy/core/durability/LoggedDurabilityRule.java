@@ -48,7 +48,7 @@ public record LoggedDurabilityRule(
     /** A position that was flushed when the rule was loaded. */
     record At(Position position) implements Floor {}
 
-    /** Any WAL of the timeline on which the primary epoch began. */
+    /** The WAL with which the primary epoch began this timeline. */
     record FirstWal(Timeline timeline) implements Floor {}
 
     /** The epoch marker, which is the row in {@code primacy.epoch}. */

@@ -22,6 +22,8 @@ import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.NoActionReason;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests failovers of an asynchronous cluster whose standbys may lag by 50 bytes. */
 final class LagLastSeenTest {
@@ -95,6 +97,15 @@ final class LagLastSeenTest {
     loseHost("a").candidate("b", "1:110").choosePromotion("b", "1:110", "", 0).confirm("1:110 2");
     loseHost("b").candidate("c", "1:130").given(v -> v.sampled("2:120"));
     assertThat(loss().map(FloorHeld::distanceBytes)).contains(10L);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1:109, 2:120,", "1:110, 2:150, 40", "1:130, 2:150, 40", "1:130, 2:151,"})
+  void theStrictLimitCountsFromThePromotionToo(String held, String sampled, Long lost) {
+    cluster.policy(POLICY.withLoss(LossPolicy.ofDataLoss(50)));
+    loseHost("a").candidate("b", "1:110").choosePromotion("b", "1:110", "", 0).confirm("1:110 2");
+    loseHost("b").candidate("c", held).given(v -> v.sampled(sampled).unseen(10));
+    assertThat(loss().map(FloorHeld::distanceBytes)).isEqualTo(Optional.ofNullable(lost));
   }
 
   @Test
