@@ -15,20 +15,23 @@ final class ExcuseShares {
       long runs = sum.excuses().getOrDefault(excuse, 0L);
       System.out.printf(
           Locale.ROOT,
-          "%-22s %5d runs, %4.1f%%, cap %.1f%%%n",
+          "%-22s %5d runs, %4.1f%%, at most %d runs%n",
           excuse,
           runs,
           100.0 * runs / sum.runs(),
-          capInPercent(excuse));
+          computeCap(excuse, sum.runs()));
     }
     sum.excuses()
-        .forEach((excuse, runs) -> {
-          // Any change of the code draws other runs. Chance alone must not fail a short search.
-          double cap = sum.runs() * capInPercent(excuse) / 100;
-          assertThat(runs)
-              .as("runs with " + excuse)
-              .isLessThanOrEqualTo(Math.round(cap + 3 * Math.sqrt(cap) + 2));
-        });
+        .forEach((excuse, runs) ->
+            assertThat(runs)
+                .as("runs with " + excuse)
+                .isLessThanOrEqualTo(computeCap(excuse, sum.runs())));
+  }
+
+  /** Any change of the code draws other runs. Chance alone must not fail a short search. */
+  private static long computeCap(Excuse excuse, long runs) {
+    double expected = runs * capInPercent(excuse) / 100;
+    return Math.round(expected + 3 * Math.sqrt(expected) + 2);
   }
 
   private static double capInPercent(Excuse excuse) {

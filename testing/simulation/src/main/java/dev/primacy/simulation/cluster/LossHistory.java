@@ -123,12 +123,12 @@ public final class LossHistory implements Invariant {
 
   /** Whether the leader cannot rule out that the primary wrote so much after its last report. */
   public boolean mayHaveWrittenUnseen(PrimaryEpoch epoch, long bytes) {
-    return bytes < MOST_UNSEEN
-        || world
-            .raft()
-            .leader()
-            .map(leader -> watches.get(new Watch(leader, leader.incarnation(), epoch.epoch())))
-            .filter(reports -> reports.last() - reports.first() >= SHORTEST_WATCH)
-            .isEmpty();
+    return world
+        .raft()
+        .leader()
+        .map(leader -> watches.get(new Watch(leader, leader.incarnation(), epoch.epoch())))
+        .filter(reports -> reports.last() - reports.first() >= SHORTEST_WATCH)
+        .filter(reports -> reports.ended() || bytes >= MOST_UNSEEN)
+        .isEmpty();
   }
 }

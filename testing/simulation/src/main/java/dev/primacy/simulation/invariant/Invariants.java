@@ -360,7 +360,11 @@ public final class Invariants {
     @Override
     public void appended(
         World world, ClusterState before, ReplicatedCommand command, ClusterState after) {
-      if (command instanceof ReplicatedCommand.BeginEpoch && ++begun > MOST_EPOCHS) {
+      boolean isByManagers =
+          command instanceof ReplicatedCommand.BeginEpoch
+              || (command instanceof ReplicatedCommand.BeginForcedFailover(var request, _)
+                  && !request.isByOperator());
+      if (isByManagers && ++begun > MOST_EPOCHS) {
         throw new InvariantViolation(getClass(), "yet another " + command);
       }
     }
@@ -632,7 +636,10 @@ public final class Invariants {
                   .anyMatch(f -> f instanceof FencingEvidence.OperatorOverride);
       boolean given =
           before.operation() instanceof Operation.ChoosingPrimary begun
-              && begun.forced().filter(f -> f.epoch().equals(before.epoch())).isPresent();
+              && begun
+                  .forced()
+                  .filter(f -> f.isByOperator() && f.epoch().equals(before.epoch()))
+                  .isPresent();
       if (counted && !given) {
         throw new InvariantViolation(
             getClass(), "nobody was asked in epoch %s: %s".formatted(before.epoch(), choice));

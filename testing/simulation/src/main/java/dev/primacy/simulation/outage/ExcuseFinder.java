@@ -12,6 +12,7 @@ import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.ForcedFailover;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.wal.Position;
 import dev.primacy.simulation.cluster.World;
@@ -71,7 +72,7 @@ public record ExcuseFinder(World world) {
    */
   private boolean mustYield(NodeId primary) {
     return state().operation() instanceof Operation.Promoting
-        && state().history().getLast().forced().isEmpty()
+        && state().history().getLast().forced().filter(ForcedFailover::isByOperator).isEmpty()
         && listNodesWithData().stream()
             .filter(node -> mayBePromoted(node) && !world.hostSettings(node).delayed())
             .anyMatch(
@@ -246,9 +247,7 @@ public record ExcuseFinder(World world) {
       case null -> countsUnseen;
       case LoggedDurabilityRule.Floor.At(Position floor) -> !hasKnownHolderOf(floor);
       case LoggedDurabilityRule.Floor.FirstWal _ ->
-          countsUnseen
-              ? listWalEnds().noneMatch(wal -> wal.timeline().equals(epoch.timeline()))
-              : epoch.origin() == PrimaryEpoch.Origin.PROMOTED && !hasKnownHolderOf(epoch.start());
+          epoch.origin() == PrimaryEpoch.Origin.PROMOTED && !hasKnownHolderOf(epoch.start());
       case LoggedDurabilityRule.Floor.Marker(Epoch marker) ->
           listWalEnds().noneMatch(wal -> wal.marker().equals(marker));
     };

@@ -17,8 +17,11 @@ import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.scenario.HostSettings;
 import dev.primacy.simulation.search.Excuse;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
@@ -30,7 +33,7 @@ public final class OperatorOnCall {
 
   private final World world;
   private final SimulatedOperator operator;
-  private final Set<LastResort> followed = new HashSet<>();
+  private final Set<List<?>> followed = new HashSet<>();
 
   public OperatorOnCall(World world) {
     this.world = world;
@@ -52,7 +55,14 @@ public final class OperatorOnCall {
     repeat(excuse + " gets no advice", () -> {}, () -> readAdvice().isPresent());
     LastResort advice = readAdvice().orElseThrow();
     world.trace().say(() -> "check advises: " + advice.describe(state().id()));
-    if (!followed.add(advice)) {
+    // A stopped node shows what it lacks only after the first request has started it.
+    List<Long> losses =
+        advice.nodes().stream()
+            .filter(_ -> advice.action() == LastResort.Action.FORCE_FAILOVER)
+            .map(node ->
+                ForcedFailoverPreflight.of(world.leaderView().orElseThrow(), node).lacksAtLeast())
+            .toList();
+    if (!followed.add(List.of(advice.action(), advice.nodes(), losses))) {
       throw violation(advice + " has not helped against " + excuse);
     }
     switch (advice.action()) {
@@ -74,16 +84,9 @@ public final class OperatorOnCall {
     }
   }
 
-  /** The operator does not act on a status from which a running agent is missing for a moment. */
   private Optional<LastResort> readAdvice() {
     return world
         .leaderView()
-        .filter(view ->
-            world.present().stream()
-                .allMatch(node ->
-                    view.observations(node)
-                        .findFreshReport(view.now(), view.times().silent())
-                        .isPresent()))
         .flatMap(view -> LastResort.find(view, world.raft().leader().orElseThrow().waiting()));
   }
 
@@ -103,7 +106,7 @@ public final class OperatorOnCall {
       world.host(plan.from()).killServer();
     }
     Optional<ForcedFailover.Accepted> accepted =
-        Optional.of(new ForcedFailover.Accepted(plan.lacks().orElse(Long.MAX_VALUE), plan.seen()))
+        Optional.of(new ForcedFailover.Accepted(plan.lacksAtLeast(), plan.seen()))
             .filter(_ -> !plan.losesNothing());
     operator.inject(
         new ReplicatedCommand.BeginForcedFailover(
@@ -131,10 +134,11 @@ public final class OperatorOnCall {
   private void restore() {
     long systemId = state().systemId().orElseThrow();
     repeat("the release is refused", () -> operator.release(true), () -> state().isObserved());
-    restoreAndAdopt(systemId);
+    adopt(systemId, List.of());
   }
 
-  private void restoreAndAdopt(long systemId) {
+  /** Goes on with the newest data of these hosts. Without any, it takes the backup. */
+  private void adopt(long systemId, List<SimulatedHost> hosts) {
     repeat(
         "the agents do not let go",
         () -> {},
@@ -142,8 +146,16 @@ public final class OperatorOnCall {
             world.present().stream()
                 .allMatch(node -> world.agent(node).stateFile().hasReleasedServer()));
     world.hosts().forEach(SimulatedHost::killServer);
-    SimulatedHost host = world.host(world.present().first());
-    host.byHand().restoreEmptyDatabase(systemId);
+    Optional<SimulatedHost> newest =
+        hosts.stream()
+            .filter(each -> each.hasDataOf(OptionalLong.of(systemId)))
+            .max(Comparator.comparing(each -> each.wal().orElseThrow().position()));
+    SimulatedHost host = newest.orElse(world.host(world.present().first()));
+    if (newest.isPresent()) {
+      host.byHand().makePrimary(true);
+    } else {
+      host.byHand().restoreEmptyDatabase(systemId);
+    }
     world.history().discardAllBut(host.wal().orElseThrow());
     host.byHand().start();
     repeat(
@@ -164,7 +176,7 @@ public final class OperatorOnCall {
         .noneMatch(node -> world.agent(node).stateFile().record().isPresent())) {
       long systemId = state().systemId().orElse(1);
       world.createAgain();
-      restoreAndAdopt(systemId);
+      adopt(systemId, world.present().stream().map(world::host).toList());
     }
     repeat("the recovery is refused", () -> {}, () -> !world.raft().isLost());
   }

@@ -571,10 +571,15 @@ public final class SimulatedHost {
      * timeline.
      */
     public void restoreAsPrimary(boolean newTimeline) {
-      SimulatedDataDirectory data = restore() ? disk() : null;
-      if (data == null) {
+      if (!restore()) {
         throw new IllegalStateException("no backup of " + id);
       }
+      makePrimary(newTimeline);
+    }
+
+    /** Does the same with the data that the stopped server has. */
+    public void makePrimary(boolean newTimeline) {
+      SimulatedDataDirectory data = Optional.ofNullable(disk()).orElseThrow();
       if (newTimeline) {
         Timeline timeline = data.timelineAfterPromotion(random, safeguards);
         data.written =
