@@ -208,7 +208,7 @@ record EffectRunner(
       // It keeps its copies of the slots, which it needs as the next primary.
       // The source has no slot with the name of this node, or one of its own node of that name.
       case Attach step when step.upstream().isForCatchUp() || step.upstream().isOtherSite() ->
-          new StandbyAttacher(instance, ipAddress, Optional.empty())
+          new StandbyAttacher(instance, ipAddress, slots.expectedSlot())
               .attach(step, observations, deadline);
       case Attach step ->
           (step.upstream().isStandby() && findClosedStandbyWalEnd().isEmpty()

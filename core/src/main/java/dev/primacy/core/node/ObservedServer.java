@@ -291,6 +291,14 @@ public sealed interface ObservedServer {
       return isOtherSite() || isStandbyLeader();
     }
 
+    /**
+     * Returns the {@code primary_slot_name} to set at first; empty to leave it. A catch-up uses no
+     * slot, because nobody would create a missing one.
+     */
+    public Optional<String> chooseSlot(Optional<String> own) {
+      return isForCatchUp() ? Optional.of("") : own.filter(_ -> !isOtherSite());
+    }
+
     public boolean isForCatchUp() {
       return applicationName.equals(CATCH_UP);
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.upkeep.slots.SlotNames;
 import dev.primacy.simulation.operator.SimulatedOperator;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.scenario.HostSettings;
@@ -12,7 +13,7 @@ import dev.primacy.simulation.scenario.ScenarioDraft;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** Schedules in which writes once stopped on real servers. The search draws them only rarely. */
+/** Schedules in which writes once stopped. The search draws them only rarely. */
 final class CombinedFeaturesTest {
 
   private static final NodeId N1 = new NodeId("n1");
@@ -53,6 +54,23 @@ final class CombinedFeaturesTest {
 
     stage.agent(N1).power(true);
 
+    stage.commits(5);
+  }
+
+  @Test
+  void aCatchUpNeedsNoSlotAtItsSource() {
+    Stage stage =
+        withPrimaryN1(
+            ScenarioDraft.tight(1)
+                .keepsWalOnlyForSlots()
+                .host(3, new HostSettings("", PromotionPriority.MUST_NOT, true, false)));
+    stage.pass(2000); // for the slots
+    stage.world().network().cut("n1", "n2");
+    stage.commits(5);
+    stage.agent(N1).power(false);
+    stage.world().host(N3).slots().orElseThrow().dropIfUnread(SlotNames.forNode("n2"));
+
+    stage.until("n2 is chosen", () -> stage.primary().equals(N2));
     stage.commits(5);
   }
 

@@ -109,7 +109,10 @@ public final class StandbyAttacher {
                 : ipAddress
                     .addAddress(buildConninfo(effect, upstream.get()), upstream.get())
                     .format());
-    slot.ifPresent(name -> settings.put(OwnedSettings.PRIMARY_SLOT, name));
+    effect
+        .upstream()
+        .chooseSlot(slot)
+        .ifPresent(name -> settings.put(OwnedSettings.PRIMARY_SLOT, name));
     if (upstream.isEmpty()
         || !state
             .settings()

@@ -228,9 +228,10 @@ final class SimulatedEffectSteps {
         () ->
             onStandby(standby -> {
               standby.disk().upstream = Optional.of(effect.upstream());
-              if (!effect.upstream().isForCatchUp() && !effect.upstream().isOtherSite()) {
-                server.slots().expectedSlot().ifPresent(name -> standby.disk().slotName = name);
-              }
+              effect
+                  .upstream()
+                  .chooseSlot(server.slots().expectedSlot())
+                  .ifPresent(name -> standby.disk().slotName = name);
               standby.disk().archive = Optional.empty();
               standby.reload();
               return Outcome.DONE;

@@ -112,7 +112,7 @@ public final class SimulatedSlots {
     Optional.ofNullable(slots.get(name)).ifPresent(slot -> slot.reader = reader);
   }
 
-  void dropIfUnread(String name) {
+  public void dropIfUnread(String name) {
     slots.computeIfPresent(name, (_, slot) -> slot.reader == null ? null : slot);
   }
 }

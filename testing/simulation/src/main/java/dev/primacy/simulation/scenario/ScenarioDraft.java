@@ -351,7 +351,7 @@ public final class ScenarioDraft {
   }
 
   /** Lets the servers remove all WAL that no slot keeps. Faults leave time to make the slots. */
-  ScenarioDraft keepsWalOnlyForSlots() {
+  public ScenarioDraft keepsWalOnlyForSlots() {
     walKept = 0;
     meanFaultInterval *= 10;
     safety *= 3;
