@@ -107,7 +107,8 @@ record PrimaryWalSample(
       MonoTime now) {
     long agent = report.incarnation().agent();
     long clockOffset = now.nanos() - report.asked().nanos();
-    Optional<PrimaryWalSample> ofAgent = before.filter(s -> s.agent == agent);
+    Optional<PrimaryWalSample> ofAgent =
+        before.filter(s -> s.agent == agent && s.primary.equals(report.node()));
     long least =
         ofAgent
             .map(s -> Math.min(s.clockOffset + now.since(s.at).toNanos() / DRIFT, clockOffset))

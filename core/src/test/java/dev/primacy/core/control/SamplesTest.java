@@ -139,6 +139,20 @@ final class SamplesTest {
   }
 
   @Test
+  void theClockOfTheOldPrimarySaysNothingAboutTheNewOne() {
+    reportAll();
+    cluster
+        .begin()
+        .choosePromotion("b", "1:100", "c", 1)
+        .sees("b", aPrimary().at("2:120").lineage("1:100 2").build());
+    on(new ControllerInput.Committed(cluster.state()));
+    report("b");
+
+    assertThat(controller.buildView(now).lastSampled()).hasValue(Texts.at("2:120"));
+    assertThat(controller.buildView(now).unseenBytes()).isEmpty();
+  }
+
+  @Test
   void reportsThatArriveTogetherMayBeOfAnyAgeToo() {
     reportMadeEarlier(250_000_000L);
     report("a");
