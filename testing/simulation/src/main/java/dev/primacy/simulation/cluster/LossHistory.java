@@ -40,7 +40,9 @@ public final class LossHistory implements Invariant {
   /** A fault has destroyed the node's data or its state file, or has set them back. */
   public void noteDamage(NodeId node) {
     damaged.add(node);
-    lastLostGrant.put(node, world.raft().state().lastGrant());
+    if (world.raft().state().systemId().isPresent()) { // an unfinished bootstrap begins again
+      lastLostGrant.put(node, world.raft().state().lastGrant());
+    }
   }
 
   /**

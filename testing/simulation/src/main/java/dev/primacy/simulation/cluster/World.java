@@ -467,6 +467,10 @@ public final class World implements GlobalObserver {
             List.of(
                 raft.leader().map(SimulatedManager::waiting), state.operation(), state.policy()));
     lines.addAll(state.primaryEpochs());
+    leaderView()
+        .ifPresent(view ->
+            lines.add(
+                "last seen at %s, unseen %s".formatted(view.lastSampled(), view.unseenBytes())));
     for (NodeId node : present()) {
       lines.add(
           "%s has %s, %s, %s, under %s"

@@ -56,7 +56,9 @@ public record ExcuseFinder(World world) {
         .or(() ->
             when(
                 Excuse.TOO_FEW_STANDBYS,
-                !world.agent(last.primary()).isPowered() && wouldAllLackStandbys()));
+                (!world.agent(last.primary()).isPowered()
+                        || state().operation() instanceof Operation.Promoting)
+                    && wouldAllLackStandbys()));
   }
 
   /** Returns why the last primary cannot commit, even if all remaining nodes follow it. */
@@ -225,7 +227,9 @@ public record ExcuseFinder(World world) {
             .lsn()
             .value();
     long lost = world.losses().findReportedEnd(epoch.timeline()) - held;
-    if (lost > limit || lacksEarlierCommits(epoch, rule, countsUnseen)) {
+    // What a later promotion has kept is a floor too, and no node holds that.
+    boolean isReplaced = !epoch.timeline().equals(state().primaryEpochs().getLast().timeline());
+    if (lost > limit || isReplaced || lacksEarlierCommits(epoch, rule, countsUnseen)) {
       return Optional.of(Excuse.LOSS_ABOVE_LIMIT);
     }
     return when(
@@ -257,8 +261,7 @@ public record ExcuseFinder(World world) {
   private boolean hasKnownHolderOf(Position wanted) {
     return listNodesWithData().stream()
         .map(world::host)
-        .filter(host -> !host.isDelayed())
-        .flatMap(host -> host.wal().stream())
+        .flatMap(host -> host.findKnownWal().stream())
         .anyMatch(wal -> wal.lineage().holds(wal.position(), wanted));
   }
 

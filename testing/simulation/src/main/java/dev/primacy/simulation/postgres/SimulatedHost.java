@@ -441,6 +441,15 @@ public final class SimulatedHost {
         .isPresent();
   }
 
+  /** Its WAL, without what it cannot know of until its apply delay is over. */
+  public Optional<SimulatedWalRecord> findKnownWal() {
+    return running()
+        .map(SimulatedInstance::recovery)
+        .filter(SimulatedStartupProcess::awaitsDelay)
+        .map(SimulatedStartupProcess::seenEnd)
+        .or(this::wal);
+  }
+
   /** Its WAL, up to the last written record. */
   public Optional<SimulatedWalRecord> wal() {
     return Optional.ofNullable(disk).map(d -> d.written);
