@@ -146,6 +146,10 @@ class FencesIT {
   @Test
   void aStandbyIsPromotedOnlyWhenTheFenceCommandHasStoppedTheContainer() throws IOException {
     ContainerHost container = HARDWARE.container.orElseThrow();
+    // While a host returns from another test, a follower may answer check, and keep the result to
+    // itself.
+    cluster.awaitManagers(RealCluster.RECOVERY_TIMEOUT);
+    var _ = CLUSTER.awaitSteady();
     succeed("config", "set", name(), "failover.fence=command", "--yes");
     awaitOutput("check", "fails its test"); // the container does not exist yet
     assertThat(String.join("\n", Run.of(cluster, "status", "--output", "json").out()))
