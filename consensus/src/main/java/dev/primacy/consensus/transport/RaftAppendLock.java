@@ -50,7 +50,8 @@ public final class RaftAppendLock implements ServerInterceptor {
     }
     return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
       @Override
-      public void onMessage(Q message) {
+      public void onMessage(Q received) {
+        Q message = limitCommitIndex(received);
         if (isHeartbeatOfSameLeader(message)) {
           super.onMessage(message);
           return;
@@ -79,6 +80,17 @@ public final class RaftAppendLock implements ServerInterceptor {
         }
       }
     };
+  }
+
+  /** Without a previous entry, Ratis would commit one entry more than the message has matched. */
+  @SuppressWarnings("unchecked") // the copy has the class of the message
+  private static <Q> Q limitCommitIndex(Q message) {
+    if (!(message instanceof AppendEntriesRequestProto append) || append.hasPreviousLog()) {
+      return message;
+    }
+    long matched = append.getEntriesCount() - 1L;
+    return (Q)
+        append.toBuilder().setLeaderCommit(Math.min(append.getLeaderCommit(), matched)).build();
   }
 
   /**

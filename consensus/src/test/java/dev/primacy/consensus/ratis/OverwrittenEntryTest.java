@@ -92,6 +92,24 @@ final class OverwrittenEntryTest {
     }
   }
 
+  /** A member that has led a new group for a moment would otherwise never get another entry. */
+  @Test
+  void aHeartbeatWithoutAPreviousEntryCommitsNothing(@TempDir Path directory) throws IOException {
+    try (TestGroup group = TestGroup.of(directory, 3)) {
+      RatisLog<Long, Long, Boolean> log = group.start("m1").log();
+      RaftServer.Division follower = group.division("m1");
+      var _ =
+          send(follower, request(1).setLeaderCommit(-1).addEntries(entry(1, 0, NEVER_COMMITTED)))
+              .join();
+
+      var _ = send(follower, request(2).setLeaderCommit(0)).join();
+      var _ = send(follower, request(2).setLeaderCommit(0).addEntries(entry(2, 0, 1))).join();
+
+      awaitAtOnce(() -> log.state() > 0);
+      assertThat(log.state()).isEqualTo(1);
+    }
+  }
+
   /** After a stall, a follower reads the stream that its leader has given up, and the new one. */
   @Test
   void entriesOnSeveralStreamsAreAppendedOnceAndAcknowledgedOnlyFromDisk(@TempDir Path directory)
