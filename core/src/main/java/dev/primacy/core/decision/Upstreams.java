@@ -9,6 +9,7 @@ import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.ObservedServer.Standby;
 import dev.primacy.core.node.ObservedServer.Upstream;
 import dev.primacy.core.observation.StreamProgress;
+import dev.primacy.core.operation.Operation;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.preflight.FailoverReadiness;
 import dev.primacy.core.view.ClusterView;
@@ -69,9 +70,14 @@ public record Upstreams(ClusterView view) {
       return true;
     }
     int required = view.state().policy().required();
+    // A delayed standby could not change its upstream later without giving up its delay.
+    boolean mustDecideNow =
+        view.isDelayed(id)
+            && view.state().operation() instanceof Operation.Promoting
+            && last.newestRule().rule().syncStandbys().size() < last.newestRule().rule().required();
     boolean waits =
         lacksSyncStandbysFor(view.times().stuck())
-            || (lacksSyncStandbysFor(view.times().drop())
+            || ((mustDecideNow || lacksSyncStandbysFor(view.times().drop()))
                 && chooseFirstStandIns(last).contains(id));
     ZonePromise zones = new ZonePromise(view.state());
     boolean inRightZone = zones.allows(last.primary(), id);

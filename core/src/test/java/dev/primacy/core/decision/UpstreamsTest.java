@@ -107,6 +107,15 @@ final class UpstreamsTest {
   }
 
   @Test
+  void aDelayedNodeStandsInAtOnceForAFirstCommit() {
+    cluster.begin().choosePromotion("d", "1:100", "", 1).given(v -> v.operationMillis(0));
+    assertThat(new Upstreams(cluster.view()).isNeededForCommits(node("c"))).isFalse();
+
+    cluster.sees("c", aStandby().delayed().build());
+    assertThat(new Upstreams(cluster.view()).isNeededForCommits(node("c"))).isTrue();
+  }
+
+  @Test
   void onlyAsManyAsNeededStandInAtFirst() {
     addTagged("e");
     streams("c", "b", STEADY);
