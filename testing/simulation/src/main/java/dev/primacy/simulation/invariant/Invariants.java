@@ -726,6 +726,9 @@ public final class Invariants {
     @Override
     public void appended(
         World world, ClusterState before, ReplicatedCommand command, ClusterState after) {
+      if (command instanceof ReplicatedCommand.Release) {
+        fenced.clear(); // an operator may now restore any timeline on any host
+      }
       if (command instanceof ReplicatedCommand.Choose choose) {
         before.primaryEpochs().stream()
             .filter(r ->
@@ -765,6 +768,9 @@ public final class Invariants {
     @Override
     public void appended(
         World world, ClusterState before, ReplicatedCommand command, ClusterState after) {
+      if (command instanceof ReplicatedCommand.Release) {
+        over.clear(); // an operator may now restore any timeline on any host
+      }
       if (!(command instanceof ReplicatedCommand.Choose choose)) {
         return;
       }
