@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Keeps the settings that Primacy owns as the node's role needs them, whoever changes them. */
+/** Decides when the agent resets one of its own PostgreSQL settings to fit the node's role. */
 public record SettingsPlan(Safeguards safeguards)
     implements Plan<SettingsPlan.Facts, SettingsChange> {
   /**
