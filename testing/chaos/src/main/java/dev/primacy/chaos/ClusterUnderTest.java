@@ -27,6 +27,10 @@ public record ClusterUnderTest(ChaosCluster cluster, Optional<HostNetworkNamespa
   @FunctionalInterface
   public interface Repair {
     void apply();
+
+    static Repair ofAll(List<Repair> repairs) {
+      return () -> repairs.forEach(Repair::apply);
+    }
   }
 
   public static final Repair HEALS_BY_ITSELF = () -> {};
@@ -160,6 +164,11 @@ public record ClusterUnderTest(ChaosCluster cluster, Optional<HostNetworkNamespa
 
   public Repair partition(NodeId node, Direction direction) {
     return cut(node, direction)::close;
+  }
+
+  /** Drops this share of the packets to the node's host. */
+  public Repair losePackets(NodeId node, int percent) {
+    return networks.orElseThrow().losePackets(cluster.host(node), percent)::close;
   }
 
   /** Lets a firewall drop all attempts to connect to the node's PostgreSQL from other hosts. */

@@ -157,10 +157,23 @@ public final class HostNetworkNamespaces implements HostPlacement, AutoCloseable
 
   /** Drops a host's packets in the given direction, except those within the host. */
   public Cut cut(int host, Direction direction) {
+    return filter(host, "cut", direction.chains);
+  }
+
+  /** Drops this share of the packets that come to a host, at random, as a bad cable does. */
+  public Cut losePackets(int host, int percent) {
+    return filter(
+        host,
+        "loss",
+        "chain input { type filter hook input priority 0; iif lo accept; numgen random mod 100 < %d drop; }"
+            .formatted(percent));
+  }
+
+  private Cut filter(int host, String table, String chains) {
     List<String> command = new ArrayList<>(commandPrefix(host));
     command.addAll(List.of("nft", "-f", "-"));
-    SetupCommand.require(command, "table inet cut {\n" + direction.chains + "\n}\n");
-    return () -> at(host, "nft", "delete", "table", "inet", "cut");
+    SetupCommand.require(command, "table inet " + table + " {\n" + chains + "\n}\n");
+    return () -> at(host, "nft", "delete", "table", "inet", table);
   }
 
   /**

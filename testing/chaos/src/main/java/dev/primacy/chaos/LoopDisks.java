@@ -1,101 +1,131 @@
 package dev.primacy.chaos;
 
+import dev.primacy.chaos.ClusterUnderTest.Repair;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
-import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 
 /**
- * An ext4 file system of its own for the data of each node and manager, mounted from a file. It can
- * hang or fill up.
+ * The {@link LoopDisk}s of a cluster's hosts: for PostgreSQL, for the agent and for the manager.
  */
 public final class LoopDisks {
 
   /** A disk that hangs, until this is closed: reads go on, writes wait. */
-  interface Hung extends AutoCloseable {
+  public interface Hung extends AutoCloseable {
     @Override
     void close();
   }
 
-  private static final long BYTES = 1L << 30; // a hole: what is not written takes no room
+  /** How PostgreSQL's volumes differ from one disk without limits. */
+  public enum Feature {
+    /** Each has the usual limits, and can be made slower. */
+    LIMITS,
+    /** {@code pg_wal} has a volume of its own. */
+    WAL_VOLUME
+  }
+
   private static final long BYTES_OF_A_PROCESS = 1L << 26;
-  private static final Duration LIMIT = Duration.ofSeconds(30);
-  // If the test ends early, the shell's input ends too, and the shell thaws the disk.
-  private static final String FREEZE =
-      "fsfreeze -f \"$1\" && echo frozen || exit; read -r end; fsfreeze -u \"$1\"";
 
-  private final SortedMap<NodeId, Path> ofData = new TreeMap<>();
-  private final SortedMap<NodeId, Path> ofAgents = new TreeMap<>();
-  private final SortedMap<ManagerId, Path> ofManagers = new TreeMap<>();
+  private final long bytes;
+  private final List<Feature> features;
+  private final SortedMap<NodeId, List<LoopDisk>> ofPostgres = new TreeMap<>();
+  private final SortedMap<NodeId, LoopDisk> ofAgents = new TreeMap<>();
+  private final SortedMap<ManagerId, LoopDisk> ofManagers = new TreeMap<>();
+  private final SortedMap<Integer, List<LoopDisk>> ofHosts = new TreeMap<>();
 
+  public LoopDisks(Feature... features) {
+    this(1L << 30, List.of(features));
+  }
+
+  /**
+   * @param bytes the size of each of PostgreSQL's volumes
+   */
+  public LoopDisks(long bytes, List<Feature> features) {
+    this.bytes = bytes;
+    this.features = List.copyOf(features);
+  }
+
+  /** Puts a cluster that has not started yet on disks. */
   public void build(ChaosCluster cluster) throws IOException {
     for (PlannedNode node : cluster.plan().nodes()) {
-      Path disk = Files.createDirectory(node.directory().resolve("disk"));
-      ofData.put(node.id(), mounted(node.directory().resolve("image"), BYTES, disk));
-      // The data is one level below: a rewind makes the new data beside the old.
-      Path data = disk.resolve("data");
-      Path config = node.directory().resolve("primacy.yaml");
+      int host = cluster.host(node.id());
+      addVolumes(host, node.id(), node.directory());
+      String keys =
+          "data_dir: \"%s\"".formatted(dataDirectory(node.id()))
+              + findWalDirectory(node.id()).map("\n    wal_dir: \"%s\""::formatted).orElse("");
       Files.writeString(
-          config, Files.readString(config).replace(node.dataDir().toString(), data.toString()));
-      Files.createSymbolicLink(node.dataDir(), data);
-      Path state = node.directory().resolve("state");
-      Path small = node.directory().resolve("small");
-      ofAgents.put(node.id(), mounted(small, BYTES_OF_A_PROCESS, state));
+          node.configFile(),
+          Files.readString(node.configFile())
+              .replace("data_dir: \"%s\"".formatted(node.dataDir()), keys));
+      Files.createSymbolicLink(node.dataDir(), dataDirectory(node.id()));
+      ofAgents.put(node.id(), add(host, node.stateDir(), BYTES_OF_A_PROCESS));
     }
     for (PlannedManager manager : cluster.plan().managers()) {
-      Path image = manager.directory().resolve("image");
-      Path disk = Files.createDirectories(manager.dataDir());
-      ofManagers.put(manager.id(), mounted(image, BYTES_OF_A_PROCESS, disk));
-      Files.delete(disk.resolve("lost+found")); // a new manager wants an empty directory
+      int host = cluster.plan().managers().indexOf(manager);
+      ofManagers.put(manager.id(), add(host, manager.dataDir(), BYTES_OF_A_PROCESS));
     }
   }
 
-  /** The mount gets the same owner as the directory above it. */
-  private static Path mounted(Path image, long bytes, Path mount) throws IOException {
-    mount(image, bytes, mount);
-    Files.setOwner(mount, Files.getOwner(mount.resolveSibling(".")));
-    Files.setPosixFilePermissions(mount, PosixFilePermissions.fromString("rwx------"));
-    return mount;
-  }
-
-  private static void mount(Path image, long bytes, Path mount) throws IOException {
-    try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {
-      file.setLength(bytes);
+  /** Mounts PostgreSQL's volumes in a node's directory. */
+  public void addVolumes(int host, NodeId node, Path directory) throws IOException {
+    List<LoopDisk> volumes = new ArrayList<>(List.of(add(host, directory.resolve("disk"), bytes)));
+    if (features.contains(Feature.WAL_VOLUME)) {
+      volumes.add(add(host, directory.resolve("wal-disk"), bytes));
     }
-    SetupCommand.require(List.of("mkfs.ext4", "-q", image.toString()), "");
-    SetupCommand.require(List.of("mount", "-o", "loop", image.toString(), mount.toString()), "");
+    if (features.contains(Feature.LIMITS)) {
+      volumes.forEach(LoopDisk::limit);
+    }
+    ofPostgres.put(node, List.copyOf(volumes));
   }
 
-  /** Makes the disk of PostgreSQL hang; what the agent writes lies elsewhere. */
-  Hung hang(NodeId node) {
-    return freeze(Optional.ofNullable(ofData.get(node)).orElseThrow());
+  /** Mounts a disk without limits, which loses power with its host. */
+  public synchronized LoopDisk add(int host, Path mount, long size) throws IOException {
+    LoopDisk disk = LoopDisk.create(mount, size);
+    ofHosts.computeIfAbsent(host, _ -> new ArrayList<>()).add(disk);
+    return disk;
   }
 
-  /** Takes all space that PostgreSQL may use on its disk. */
-  public ClusterUnderTest.Repair fill(NodeId node) {
-    Path disk = Optional.ofNullable(ofData.get(node)).orElseThrow();
-    String ballast = disk.resolve("ballast").toString();
-    // The excess comes from root's reserve, so that deleting a few files frees nothing.
-    long bytes = disk.toFile().getUsableSpace() + BYTES / 100;
-    SetupCommand.require(List.of("fallocate", "--length", Long.toString(bytes), ballast), "");
-    return () -> SetupCommand.require(List.of("rm", ballast), "");
+  private List<LoopDisk> volumes(NodeId node) {
+    return Objects.requireNonNull(ofPostgres.get(node));
+  }
+
+  public LoopDisk dataVolume(NodeId node) {
+    return volumes(node).getFirst();
+  }
+
+  /** Returns the data volume, unless the WAL has its own. */
+  public LoopDisk walVolume(NodeId node) {
+    return volumes(node).getLast();
+  }
+
+  /** The data is one level below the mount: a rewind makes the new data beside the old. */
+  public Path dataDirectory(NodeId node) {
+    return dataVolume(node).mount().resolve("data");
+  }
+
+  /** Returns the directory on the WAL's own volume, if there is one. */
+  public Optional<Path> findWalDirectory(NodeId node) {
+    return volumes(node).stream().skip(1).map(disk -> disk.mount().resolve("wal")).findFirst();
+  }
+
+  /** Makes the data volume hang; what the agent writes lies elsewhere. */
+  public Hung hang(NodeId node) {
+    return dataVolume(node).hang();
   }
 
   Hung hangAgentToo(NodeId node) {
     Hung data = hang(node);
-    Hung agent = freeze(Optional.ofNullable(ofAgents.get(node)).orElseThrow());
+    Hung agent = Objects.requireNonNull(ofAgents.get(node)).hang();
     return () -> {
       try (data) {
         agent.close();
@@ -104,41 +134,38 @@ public final class LoopDisks {
   }
 
   Hung hangManager(ManagerId manager) {
-    return freeze(Optional.ofNullable(ofManagers.get(manager)).orElseThrow());
+    return Objects.requireNonNull(ofManagers.get(manager)).hang();
   }
 
-  private static Hung freeze(Path mount) {
-    try {
-      Process guard =
-          new ProgramRunner(List.of("sh", "-c", FREEZE, "sh", mount.toString())).start();
-      // Its only line; it comes, or the guard ends.
-      if (!"frozen".equals(guard.inputReader().readLine())) {
-        throw new IllegalStateException("cannot freeze a file system");
-      }
-      return () -> thaw(guard);
-    } catch (IOException e) {
-      throw new IllegalStateException("cannot freeze a file system", e);
-    }
+  /** Takes all space that PostgreSQL may use on its volumes. */
+  public Repair fill(NodeId node) {
+    return Repair.ofAll(volumes(node).stream().map(LoopDisk::fill).toList());
   }
 
-  private static void thaw(Process guard) {
-    try {
-      guard.outputWriter().close();
-      if (!guard.waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS) || guard.exitValue() > 1) {
-        throw new IllegalStateException("cannot thaw a file system");
-      }
-    } catch (IOException | InterruptedException e) {
-      throw new IllegalStateException("cannot thaw a file system", e);
-    }
+  /** Makes each of PostgreSQL's volumes slow. It needs {@link Feature#LIMITS}. */
+  public Repair slowTo(NodeId node, int iops) {
+    return Repair.ofAll(volumes(node).stream().map(disk -> disk.slowTo(iops)).toList());
   }
 
-  public void remove() {
-    for (SortedMap<?, Path> mounts : List.of(ofManagers, ofAgents, ofData)) {
-      mounts
-          .values()
-          .forEach(
-              mount -> SetupCommand.require(List.of("umount", "--lazy", mount.toString()), ""));
-      mounts.clear();
-    }
+  /** Drops what was not flushed on all disks of a host whose processes were killed. */
+  public synchronized void cutPower(int host) {
+    LoopDisk.cutPower(Objects.requireNonNull(ofHosts.get(host)));
+  }
+
+  /** Makes what the caller has changed on a host's disks survive a power loss. */
+  public synchronized void flush(int host) {
+    Objects.requireNonNull(ofHosts.get(host)).forEach(LoopDisk::flush);
+  }
+
+  /** Ends all hangs and limits, so that the cluster can stop. */
+  public synchronized void release() {
+    ofHosts.values().forEach(disks -> disks.forEach(LoopDisk::release));
+  }
+
+  /** Unmounts all disks. It may be called twice. */
+  public synchronized void remove() {
+    List<LoopDisk> all = ofHosts.values().stream().flatMap(List::stream).toList();
+    ofHosts.clear();
+    all.forEach(LoopDisk::remove);
   }
 }
