@@ -53,6 +53,7 @@ import dev.primacy.monitor.ActivityInspector;
 import dev.primacy.monitor.HostNames;
 import dev.primacy.monitor.InventoryScan;
 import dev.primacy.monitor.RecentInventory;
+import dev.primacy.monitor.VolumeWatch;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.NewerStateException;
@@ -61,6 +62,7 @@ import dev.primacy.postgres.PostgresPrerequisites;
 import dev.primacy.postgres.config.DebianCluster;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.ReplacementPaths;
+import dev.primacy.postgres.disk.DiskSpace;
 import dev.primacy.tls.TlsFiles;
 import dev.primacy.wire.ConfigurationMapper;
 import dev.primacy.wire.OrderMapper;
@@ -122,6 +124,7 @@ public final class Agent implements AutoCloseable {
   private final RefusalsByManagers refusals;
   private final RoleWatch role;
   private final ServerWatch serverWatch;
+  private final VolumeWatch volumes;
   private final ConditionWatch condition;
   private final BackupVerifier verifier;
   private volatile Optional<Address> primary = Optional.empty();
@@ -160,6 +163,7 @@ public final class Agent implements AutoCloseable {
             settings.settings().acknowledge(),
             took -> metrics.recordDuration(AgentMetric.COMMIT, took),
             new HostNames());
+    volumes = new VolumeWatch(() -> DiskSpace.measure(postgres), server.gate());
     serverWatch = new ServerWatch(postgres, settings.cluster().name());
     peerProber =
         new PeerProber(
@@ -332,6 +336,7 @@ public final class Agent implements AutoCloseable {
     agent.links.open();
     agent.ports.start();
     agent.otherTools.start();
+    agent.volumes.start();
     settings.tls().ifPresent(agent::reportCertificate);
     return agent;
   }
@@ -389,6 +394,7 @@ public final class Agent implements AutoCloseable {
     ports.close();
     commits.close();
     otherTools.close();
+    volumes.close();
     role.close();
     verifier.close();
     promiseResponder.close();
@@ -599,6 +605,7 @@ public final class Agent implements AutoCloseable {
     if (!server.gate().allows(ChangeKind.TEST_COMMITS)) {
       verifier.cancel(verifier.known().getOwn().getId()); // it would commit on the primary
     }
+    volumes.setServerRunning(made.facts().incarnation() != 0);
     server.setRemoteApply(made.memory().goal().asPrimary().map(Goal.BePrimary::remoteApply));
     AgentReport report =
         made.with(nodeSettings) // a reload may have changed the tags

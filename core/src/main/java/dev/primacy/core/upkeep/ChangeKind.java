@@ -26,7 +26,7 @@ public enum ChangeKind {
       MANAGED),
   WAL_RETENTION("advances its own slots, or drops one that would fill the disk", PAUSED, MANAGED),
   NOTES("writes its own notes, such as timeline IDs and the archiver's progress", PAUSED, MANAGED),
-  TEST_COMMITS("makes test commits, and verifies backups", PAUSED, MANAGED),
+  TEST_COMMITS("makes test commits and test writes, and verifies backups", PAUSED, MANAGED),
   SHUTDOWN("stops the server cleanly when its host shuts down", PAUSED, MANAGED),
   PAUSE("removes the primary's standby.signal, and restores a suspended apply delay", PAUSED),
   OWNERSHIP("adopts or releases the server", OBSERVED),

@@ -190,6 +190,11 @@ public enum AgentFile {
       "pgsql_tmp.primacy",
       new Fates(USED, USED, KEPT, KEPT),
       "Unfinished copies, replaced data and the journal of a rewind. Other disks have directories with this prefix."),
+  TEST_WRITE(
+      DATA,
+      "pgsql_tmp.primacy-probe",
+      TEMPORARY,
+      "Takes the test writes, on each volume. It is deleted as soon as it is open."),
   CLONE_WAL(DATA, "pg_wal/primacy.fetch", TEMPORARY, "WAL that a copy fetches from its source."),
   REWIND_WAL(DATA, "pg_wal/primacy.fetched", TEMPORARY, "An archived segment for a rewind."),
   REWIND_HISTORY(

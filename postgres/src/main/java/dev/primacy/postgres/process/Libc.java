@@ -32,6 +32,12 @@ public final class Libc {
   public static final int SIGCONT = 18;
   public static final int SIGSTOP = 19;
 
+  public static final int EIO = 5;
+  public static final int EROFS = 30;
+  public static final int ENOTCONN = 107;
+  public static final int ESTALE = 116;
+  private static final int LONGEST_ERROR = 1024;
+
   private static final long SYS_PIDFD_OPEN = 434; // the same on every architecture
   private static final short POLLIN = 1;
 
@@ -77,6 +83,8 @@ public final class Libc {
 
   /** Linked at first use, because most processes open no device. */
   private static final class Device {
+    static final MethodHandle STRERROR =
+        lookUpFunction("strerror", FunctionDescriptor.of(ADDRESS, JAVA_INT));
     static final MethodHandle WRITE =
         lookUpFunction("write", FunctionDescriptor.of(JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG));
     static final MethodHandle IOCTL =
@@ -110,6 +118,11 @@ public final class Libc {
    */
   public static void stopIgnoring(int signal) {
     call(SIGNAL, signal, MemorySegment.NULL);
+  }
+
+  /** Returns the system's text for an error number. */
+  public static String describeError(int number) {
+    return ((MemorySegment) call(Device.STRERROR, number)).reinterpret(LONGEST_ERROR).getString(0);
   }
 
   public static boolean isRoot() {

@@ -1,0 +1,67 @@
+package dev.primacy.monitor;
+
+import dev.primacy.core.node.VolumeSample;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * Times the test writes on one file system. Time counts only as {@link ObservedDuration} does, so
+ * {@link #advance} must be called often. Any thread may use it.
+ */
+final class WriteTimer {
+  private long advancedAt;
+  private boolean isWriting;
+  private Duration current = Duration.ZERO;
+  private Duration last = Duration.ZERO;
+  private Duration stalled = Duration.ZERO;
+  private Optional<String> error = Optional.empty();
+  private Optional<BlockDevice.Reading> reading = Optional.empty();
+
+  synchronized void advance(long now) {
+    Duration passed = ObservedDuration.countObservedTime(advancedAt, now);
+    advancedAt = now;
+    if (isWriting) {
+      current = current.plus(passed);
+    }
+    if (isWriting || error.isPresent()) {
+      stalled = stalled.plus(passed);
+    }
+  }
+
+  synchronized void begin(long now) {
+    advance(now);
+    isWriting = true;
+    current = Duration.ZERO;
+  }
+
+  /** Ends a write, of which the thread has spent {@code forCore} waiting for a processor. */
+  synchronized void finish(long now, Duration forCore, Optional<String> failure) {
+    advance(now);
+    last = current.compareTo(forCore) > 0 ? current.minus(forCore) : Duration.ZERO;
+    current = Duration.ZERO;
+    isWriting = false;
+    error = failure;
+    if (error.isEmpty()) {
+      stalled = Duration.ZERO;
+    }
+  }
+
+  synchronized void recordCounters(Optional<BlockDevice.Reading> next) {
+    if (error.isEmpty()
+        && next.isPresent()
+        && reading.filter(next.get()::hasAdvancedSince).isPresent()) {
+      stalled = Duration.ZERO;
+    }
+    reading = next;
+  }
+
+  synchronized VolumeSample toSample(String content, String path) {
+    return new VolumeSample(
+        content,
+        path,
+        current.compareTo(last) > 0 ? current : last,
+        stalled,
+        error,
+        reading.map(BlockDevice.Reading::ofDisks));
+  }
+}

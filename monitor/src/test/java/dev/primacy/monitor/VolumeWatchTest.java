@@ -1,0 +1,119 @@
+package dev.primacy.monitor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchIOException;
+
+import dev.primacy.api.v1.Disk;
+import dev.primacy.core.node.VolumeSample;
+import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.upkeep.AgentMode;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.gate.ChangeGate;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests the test writes, their times, and the devices' counters. */
+final class VolumeWatchTest {
+  private static final long HALF_SECOND = 500_000_000;
+  private static final Duration POLL = Duration.ofMillis(20);
+  private static final VolumeSample.Counters NONE =
+      new VolumeSample.Counters(0, 0, new MonoTime(0));
+
+  private final WriteTimer timer = new WriteTimer();
+
+  @Test
+  void leavesNoFileAndLetsGoOfTheVolumeOfAStoppedServer(@TempDir Path data) throws Exception {
+    ChangeGate gate = new ChangeGate();
+    gate.setMode(AgentMode.PAUSED);
+    Disk disk = Disk.newBuilder().setContent("data").setPath(data.toString()).build();
+    Deadline limit = Deadline.after(Duration.ofMinutes(1));
+    try (VolumeWatch watch = new VolumeWatch(() -> List.of(disk), gate)) {
+      watch.setServerRunning(true);
+      watch.start();
+      assertThat(limit.await(POLL, () -> isOpen(data) && DurableFiles.listNames(data).isEmpty()))
+          .isTrue();
+      assertThat(limit.await(POLL, () -> watch.sample().getFirst().writeTime().isPositive()))
+          .isTrue();
+
+      watch.setServerRunning(false);
+
+      assertThat(limit.await(POLL, () -> !isOpen(data) && watch.sample().isEmpty())).isTrue();
+    }
+  }
+
+  private static boolean isOpen(Path directory) throws IOException {
+    Path all = Path.of("/proc/self/fd");
+    for (String descriptor : DurableFiles.listNames(all)) {
+      try {
+        if (Files.readSymbolicLink(all.resolve(descriptor)).startsWith(directory.toRealPath())) {
+          return true;
+        }
+      } catch (IOException e) {
+        // It was closed meanwhile.
+      }
+    }
+    return false;
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "nothing is written, 0, 1, 0, 20",
+    "the device writes for others, 8, 1, 8, 0",
+    "it queues behind another volume of its disk, 0, 1, 8, 0",
+    "it is frozen beside another volume of its disk, 0, 0, 8, 20"
+  })
+  void aWriteIsStalledOnlyWhileItsDeviceIs(
+      String when, long own, long inFlight, long disks, long seconds) {
+    timer.begin(0);
+    for (long tick = 1; tick <= 40; tick++) {
+      timer.advance(tick * HALF_SECOND);
+      timer.recordCounters(
+          Optional.of(new BlockDevice.Reading(own * tick, inFlight, disks * tick, NONE)));
+    }
+
+    assertThat(timer.toSample("", "").writeTime()).hasSeconds(20);
+    assertThat(timer.toSample("", "").stalledFor()).as(when).hasSeconds(seconds);
+  }
+
+  @Test
+  void neitherAStalledHostNorTheWaitForACoreCounts() {
+    timer.begin(0);
+    timer.finish(100 * HALF_SECOND, Duration.ofMillis(400), Optional.empty());
+
+    assertThat(timer.toSample("", "").writeTime()).hasMillis(100);
+  }
+
+  @Test
+  void aFullDiskIsNoErrorOfTheVolume() {
+    assertThat(catchIOException(() -> Files.writeString(Path.of("/dev/full"), "x")))
+        .matches(e -> VolumeProbe.findVolumeError(e).isEmpty());
+    assertThat(catchIOException(() -> Files.readString(Path.of("/proc/self/mem"))))
+        .matches(e -> VolumeProbe.findVolumeError(e).isPresent());
+  }
+
+  @Test
+  void countsEachWholeDiskUnderALogicalVolumeOnce(@TempDir Path sys) throws IOException {
+    Path below = Files.createDirectories(sys.resolve("253:300/slaves"));
+    Files.writeString(below.resolveSibling("stat"), "  1 0 1 0  1 0 7 0  2 0 0\n");
+    for (String name : List.of("sda/sda1", "sda/sda2", "sdb/sdb1")) {
+      Path partition = Files.createDirectories(sys.resolve(name));
+      Files.createFile(partition.resolve("partition"));
+      Files.writeString(partition.resolveSibling("stat"), " 10 0 100 0  20 0 400 0  0 0 0\n");
+      Files.createSymbolicLink(below.resolve(partition.getFileName()), partition);
+    }
+
+    assertThat(BlockDevice.find(sys, 0x10fd2c).flatMap(device -> device.read(NONE.at())))
+        .contains(
+            new BlockDevice.Reading(7, 2, 800, new VolumeSample.Counters(60, 512_000, NONE.at())));
+    assertThat(BlockDevice.find(sys, 42)).isEmpty();
+  }
+}
