@@ -180,6 +180,14 @@ groups:
           summary: "a disk of {{ $labels.node }} in {{ $labels.cluster }} is full, or nearly so: run primacy check"
           runbook_url: "file:///usr/share/primacy/docs/runbooks/disk.md#a-disk-is-nearly-full"
 
+      - alert: PrimacyVolumeHung
+        expr: max by (cluster, node) (primacy_diagnostic{code="volume_hung"})
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "a volume of {{ $labels.node }} in {{ $labels.cluster }} hangs or is read-only: run primacy check"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/disk.md#a-volume-hangs-or-is-read-only"
+
       - alert: PrimacyDiskLow
         expr: max by (cluster, node) (primacy_diagnostic{code="disk_low"})
         for: 5m
@@ -262,7 +270,7 @@ groups:
           code!~"controller_failed|disk_full|failover_delayed|failover_impossible|failover_slow|foreign_timeline|history_not_archived",
           code!~"manager_outside_group|manager_unreachable|managers_on_primary|no_primary|node_error|observed_node_not_ready",
           code!~"pause_overdue|paused|pooler_error|primary_in_doubt|restart_pending|role_change_failed|both_sites_writable|source_without_primary",
-          code!~"slot_near_limit|standby_not_ready|timeline_clash|unexpected_primary|unprotected_writer|unread_slot|zone_promise_broken"})
+          code!~"slot_near_limit|standby_not_ready|timeline_clash|unexpected_primary|unprotected_writer|unread_slot|volume_hung|zone_promise_broken"})
         for: 10m
         labels: {severity: warning}
         annotations:

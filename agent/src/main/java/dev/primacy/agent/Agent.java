@@ -125,6 +125,7 @@ public final class Agent implements AutoCloseable {
   private final RoleWatch role;
   private final ServerWatch serverWatch;
   private final VolumeWatch volumes;
+  private final VolumeReporter volumeReporter;
   private final ConditionWatch condition;
   private final BackupVerifier verifier;
   private volatile Optional<Address> primary = Optional.empty();
@@ -164,6 +165,8 @@ public final class Agent implements AutoCloseable {
             took -> metrics.recordDuration(AgentMetric.COMMIT, took),
             new HostNames());
     volumes = new VolumeWatch(() -> DiskSpace.measure(postgres), server.gate());
+    volumeReporter =
+        new VolumeReporter(server, message -> sendToAll(link -> link.send(message)), onIteration);
     serverWatch = new ServerWatch(postgres, settings.cluster().name());
     peerProber =
         new PeerProber(
@@ -247,8 +250,16 @@ public final class Agent implements AutoCloseable {
     control =
         Thread.ofPlatform()
             .name("control")
-            .uncaughtExceptionHandler((_, e) -> ended.completeExceptionally(e))
+            .uncaughtExceptionHandler((_, e) -> onLoopFailure(e))
             .unstarted(loop);
+  }
+
+  private void onLoopFailure(Throwable failure) {
+    try {
+      volumeReporter.onAgentFailure();
+    } finally {
+      ended.completeExceptionally(failure);
+    }
   }
 
   private PatroniApi createPatroniApi() {
@@ -336,7 +347,7 @@ public final class Agent implements AutoCloseable {
     agent.links.open();
     agent.ports.start();
     agent.otherTools.start();
-    agent.volumes.start();
+    agent.volumes.start(agent.volumeReporter::onSamples);
     settings.tls().ifPresent(agent::reportCertificate);
     return agent;
   }
@@ -509,6 +520,7 @@ public final class Agent implements AutoCloseable {
   private void onReportsReceived(ReportsReceived confirmation) {
     loop.post(new AgentEvent.ManagerHeard());
     checks.onConfirmation(confirmation.getStanding());
+    volumeReporter.onConfirmation(confirmation.getStanding());
     role.onConfirmation(confirmation.getStanding());
     verifier.mergeResults(confirmation.getVerifications());
     primary =
@@ -606,6 +618,7 @@ public final class Agent implements AutoCloseable {
       verifier.cancel(verifier.known().getOwn().getId()); // it would commit on the primary
     }
     volumes.setServerRunning(made.facts().incarnation() != 0);
+    volumeReporter.onReport(made);
     server.setRemoteApply(made.memory().goal().asPrimary().map(Goal.BePrimary::remoteApply));
     AgentReport report =
         made.with(nodeSettings) // a reload may have changed the tags

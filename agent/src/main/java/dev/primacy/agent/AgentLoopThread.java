@@ -34,7 +34,8 @@ import org.slf4j.event.Level;
  * Runs the agent's {@link AgentLoop} in one thread, with the real server, state file and clock. The
  * loop takes events one by one, and this class carries out the resulting actions.
  *
- * <p>Only this thread sends reports, so an agent whose loop hangs falls silent.
+ * <p>Only this thread sends reports, so an agent whose loop hangs falls silent. {@link
+ * VolumeReporter} goes on.
  */
 final class AgentLoopThread implements Runnable {
 

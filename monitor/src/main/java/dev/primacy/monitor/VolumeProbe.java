@@ -115,7 +115,7 @@ final class VolumeProbe {
         .findFirst();
   }
 
-  private static Duration readWaitForCore() {
+  static Duration readWaitForCore() {
     try {
       return Duration.ofNanos(Long.parseLong(Files.readString(SCHEDULER).split(" ", -1)[1]));
     } catch (IOException e) {

@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -43,9 +44,15 @@ public final class VolumeWatch implements AutoCloseable {
     this.gate = gate;
   }
 
-  /** Begins to watch. */
-  public void start() {
-    ticks.repeat(Duration.ZERO, TICK, this::tick);
+  /** Begins to watch. The listener gets the samples three times a second, and must not block. */
+  public void start(Consumer<List<VolumeSample>> listener) {
+    ticks.repeat(
+        Duration.ZERO,
+        TICK,
+        () -> {
+          tick();
+          listener.accept(sample());
+        });
   }
 
   /** Returns the newest measurements of each file system. */

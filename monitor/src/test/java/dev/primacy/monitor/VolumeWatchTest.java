@@ -38,7 +38,7 @@ final class VolumeWatchTest {
     Deadline limit = Deadline.after(Duration.ofMinutes(1));
     try (VolumeWatch watch = new VolumeWatch(() -> List.of(disk), gate)) {
       watch.setServerRunning(true);
-      watch.start();
+      watch.start(_ -> {});
       assertThat(limit.await(POLL, () -> isOpen(data) && DurableFiles.listNames(data).isEmpty()))
           .isTrue();
       assertThat(limit.await(POLL, () -> watch.sample().getFirst().writeTime().isPositive()))

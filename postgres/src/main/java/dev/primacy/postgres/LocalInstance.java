@@ -42,6 +42,9 @@ public final class LocalInstance implements AutoCloseable {
   private boolean observing;
   private volatile Optional<Postmaster> lastFound = Optional.empty();
   private @Nullable SharedMemory lastMemory;
+  private volatile Optional<ProcessHandle> lastProcess = Optional.empty();
+  private volatile long lastIncarnation;
+  private volatile boolean isVolumeStalled;
 
   public LocalInstance(LocalServerSettings config) {
     this.written = config;
@@ -163,7 +166,28 @@ public final class LocalInstance implements AutoCloseable {
     found.flatMap(Postmaster::memory).ifPresent(memory -> lastMemory = memory);
     Optional<Postmaster> living = found.filter(Postmaster::isAlive);
     lastFound = living;
+    if (living.isPresent() && living.get().incarnation() != lastIncarnation) {
+      lastProcess = ProcessHandle.of(living.get().pid());
+      lastIncarnation = living.get().incarnation();
+    }
     return living;
+  }
+
+  /**
+   * Returns the postmaster that was last found, if it still exists. It reads no file of the server.
+   */
+  public Optional<ProcessHandle> findLastSeenProcess() {
+    return lastProcess.filter(ProcessHandle::isAlive);
+  }
+
+  /** Whether one of the server's volumes hangs or refuses writes. */
+  public boolean isVolumeStalled() {
+    return isVolumeStalled;
+  }
+
+  /** Takes the newest result of the test writes. May be called from any thread. */
+  public void setVolumeStalled(boolean isStalled) {
+    isVolumeStalled = isStalled;
   }
 
   /** Returns whether neither the postmaster nor any other process of the last start is left. */

@@ -378,6 +378,16 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     gate.runUnchecked(ChangeKind.FENCE, new ServerStopper(instance)::requestImmediateShutdown);
   }
 
+  /** Kills the server without touching a disk. May be called from any thread. */
+  public void kill() {
+    gate.runUnchecked(ChangeKind.FENCE, new ServerStopper(instance)::killLastSeen);
+  }
+
+  /** Says whether an immediate stop must kill the server. May be called from any thread. */
+  public void setVolumeStalled(boolean isStalled) {
+    instance.setVolumeStalled(isStalled);
+  }
+
   /**
    * Begins a clean end of the server, if it still is the given incarnation. Returns whether it has.
    * May be called from any thread.

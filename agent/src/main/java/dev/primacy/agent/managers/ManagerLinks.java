@@ -3,6 +3,8 @@ package dev.primacy.agent.managers;
 import dev.primacy.core.events.LogLine;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.RecoveryGeneration;
+import dev.primacy.os.BackgroundTask;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -22,6 +24,8 @@ public final class ManagerLinks implements AutoCloseable {
 
   private final List<Address> configured;
   private final KnownManagersFile file;
+  // A hung disk must not block the thread of the network.
+  private final BackgroundTask saves = BackgroundTask.create("managers-file");
   private final Function<Address, ManagerLink> opener;
 
   // Guarded by this.
@@ -65,7 +69,7 @@ public final class ManagerLinks implements AutoCloseable {
                 received.addresses().entrySet().stream()
                     .map(m -> m.getKey() + " at " + m.getValue())
                     .toList()));
-        file.save(received);
+        saves.enqueue(() -> file.save(received));
       }
       known = received;
     }
@@ -124,5 +128,6 @@ public final class ManagerLinks implements AutoCloseable {
   public synchronized void close() {
     closed = true;
     links.values().forEach(ManagerLink::close);
+    var _ = saves.awaitIdle(Duration.ofSeconds(1));
   }
 }

@@ -52,6 +52,15 @@ public final class ProcessLog extends ContextAwareBase implements Configurator {
     if (loggers.getLogger(Logger.ROOT_LOGGER_NAME).getAppender("stderr")
         instanceof ConsoleAppender<ILoggingEvent> appender) {
       appender.setEncoder(createEncoder(isJournal(environment)));
+      if (!(appender.getOutputStream() instanceof LogOutput)) {
+        LogOutput output =
+            new LogOutput(line -> {
+              System.err.writeBytes(line);
+              System.err.flush();
+            });
+        appender.setOutputStream(output);
+        Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(output::drain));
+      }
     }
     setLevels(loggers, Level.toLevel(settings.level(), Level.WARN));
     JavaLoggingBridge.install();

@@ -335,6 +335,7 @@ public final class StatusText {
     return switch (obstacle) {
       case TAKEOVER_OBSTACLE_PAUSED -> "paused";
       case TAKEOVER_OBSTACLE_AGENT_SILENT -> "agent silent";
+      case TAKEOVER_OBSTACLE_VOLUME_HUNG -> "volume hung";
       case TAKEOVER_OBSTACLE_BEING_REBUILT -> "being rebuilt";
       case TAKEOVER_OBSTACLE_SERVER_NOT_RUNNING -> "not running";
       case TAKEOVER_OBSTACLE_PROMOTION_FORBIDDEN -> "never promoted";

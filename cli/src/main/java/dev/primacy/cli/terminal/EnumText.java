@@ -100,6 +100,7 @@ public final class EnumText {
       case SEEN_REFUSED -> "connection refused";
       case SEEN_RESET -> "connection reset";
       case SEEN_TIMED_OUT -> "connection timed out";
+      case SEEN_VOLUME_FAILED -> "a volume takes no test write";
       case SEEN_MUTE -> "connected, but the server did not answer";
       case SEEN_HEARD_BY_STANDBY -> "still hears from the primary";
       case SEEN_UNSPECIFIED, UNRECOGNIZED -> "an observation unknown to this version of primacy";

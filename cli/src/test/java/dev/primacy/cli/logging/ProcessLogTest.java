@@ -12,8 +12,12 @@ import java.io.UncheckedIOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
 import org.apache.ratis.protocol.exceptions.ServerNotReadyException;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 final class ProcessLogTest {
 
@@ -33,6 +37,29 @@ final class ProcessLogTest {
     assertThat(line(true, false, new IllegalStateException()))
         .hasLineCount(1)
         .contains("stack_trace");
+  }
+
+  @Test
+  @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void aLogThatHangsBlocksNobodyAndKeepsItsFirstLines() throws InterruptedException {
+    CompletableFuture<Boolean> awake = new CompletableFuture<>();
+    BlockingQueue<Byte> written = new LinkedBlockingQueue<>();
+    LogOutput output =
+        new LogOutput(line -> {
+          var _ = awake.join();
+          written.add(line[0]);
+        });
+
+    for (int i = 0; i < 2 * LogOutput.QUEUED_LINES; i++) {
+      output.write(i);
+    }
+    awake.complete(true);
+
+    for (int i = 0; i < LogOutput.QUEUED_LINES; i++) {
+      assertThat(written.take()).isEqualTo((byte) i);
+    }
+    output.drain();
+    assertThat(written).isEmpty();
   }
 
   @Test

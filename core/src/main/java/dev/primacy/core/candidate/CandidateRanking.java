@@ -89,7 +89,7 @@ public final class CandidateRanking {
         .thenComparing(FailoverCandidate::node);
   }
 
-  /** Returns the candidates whose tags allow a promotion, best first. */
+  /** Returns the candidates whose tags and volumes allow a promotion, best first. */
   List<FailoverCandidate> listPromotable() {
     return sorted.stream().filter(this::mayBePromoted).toList();
   }
@@ -139,7 +139,7 @@ public final class CandidateRanking {
       return Standing.WAL_SOURCE;
     }
     if (!mayBePromoted(other)) {
-      return Standing.EXCLUDED;
+      return view.hasStalledVolume(other.node()) ? Standing.LESS_FIT : Standing.EXCLUDED;
     }
     if (isRefused(other) && !isRefused(chosen)) {
       return Standing.CERTIFICATE_REFUSED;
@@ -214,7 +214,8 @@ public final class CandidateRanking {
   }
 
   private boolean mayBePromoted(FailoverCandidate candidate) {
-    return view.state().nodes().mayBePromoted(candidate.node());
+    return view.state().nodes().mayBePromoted(candidate.node())
+        && !view.hasStalledVolume(candidate.node());
   }
 
   private PromotionPriority promotionPriorityOf(FailoverCandidate candidate) {

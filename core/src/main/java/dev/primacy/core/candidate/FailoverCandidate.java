@@ -93,10 +93,16 @@ public record FailoverCandidate(
     for (NodeId node : view.state().nodes().ids()) {
       view.findFreshReport(node)
           .filter(r -> !view.hasVoidData(r) && !view.state().isOutOfService(node))
+          .filter(
+              r -> !view.hasStalledVolume(node) || isDetachedStandby(r)) // to detach, it must write
           .flatMap(r -> predictFromReport(view, r))
           .ifPresent(candidates::add);
     }
     return candidates;
+  }
+
+  private static boolean isDetachedStandby(AgentReport report) {
+    return report.server() instanceof ObservedServer.Standby s && s.isDetached();
   }
 
   private static Optional<FailoverCandidate> fromStandbyReport(

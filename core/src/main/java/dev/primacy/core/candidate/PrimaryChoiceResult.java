@@ -147,7 +147,7 @@ public record PrimaryChoiceResult(
     return report.flatMap(r ->
         r.server() instanceof ObservedServer.Primary p
                 && p.lineage().current().equals(primaryEpoch.timeline())
-                && !view.isStuck(p)
+                && !view.isStuck(r.node(), p)
             ? Optional.of(
                 new FailoverCandidate(
                     r.node(),
@@ -253,6 +253,9 @@ public record PrimaryChoiceResult(
         return catchingUp(catchUp.filter(_ -> !doesWithout));
       }
       catchUp.filter(_ -> !doesWithout).ifPresent(stalled::add);
+    }
+    if (stalled.isEmpty() && all.stream().anyMatch(c -> view.hasStalledVolume(c.node()))) {
+      return waiting(NoActionReason.WAITING_FOR_CANDIDATES);
     }
     return stalled.isEmpty()
         ? waiting(NoActionReason.ONLY_EXCLUDED_NODES_ARE_COMPLETE)

@@ -120,6 +120,8 @@ public final class Controller {
       }
       case Connection(var node, var open, var duplicate) ->
           onConnectionChanged(node, open, duplicate);
+      case ControllerInput.VolumesReported(var node, var slow) ->
+          observations.recordVolumes(node, slow, state, now);
       case Probed(var node, var probe) -> observations.recordProbe(node, probe);
       case Asked(var node, var standby, var answer) ->
           observations.recordPeerAnswer(node, standby, new ProbeResult.Asked(answer, now));

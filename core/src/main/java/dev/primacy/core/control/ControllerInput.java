@@ -3,9 +3,11 @@ package dev.primacy.core.control;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.VolumeSample;
 import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.core.view.PoolerHold;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 
@@ -14,6 +16,9 @@ public sealed interface ControllerInput {
 
   /** An agent sent a report over its stream. */
   record Reported(AgentReport report) implements ControllerInput {}
+
+  /** An agent named its slow or failing volumes. An empty list says that all are well again. */
+  record VolumesReported(NodeId node, List<VolumeSample> slow) implements ControllerInput {}
 
   /**
    * An agent's stream was opened or closed.

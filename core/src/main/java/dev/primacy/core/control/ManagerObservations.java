@@ -12,6 +12,7 @@ import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.node.VolumeSample;
 import dev.primacy.core.observation.FailureDetector;
 import dev.primacy.core.observation.NodeHighWaterMark;
 import dev.primacy.core.observation.NodeObservations;
@@ -149,6 +150,11 @@ final class ManagerObservations {
   void recordConnection(NodeId node, boolean open, boolean duplicate) {
     NodeObservations observations = observationsByNode.getOrDefault(node, NodeObservations.NOTHING);
     observationsByNode.put(node, observations.withConnection(open, duplicate));
+  }
+
+  void recordVolumes(NodeId node, List<VolumeSample> slow, ClusterState state, MonoTime now) {
+    observationsByNode.computeIfPresent(
+        node, (_, known) -> known.withVolumes(slow, now, computeTimeouts(state)));
   }
 
   void recordProbe(NodeId node, ProbeResult probe) {

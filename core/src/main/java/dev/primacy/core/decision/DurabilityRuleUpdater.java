@@ -267,6 +267,7 @@ final class DurabilityRuleUpdater {
     if (!isCurrent(a)
         || acknowledgesFalsely(a)
         || isServerDown(a.node())
+        || view.hasStalledVolume(a.node()) // it may still acknowledge, but could not detach
         || isAgentSilent(a.node())) {
       return true;
     }

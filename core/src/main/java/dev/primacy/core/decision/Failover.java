@@ -117,7 +117,7 @@ public final class Failover {
         FailoverReadiness.mayOneBePromoted(view, potential)
             && proof.findFences(Optional.empty()).isPresent()
             && proof.proveCompleteness().isPresent();
-    if (!replaceable) {
+    if (!replaceable || (verdict == Verdict.FROZEN && doAllVolumesWait(view))) {
       return new Hold(NoActionReason.NOBODY_COULD_REPLACE_IT);
     }
     NodeId lost = view.state().primaryEpochs().getLast().primary();
@@ -126,6 +126,14 @@ public final class Failover {
     }
     EpochCause cause = new EpochCause(lost, verdict, evidence);
     return new Commit(new BeginEpoch(view.nextEpoch(), cause));
+  }
+
+  /** Shared storage that hangs can freeze the primary before any volume counts as stalled. */
+  private static boolean doAllVolumesWait(ClusterView view) {
+    return view.state().nodes().ids().stream()
+        .allMatch(node ->
+            view.observations(node).volumes().listSlow(view.now(), view.times()).stream()
+                .anyMatch(volume -> volume.stalledFor().isPositive()));
   }
 
   private static Decision detachAndChoose(ClusterView view, ChoosingPrimary begun) {
@@ -237,7 +245,8 @@ public final class Failover {
     return others < choice.required()
         && state.nodes().find(old).flatMap(Node::rebuild).isEmpty()
         && view.canAcknowledgeFor(choice.candidate(), old)
-        && view.findFreshReport(old).stream().allMatch(r -> mayBecomeCandidate(view, begun, r));
+        && view.findFreshReport(old).stream()
+            .allMatch(r -> mayBecomeCandidateLater(view, begun, r));
   }
 
   /** Whether the node is heard, and has a server that can run. */
@@ -420,6 +429,12 @@ public final class Failover {
 
   private static boolean mayBecomeCandidate(
       ClusterView view, ChoosingPrimary begun, AgentReport report) {
+    return !view.hasFailedVolume(report.node()) && mayBecomeCandidateLater(view, begun, report);
+  }
+
+  /** Also counts a node whose volume must wake first. */
+  private static boolean mayBecomeCandidateLater(
+      ClusterView view, ChoosingPrimary begun, AgentReport report) {
     return switch (report.server()) {
       case ObservedServer.Down _, ObservedServer.Unresponsive _, ObservedServer.Primary _ -> true;
       case ObservedServer.Standby s ->
@@ -499,7 +514,9 @@ public final class Failover {
             .isPresent()) {
       return List.of(new Observation(agent, Observation.Seen.PROMOTION_FAILED, 0));
     }
-    if (!isGone(view, primaryEpoch.primary()) && !isChosenNodeHung(view)) {
+    if (!isGone(view, primaryEpoch.primary())
+        && !view.hasFailedVolume(primaryEpoch.primary())
+        && !isChosenNodeHung(view)) {
       return List.of();
     }
     List<Observation> seen = view.judgement().evidence();

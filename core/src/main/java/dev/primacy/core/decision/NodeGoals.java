@@ -343,7 +343,7 @@ public final class NodeGoals {
     return report.memory().isEvidenceFor(primaryEpoch.grant())
         && primary.lineage().current().equals(primaryEpoch.timeline())
         && view.state().sitePromotions().allowsReinstating(primaryEpoch.timeline())
-        && !view.isStuck(primary);
+        && !view.isStuck(report.node(), primary);
   }
 
   /**

@@ -25,7 +25,10 @@ public final class VerdictText {
       case CUT_OFF -> "no manager reaches " + node + ", but a standby does";
       case SUSPECTED, UNREACHABLE -> describeSilence(cause);
       case FROZEN -> describeSilence(cause) + ", although its host is up";
-      case STORAGE_HUNG -> "commits hang on the disk of " + node;
+      case STORAGE_HUNG ->
+          findObservation(cause, Observation.Seen.VOLUME_FAILED)
+              .map(seen -> "on " + node + ", " + seen.crashCause())
+              .orElse("commits hang on the disk of " + node);
       case OVERLOADED -> "PostgreSQL on " + node + " is too slow for its agent, but answers others";
       case STOPPING -> "PostgreSQL on " + node + " is shutting down";
       case REPLACED_ON_REQUEST -> "an operator wants to replace " + node;

@@ -37,7 +37,9 @@ public record Observation(
     HEARD_BY_STANDBY,
     PROMOTION_FAILED,
     /** The server answered, with a certificate that the observer refuses. */
-    UNVERIFIED
+    UNVERIFIED,
+    /** The agent's test writes hang or fail. The cause names the volume. */
+    VOLUME_FAILED
   }
 
   @Override

@@ -24,7 +24,7 @@ public enum Verdict {
   UNREACHABLE,
   /** Its host accepts connections, but the server answers neither managers nor standbys. */
   FROZEN,
-  /** Its server runs, but commits do not get through its own disk. */
+  /** One of its volumes hangs or refuses writes, or its test commit is stuck. */
   STORAGE_HUNG,
   /**
    * Its server does not answer its own agent, but answers others. This is never a reason for a

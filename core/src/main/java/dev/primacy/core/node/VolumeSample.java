@@ -1,6 +1,7 @@
 package dev.primacy.core.node;
 
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.units.Amounts;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -23,6 +24,7 @@ public record VolumeSample(
     Duration stalledFor,
     Optional<String> error,
     Optional<Counters> counters) {
+  private static final Duration SLOW = Duration.ofMillis(100);
 
   /**
    * The reads and writes that the whole disks under a file system have completed since their start.
@@ -30,4 +32,26 @@ public record VolumeSample(
    * @param at when they were read, which happens about once a second
    */
   public record Counters(long operations, long bytes, MonoTime at) {}
+
+  /** Whether the managers must hear of this volume. */
+  public boolean isSlowOrFailing() {
+    return error.isPresent() || writeTime.compareTo(SLOW) >= 0;
+  }
+
+  /** Whether it refuses writes, or has completed none for so long. */
+  public boolean isStalledFor(Duration time) {
+    return error.isPresent() || stalledFor.compareTo(time) >= 0;
+  }
+
+  /** Returns a sentence such as "the WAL volume (/wal) hangs: a write has waited for 12 s". */
+  public String describe() {
+    return "the %s volume (%s) %s"
+        .formatted(
+            content,
+            path,
+            error
+                .map("refuses writes: "::concat)
+                .orElse(
+                    "hangs: a write has waited for " + Amounts.formatMillis(writeTime.toMillis())));
+  }
 }

@@ -7,11 +7,13 @@ import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.node.VolumeSample;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.stream.Stream;
 
 /**
  * Decides whether the current primary has failed.
@@ -27,6 +29,8 @@ import java.util.SortedMap;
  * fault may lie with the observers.
  */
 public final class FailureDetector {
+  // In units of Times.stuck. One write may be lost while the device serves all others.
+  private static final int LONGEST_QUEUE = 30;
 
   private final SortedMap<NodeId, NodeObservations> observationsByNode;
   private final int managers;
@@ -66,6 +70,77 @@ public final class FailureDetector {
   public VerdictWithEvidence judge(
       NodeId node, long grant, PrimaryAppointment appointment, Optional<MonoTime> suspectedSince) {
     NodeObservations observations = observationsByNode.getOrDefault(node, NodeObservations.NOTHING);
+    VerdictWithEvidence ofServer =
+        judgeServer(node, grant, appointment, observations, suspectedSince);
+    if (observations.duplicate() || appointment == PrimaryAppointment.HELD_UNHEARD) {
+      return ofServer;
+    }
+    boolean isLostAnyway =
+        ofServer.isExitReported()
+            || ofServer.verdict() == Verdict.CRASHED
+            || ofServer.verdict() == Verdict.STATE_LOST;
+    List<Observation> ofVolumes =
+        isLostAnyway
+            ? toEvidence(node, observations.volumes().listStalled(now, times))
+            : collectStorageFailures(node);
+    return ofVolumes.isEmpty()
+        ? ofServer
+        : new VerdictWithEvidence(
+            isLostAnyway ? ofServer.verdict() : Verdict.STORAGE_HUNG,
+            Stream.concat(ofServer.evidence().stream(), ofVolumes.stream()).toList(),
+            ofServer.reachedByOthers());
+  }
+
+  /**
+   * A queue that advances is no failure, unless it lasts for minutes while another node has none.
+   */
+  private List<Observation> collectStorageFailures(NodeId node) {
+    NodeObservations own = observationsByNode.getOrDefault(node, NodeObservations.NOTHING);
+    List<VolumeSample> failed = own.volumes().listFailed(now, times);
+    if (!failed.isEmpty() || !own.volumes().wasJustSlow(now, times) || !isAnyNodeQuick()) {
+      return toEvidence(node, failed);
+    }
+    long longest = times.stuck().toMillis() * LONGEST_QUEUE;
+    List<VolumeSample> endless =
+        own.volumes().listSlow(now, times).stream()
+            .filter(v -> v.writeTime().toMillis() >= longest)
+            .toList();
+    boolean isCommitEndless =
+        own.findFreshReport(now, times.silent())
+            .filter(r ->
+                r.server() instanceof ObservedServer.Primary p && p.commitWaitMillis() >= longest)
+            .isPresent();
+    return endless.isEmpty() && isCommitEndless
+        ? List.of(buildAgentObservation(node, own, Seen.COMMIT_STUCK))
+        : toEvidence(node, endless);
+  }
+
+  private boolean isAnyNodeQuick() {
+    return observationsByNode.values().stream()
+        .anyMatch(other ->
+            !other.isSilentFor(now, times.silent()) && !other.volumes().wasJustSlow(now, times));
+  }
+
+  private List<Observation> toEvidence(NodeId node, List<VolumeSample> volumes) {
+    long ago =
+        observationsByNode
+            .getOrDefault(node, NodeObservations.NOTHING)
+            .volumes()
+            .slowAt()
+            .map(now::millisSince)
+            .orElse(0L);
+    return volumes.stream()
+        .map(volume ->
+            new Observation("agent " + node, Seen.VOLUME_FAILED, ago, "", volume.describe()))
+        .toList();
+  }
+
+  private VerdictWithEvidence judgeServer(
+      NodeId node,
+      long grant,
+      PrimaryAppointment appointment,
+      NodeObservations observations,
+      Optional<MonoTime> suspectedSince) {
     if (observations.duplicate()) {
       return new VerdictWithEvidence(
           Verdict.DUPLICATE, List.of(), true); // one of the two may be reachable
@@ -110,14 +185,15 @@ public final class FailureDetector {
     if (appointment.isAwaitedBy(report.server())) {
       return VerdictWithEvidence.of(Verdict.BECOMING_PRIMARY);
     }
-    if (appointment == PrimaryAppointment.HELD_UNHEARD && isFailure(report.server())) {
+    if (appointment == PrimaryAppointment.HELD_UNHEARD
+        && isFailure(observations, report.server())) {
       return suspectedSince
           .map(since ->
               judgeSilence(observations, since, List.of(), collectOthersObservations(node, since)))
           .orElse(VerdictWithEvidence.of(Verdict.SUSPECTED));
     }
     return switch (report.server()) {
-      case ObservedServer.Primary p when isStuck(p) ->
+      case ObservedServer.Primary p when isStuck(observations, p) ->
           VerdictWithEvidence.of(
               Verdict.STORAGE_HUNG, buildAgentObservation(node, observations, Seen.COMMIT_STUCK));
       case ObservedServer.Primary _ ->
@@ -164,14 +240,14 @@ public final class FailureDetector {
   }
 
   /** Whether the agent's word alone would begin a failover. */
-  private boolean isFailure(ObservedServer server) {
+  private boolean isFailure(NodeObservations observations, ObservedServer server) {
     return server instanceof ObservedServer.Primary p
-        ? isStuck(p)
+        ? isStuck(observations, p)
         : !(server instanceof ObservedServer.Unresponsive);
   }
 
-  private boolean isStuck(ObservedServer.Primary primary) {
-    return primary.commitWaitMillis() >= times.stuck().toMillis();
+  private boolean isStuck(NodeObservations observations, ObservedServer.Primary primary) {
+    return observations.volumes().isCommitStuck(primary.commitWaitMillis(), now, times);
   }
 
   private VerdictWithEvidence judgeSilence(

@@ -1,13 +1,16 @@
 package dev.primacy.core.observation;
 
+import dev.primacy.core.cluster.Policy.Times;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.node.VolumeSample;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.wal.Position;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
@@ -38,7 +41,8 @@ public record NodeObservations(
     OptionalLong restoredEnrolmentIndex,
     Optional<MonoTime> unenrolledSince,
     SortedMap<ManagerId, ProbeResult> probes,
-    SortedMap<NodeId, ProbeResult.Asked> asked) {
+    SortedMap<NodeId, ProbeResult.Asked> asked,
+    VolumeObservations volumes) {
 
   public static final NodeObservations NOTHING = fromHighWaterMark(NodeHighWaterMark.NOTHING);
 
@@ -52,7 +56,8 @@ public record NodeObservations(
         OptionalLong.empty(),
         Optional.empty(),
         Collections.emptySortedMap(),
-        Collections.emptySortedMap());
+        Collections.emptySortedMap(),
+        VolumeObservations.NOTHING);
   }
 
   /** A report, and when it arrived. */
@@ -76,7 +81,8 @@ public record NodeObservations(
         restored ? OptionalLong.of(next.memory().enrolmentIndex()) : earlier,
         computeUnenrolledSince(next, at),
         probes,
-        asked);
+        asked,
+        volumes);
   }
 
   /**
@@ -94,7 +100,8 @@ public record NodeObservations(
             OptionalLong.empty(),
             unenrolledSince,
             probes,
-            asked)
+            asked,
+            volumes)
         : this;
   }
 
@@ -117,7 +124,8 @@ public record NodeObservations(
         restoredEnrolmentIndex,
         unenrolledSince,
         probes,
-        asked);
+        asked,
+        volumes);
   }
 
   public NodeObservations withConnection(boolean open, boolean twice) {
@@ -129,7 +137,25 @@ public record NodeObservations(
         restoredEnrolmentIndex,
         unenrolledSince,
         probes,
-        asked);
+        asked,
+        volumes);
+  }
+
+  /**
+   * Takes the volumes that the agent names as slow or failing. Its last report stays as old as it
+   * is.
+   */
+  public NodeObservations withVolumes(List<VolumeSample> slow, MonoTime now, Times times) {
+    return new NodeObservations(
+        report,
+        connected,
+        duplicate,
+        highWaterMark,
+        restoredEnrolmentIndex,
+        unenrolledSince,
+        probes,
+        asked,
+        volumes.withSamples(slow, now, times));
   }
 
   public NodeObservations withProbe(ProbeResult probe) {
@@ -143,7 +169,8 @@ public record NodeObservations(
         restoredEnrolmentIndex,
         unenrolledSince,
         next,
-        asked);
+        asked,
+        volumes);
   }
 
   public NodeObservations withPeerAnswer(NodeId standby, ProbeResult.Asked answer) {
@@ -157,7 +184,8 @@ public record NodeObservations(
         restoredEnrolmentIndex,
         unenrolledSince,
         probes,
-        next);
+        next,
+        volumes);
   }
 
   /**

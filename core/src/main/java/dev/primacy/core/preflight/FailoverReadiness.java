@@ -58,6 +58,8 @@ public record FailoverReadiness(
     /** Its data is being replaced. */
     BEING_REBUILT,
     SERVER_NOT_RUNNING,
+    /** One of its volumes hangs or refuses writes. */
+    VOLUME_HUNG,
     PAUSED,
     /** Its settings forbid that it becomes primary. */
     PROMOTION_FORBIDDEN,
@@ -202,9 +204,11 @@ public record FailoverReadiness(
     return fences && proof.proveCompleteness().isPresent() && mayOneBePromoted(view, standbys);
   }
 
-  /** Whether the settings allow that one of the candidates becomes primary. */
+  /** Whether settings and volumes allow that one of the candidates becomes primary. */
   public static boolean mayOneBePromoted(ClusterView view, List<FailoverCandidate> candidates) {
-    return candidates.stream().anyMatch(c -> view.state().nodes().mayBePromoted(c.node()));
+    return candidates.stream()
+        .anyMatch(
+            c -> view.state().nodes().mayBePromoted(c.node()) && !view.hasStalledVolume(c.node()));
   }
 
   /** Returns an obstacle that does not depend on the primary. */
@@ -213,6 +217,9 @@ public record FailoverReadiness(
     Optional<AgentReport> report = view.findFreshReport(id);
     if (view.state().pauses().isNodePaused(id)) {
       return Optional.of(Obstacle.PAUSED);
+    }
+    if (view.hasStalledVolume(id)) {
+      return Optional.of(Obstacle.VOLUME_HUNG);
     }
     if (report.isEmpty()) {
       return Optional.of(Obstacle.AGENT_SILENT);

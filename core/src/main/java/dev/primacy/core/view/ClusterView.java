@@ -356,8 +356,24 @@ public record ClusterView(
   }
 
   /** Whether commits wait for the primary's own disk longer than a slow disk would explain. */
-  public boolean isStuck(ObservedServer.Primary primary) {
-    return primary.commitWaitMillis() >= times().stuck().toMillis();
+  public boolean isStuck(NodeId node, ObservedServer.Primary primary) {
+    return hasFailedVolume(node)
+        || observations(node).volumes().isCommitStuck(primary.commitWaitMillis(), now, times)
+        || (hasVerdict(Verdict.STORAGE_HUNG)
+            && state.primaryEpochs().getLast().primary().equals(node));
+  }
+
+  /** Whether one of the node's volumes hangs or refuses writes, so that no step waits for it. */
+  public boolean hasFailedVolume(NodeId node) {
+    return !observations(node).volumes().listFailed(now, times).isEmpty();
+  }
+
+  /**
+   * Like {@link #hasFailedVolume}, but it begins sooner and ends later. Such a node is no
+   * successor.
+   */
+  public boolean hasStalledVolume(NodeId node) {
+    return observations(node).volumes().wasJustStalled(now, times);
   }
 
   /** Whether every lease of the node's agent has expired, whichever leader granted it. */

@@ -33,6 +33,9 @@ public record Fitness(ClusterView view) {
   public List<Defect> listDefects(NodeId node) {
     HostCondition own = conditionOf(node);
     List<Defect> all = new ArrayList<>(own.defects());
+    if (view.hasStalledVolume(node)) {
+      all.add(Defect.of(Kind.VOLUME_HUNG));
+    }
     if (own.isKnown()) {
       HostCondition primary = conditionOfPrimary();
       primary.features().stream()

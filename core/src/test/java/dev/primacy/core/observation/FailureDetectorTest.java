@@ -14,7 +14,9 @@ import dev.primacy.core.given.ViewBuilder;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.node.VolumeSample;
 import dev.primacy.core.time.MonoTime;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -54,6 +56,62 @@ final class FailureDetectorTest {
     VerdictWithEvidence judgement = judge(agent, "nobody", "nobody", 3, true);
     assertThat(judgement.verdict()).as(why).isEqualTo(verdict);
     assertThat(said(judgement)).isEqualTo(evidence == null ? "" : evidence);
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          a volume hangs while commits work      | running |  10 | 10 |       |    0 | false | STORAGE_HUNG
+          but not for long yet                   | running |   9 |  9 |       |    0 | false | HEALTHY
+          the agent's loop hangs with it         | silent  |  10 | 10 |       |    0 | false | STORAGE_HUNG
+          a slow volume makes no report fresh    | silent  |   9 |  0 |       |    0 | false | AGENT_SILENT
+          an old message counts no longer        | running |  10 | 10 |       | 2001 | false | HEALTHY
+          it is read-only                        | running |   0 |  5 | EROFS |    0 | false | STORAGE_HUNG
+          one write has failed                   | running |   0 |  1 | EROFS |    0 | false | HEALTHY
+          the server has crashed of it           | exited  |   0 |  5 | EROFS |    0 | false | CRASHED
+          the commit queues behind a checkpoint  | stuck   |  60 |  0 |       |    0 | false | HEALTHY
+          that queue was seen a moment ago       | stuck   |  60 |  0 |       | 9000 | false | HEALTHY
+          a write never leaves the queue         | running | 300 |  0 |       |    0 | false | STORAGE_HUNG
+          but all disks are that slow            | stuck   | 300 |  0 |       |    0 | true  | HEALTHY
+          """)
+  void tellsAHungVolumeFromABusyOne(
+      String why,
+      String agent,
+      int writeSeconds,
+      int stalledSeconds,
+      String error,
+      int millisAgo,
+      boolean everywhere,
+      Verdict verdict) {
+    var slow =
+        List.of(
+            new VolumeSample(
+                "data",
+                "/data",
+                Duration.ofSeconds(writeSeconds),
+                Duration.ofSeconds(stalledSeconds),
+                Optional.ofNullable(error),
+                Optional.empty()));
+    var all = observationsByNode(agent, "m1:answered:9", "b:999");
+    all.replaceAll((node, known) ->
+        everywhere || node.equals(SUSPECT)
+            ? known.withVolumes(slow, ago(millisAgo), Times.DEFAULT)
+            : known);
+
+    VerdictWithEvidence judgement =
+        new FailureDetector(all, 3, Times.DEFAULT, NOW)
+            .judge(
+                SUSPECT,
+                OWN_ADMISSION,
+                PrimaryAppointment.HELD,
+                Optional.of(ago(SUSPECTED_MILLIS_AGO)));
+
+    assertThat(judgement.verdict()).as(why).isEqualTo(verdict);
+    assertThat(judgement.reachedByOthers())
+        .as("so no lease counts as a fence")
+        .isEqualTo(agent.equals("silent"));
   }
 
   /** An agent whose data directory is gone cannot tell whether the server's processes still run. */

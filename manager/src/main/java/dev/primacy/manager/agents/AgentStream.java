@@ -5,6 +5,7 @@ import dev.primacy.api.v1.AgentMessage;
 import dev.primacy.api.v1.CertificateStatus;
 import dev.primacy.api.v1.ManagerMessage;
 import dev.primacy.api.v1.PeerProbed;
+import dev.primacy.api.v1.SlowVolumes;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.node.AgentReport;
@@ -15,6 +16,7 @@ import dev.primacy.metrics.Metrics;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateRole;
 import dev.primacy.wire.ReportDecoder;
+import dev.primacy.wire.VolumeMapper;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
@@ -111,7 +113,9 @@ final class AgentStream implements StreamObserver<AgentMessage> {
 
   @Override
   public void onNext(AgentMessage message) {
-    heardAt = System.nanoTime();
+    if (!message.hasVolumes()) { // it must not make an old report look fresh
+      heardAt = System.nanoTime();
+    }
     if (++received % READ_AHEAD == 0) {
       answers.request(READ_AHEAD);
     }
@@ -124,6 +128,7 @@ final class AgentStream implements StreamObserver<AgentMessage> {
         streams.onHello(this, hello).ifPresent(named -> key = named);
       }
       case REPORT, UPDATE -> reports.decode(message).ifPresent(this::onReport);
+      case VOLUMES -> onVolumes(message.getVolumes());
       case ANSWERED -> onProbeAnswer(message.getAnswered());
       case INSPECTED -> onAnswer(message.getInspected().getQuestion(), message);
       case RECORD -> onAnswer(message.getRecord().getQuestion(), message);
@@ -144,6 +149,14 @@ final class AgentStream implements StreamObserver<AgentMessage> {
       latest = Optional.of(report);
       streams.onReport(this, from, report, reports.details());
       acknowledgeReport(from, report);
+    }
+  }
+
+  /** The answer tells an agent whose loop hangs whether its primary was replaced. */
+  private void onVolumes(SlowVolumes message) {
+    AgentStreams.Key from = key;
+    if (from != null && streams.acceptVolumes(this, from, VolumeMapper.read(message))) {
+      latest.ifPresent(last -> acknowledgeReport(from, last));
     }
   }
 

@@ -32,6 +32,7 @@ import dev.primacy.core.id.Names;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.id.RecoveryGeneration;
 import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.VolumeSample;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.view.ClusterView;
@@ -250,6 +251,17 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
     send(
         new Key(cluster, new NodeId(run.getNode())),
         ManagerMessage.newBuilder().setCancelVerification(run.getId()).build());
+  }
+
+  /** Takes an agent's slow volumes. Returns false if the stream does not stand for its node. */
+  synchronized boolean acceptVolumes(AgentStream stream, Key from, List<VolumeSample> slow) {
+    boolean isAccepted =
+        streamsOf(from).contains(stream)
+            && stream.lastReport().filter(last -> !isOutdated(from, last)).isPresent();
+    if (isAccepted) {
+      inbox.post(from.cluster(), new ControllerInput.VolumesReported(from.node(), slow));
+    }
+    return isAccepted;
   }
 
   /** Takes the result of an agent's attempt to connect to another node. */

@@ -167,6 +167,7 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
 
   static boolean isRepeated(ControllerInput input) {
     return input instanceof ControllerInput.Reported
+        || input instanceof ControllerInput.VolumesReported
         || input instanceof ControllerInput.Probed
         || input instanceof ControllerInput.Asked
         || input instanceof ControllerInput.Tick;

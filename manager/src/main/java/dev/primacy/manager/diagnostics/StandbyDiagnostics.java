@@ -118,6 +118,8 @@ record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
   private Diagnostic explainObstacle() {
     return switch (node.getTakeoverObstacle()) {
       case TAKEOVER_OBSTACLE_AGENT_SILENT -> explainMissingReport();
+      case TAKEOVER_OBSTACLE_VOLUME_HUNG ->
+          buildDiagnostic("one of its volumes takes no writes", "repair its storage");
       case TAKEOVER_OBSTACLE_BEING_REBUILT ->
           node.getTrouble().isEmpty()
               ? buildDiagnostic("its data is being replaced", "wait until that is done")

@@ -134,6 +134,11 @@ public final class LoopDisk {
     };
   }
 
+  /** Refuses all writes, as after an error of the journal. Only a new mount ends that. */
+  public void turnReadOnly() {
+    run("mount", "-o", "remount,abort", mount.toString());
+  }
+
   /** Lets all writes wait. Reads go on. */
   public LoopDisks.Hung hang() {
     try {

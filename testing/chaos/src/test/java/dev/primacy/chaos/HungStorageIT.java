@@ -4,14 +4,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.v1.FencingEvidenceKind;
+import dev.primacy.api.v1.NoActionReason;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.Outcome;
+import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.api.v1.Verdict;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.LocalCluster;
+import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
+import dev.primacy.postgres.process.Postmaster;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
@@ -23,7 +31,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Tests processes that run and answer, but whose disk accepts no more writes. */
 class HungStorageIT {
 
-  private static final LoopDisks DISKS = new LoopDisks();
+  private static final LoopDisks DISKS = new LoopDisks(LoopDisks.Feature.WAL_VOLUME);
 
   @RegisterExtension static final RealCluster CLUSTER = RealCluster.on(DISKS, 3);
 
@@ -40,14 +48,60 @@ class HungStorageIT {
   }
 
   @Test
-  void aPrimaryWhoseDiskHangsIsReplacedAndComesBackByItself() {
-    assertReplaced(DISKS::hang);
+  void aPrimaryWhoseDataVolumeHangsIsReplacedAndComesBackByItself() {
+    assertReplaced("data", DISKS::hang);
   }
 
   @Test
   @Tag("nightly")
   void soIsOneWhoseAgentCannotWriteEither() {
-    assertReplaced(DISKS::hangAgentToo);
+    assertReplaced("data", DISKS::hangAgentToo);
+  }
+
+  @Test
+  @Tag("nightly")
+  void soIsOneWhoseWalVolumeHangs() {
+    assertReplaced("WAL", node -> DISKS.walVolume(node).hang());
+  }
+
+  /** PostgreSQL may crash of it first, so the verdict varies. */
+  @Test
+  @Tag("nightly")
+  void soIsOneWhoseDataVolumeTurnsReadOnly() {
+    NodeId old = CLUSTER.primary();
+    ProcessHandle postmaster = findPostmaster(old);
+
+    DISKS.dataVolume(old).turnReadOnly();
+
+    awaitSuccessor(old, postmaster);
+    awaitInCheck(old, "data", "refuses writes");
+    CLUSTER.cluster().killAgent(old);
+    LoopDisk.cutPower(List.of(DISKS.dataVolume(old)));
+    CLUSTER.cluster().startAgent(old);
+    assertThat(CLUSTER.awaitSteady().getPrimary()).isNotEqualTo(old.name());
+  }
+
+  @Test
+  @Tag("nightly")
+  void thePrimaryStaysIfAllVolumesHang() {
+    long epoch = CLUSTER.epoch();
+    List<PlannedNode> nodes = CLUSTER.cluster().plan().nodes();
+    try (LoopDisks.Hung _ = DISKS.hang(nodes.get(0).id());
+        LoopDisks.Hung _ = DISKS.hang(nodes.get(1).id());
+        LoopDisks.Hung _ = DISKS.hang(nodes.get(2).id())) {
+      var _ =
+          CLUSTER
+              .cluster()
+              .await(
+                  "the managers find no successor",
+                  RealCluster.SOON,
+                  s ->
+                      s.getClusters(0).getWaiting()
+                          == NoActionReason.NO_ACTION_REASON_NOBODY_COULD_REPLACE_IT);
+      nodes.forEach(node -> awaitInCheck(node.id(), "data", "hangs"));
+    }
+    assertThat(writer.awaitMore(10, RealCluster.SOON)).isTrue();
+    assertThat(CLUSTER.awaitSteady().getEpoch()).isEqualTo(epoch);
   }
 
   /** The manager goes on sending heartbeats, so only it can notice that it decides nothing. */
@@ -76,13 +130,50 @@ class HungStorageIT {
     CLUSTER.cluster().awaitManagers(RealCluster.RECOVERY_TIMEOUT);
   }
 
-  private void assertReplaced(Function<NodeId, LoopDisks.Hung> fault) {
+  private static ProcessHandle findPostmaster(NodeId node) {
+    try {
+      return ProcessHandle.of(Postmaster.of(DISKS.dataDirectory(node)).orElseThrow().pid())
+          .orElseThrow();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private void awaitSuccessor(NodeId old, ProcessHandle postmaster) {
+    long began = System.nanoTime();
+    var _ =
+        CLUSTER
+            .cluster()
+            .await(
+                "another primary",
+                RealCluster.SOON,
+                s ->
+                    s.getClusters(0).getPhase() == Phase.PHASE_STEADY
+                        && !s.getClusters(0).getPrimary().equals(old.name()));
+    assertThat(writer.awaitMore(2, RealCluster.SOON)).isTrue();
+    System.out.println("writes are back after " + Duration.ofNanos(System.nanoTime() - began));
+    await("the old server ends")
+        .atMost(RealCluster.SOON)
+        .until(() -> postmaster.info().command().isEmpty());
+  }
+
+  private static void awaitInCheck(NodeId node, String content, String problem) {
+    await()
+        .atMost(RealCluster.SOON)
+        .untilAsserted(() ->
+            assertThat(
+                    String.join(" ", Run.of(CLUSTER.cluster(), "check").out())
+                        .replaceAll(" +", " "))
+                .containsPattern(
+                    "%s: the %s volume \\(/\\S+\\) %s".formatted(node, content, problem)));
+  }
+
+  private void assertReplaced(String content, Function<NodeId, LoopDisks.Hung> fault) {
     NodeId old = CLUSTER.primary();
-    long epoch = CLUSTER.epoch();
+    ProcessHandle postmaster = findPostmaster(old);
     try (LoopDisks.Hung _ = fault.apply(old)) {
-      await().atMost(RealCluster.SOON).until(() -> CLUSTER.epoch() > epoch);
-      assertThat(writer.awaitGap(0, RealCluster.SOON)).isPresent();
-      assertThat(CLUSTER.primary()).as("with the disk still hanging").isNotEqualTo(old);
+      awaitSuccessor(old, postmaster);
+      awaitInCheck(old, content, "hangs");
     }
     OperationRecord operation = CLUSTER.operation();
     assertThat(operation.getOutcome()).isEqualTo(Outcome.OUTCOME_CONFIRMED);
@@ -91,7 +182,8 @@ class HungStorageIT {
         .containsExactly(FencingEvidenceKind.FENCING_EVIDENCE_KIND_QUORUM_DETACHED);
     assertThat(CLUSTER.awaitSteady().getPrimary()).as("when all follow").isNotEqualTo(old.name());
     assertThat(Run.of(CLUSTER.cluster(), "explain").out())
-        .anyMatch(line -> line.strip().equals("why         " + old + ": storage hung"));
+        .anyMatch(line -> line.strip().equals("why         " + old + ": storage hung"))
+        .anyMatch(line -> line.contains("the " + content + " volume ("));
     assertThat(Run.of(CLUSTER.cluster(), "history").out())
         .anyMatch(line -> line.contains(old + " storage hung") && line.contains("confirmed"));
   }

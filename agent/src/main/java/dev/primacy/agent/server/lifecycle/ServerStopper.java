@@ -30,6 +30,9 @@ public final class ServerStopper {
   }
 
   public EffectOutcome stop(Deadline deadline) throws SQLException, IOException {
+    if (instance.isVolumeStalled()) {
+      killLastSeen();
+    }
     Optional<Postmaster> running = instance.findPostmaster(); // also reads the memory key
     if (running.isPresent()) {
       stopImmediately(running.get(), deadline);
@@ -61,7 +64,26 @@ public final class ServerStopper {
 
   /** Requests an immediate stop and returns without waiting. May be called from any thread. */
   public void requestImmediateShutdown() {
+    // Reading postmaster.pid may hang or fail, and a lease must end the server all the same.
+    if (instance.isVolumeStalled()) {
+      killLastSeen();
+    }
+    instance.findLastSeenProcess().ifPresent(p -> Libc.kill((int) p.pid(), Libc.SIGQUIT));
     findPostmaster().ifPresent(p -> p.signal(Libc.SIGQUIT));
+  }
+
+  /**
+   * Kills the server's processes without touching a disk. A postmaster that is asked to stop writes
+   * first. On a hung volume, it would then keep its sessions and its port.
+   */
+  public void killLastSeen() {
+    instance
+        .findLastSeenProcess()
+        .ifPresent(postmaster -> {
+          Libc.kill((int) postmaster.pid(), Libc.SIGSTOP);
+          postmaster.children().forEach(child -> Libc.kill((int) child.pid(), Libc.SIGKILL));
+          Libc.kill((int) postmaster.pid(), Libc.SIGKILL);
+        });
   }
 
   /**

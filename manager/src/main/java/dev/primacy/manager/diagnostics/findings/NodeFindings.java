@@ -13,6 +13,7 @@ import dev.primacy.core.document.ConfigurationDiff;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.node.VolumeSample;
 import dev.primacy.core.preflight.StandbySettingsCheck;
 import dev.primacy.core.view.ClusterView;
 import java.util.Comparator;
@@ -38,6 +39,10 @@ public record NodeFindings(ClusterView view, Map<NodeId, ServerDetails> details)
     checkConfigurationVersion(view.state(), detailsOf(id))
         .filter(_ -> !view.state().isObserved(id))
         .ifPresent(shown::addFindings);
+    view.observations(id)
+        .volumes()
+        .listStalled(view.now(), view.times())
+        .forEach(volume -> shown.addFindings(toFinding(volume)));
     findOlderVersion(id).ifPresent(shown::addFindings);
     UpstreamFinding.check(view, id).ifPresent(shown::addFindings);
     return shown.clearVerifications().build();
@@ -100,6 +105,15 @@ public record NodeFindings(ClusterView view, Map<NodeId, ServerDetails> details)
                 .setValue(used)
                 .setOther(newest)
                 .build());
+  }
+
+  private static ServerFinding toFinding(VolumeSample volume) {
+    return ServerFinding.newBuilder()
+        .setKind(ServerFindingKind.SERVER_FINDING_KIND_VOLUME_HUNG)
+        .setName(volume.path())
+        .setCause(volume.describe() + "; this node cannot serve as primary until that ends")
+        .setRemedy("to see the cause, type on that host: journalctl -k -e")
+        .build();
   }
 
   private static ServerFinding toFinding(StandbySettingsCheck.TooLow low) {

@@ -9,6 +9,7 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentEvent;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.VolumeSample;
 import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.core.order.EpochPromise;
 import dev.primacy.core.order.Lease;
@@ -17,6 +18,8 @@ import dev.primacy.core.order.Order;
 import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.safeguard.Safeguard;
 import dev.primacy.simulation.postgres.SimulatedHost;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -42,6 +45,7 @@ public final class SimulatedAgent {
   private Optional<SimulatedAgentProcess> process = Optional.empty();
   private long incarnations;
   private long wellSince;
+  private long volumeHungSince = -1;
   private boolean powered = true;
   private boolean hostFrozen;
   private long hostThawedAt;
@@ -200,6 +204,29 @@ public final class SimulatedAgent {
       hostThawedAt = world.clock().micros();
       thaw();
       host.thaw();
+    }
+  }
+
+  /**
+   * Makes the test writes on a volume hang. The server goes on committing, which is the worst case
+   * for safety.
+   */
+  public void hangVolume(boolean on) {
+    volumeHungSince = on ? world.clock().micros() : -1;
+    reportVolume();
+  }
+
+  private void reportVolume() {
+    Duration waited = Duration.of(world.clock().micros() - volumeHungSince, ChronoUnit.MICROS);
+    List<VolumeSample> slow =
+        volumeHungSince < 0
+            ? List.of()
+            : List.of(
+                new VolumeSample(
+                    "data", "/data", waited, waited, Optional.empty(), Optional.empty()));
+    streams.values().forEach(stream -> stream.reportVolumes(slow));
+    if (!slow.isEmpty()) {
+      world.clock().after(world.scenario().heartbeat(), this::reportVolume);
     }
   }
 

@@ -3,10 +3,12 @@ package dev.primacy.simulation.cluster;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.VolumeSample;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.order.OrderStamp;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -114,6 +116,12 @@ final class SimulatedAgentConnection {
     latest = Optional.of(report);
     if (stands) {
       carry(report);
+    }
+  }
+
+  void reportVolumes(List<VolumeSample> slow) {
+    if (stands) {
+      carryUp(() -> manager.arrive(new ControllerInput.VolumesReported(agent.node(), slow)));
     }
   }
 

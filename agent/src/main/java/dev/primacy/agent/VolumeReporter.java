@@ -1,0 +1,80 @@
+package dev.primacy.agent;
+
+import dev.primacy.agent.local.LocalPostgres;
+import dev.primacy.api.v1.AgentMessage;
+import dev.primacy.api.v1.NodeStanding;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.HungPrimaryStop;
+import dev.primacy.core.node.VolumeSample;
+import dev.primacy.wire.VolumeMapper;
+import java.util.List;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tells the managers of slow volumes, and ends a replaced primary on a hung one. It needs neither a
+ * disk nor the agent's loop.
+ */
+final class VolumeReporter {
+  private static final Logger LOGGER = LoggerFactory.getLogger(VolumeReporter.class);
+
+  private final LocalPostgres server;
+  private final Consumer<AgentMessage.Builder> send;
+  private final Runnable showAlive;
+  private volatile List<VolumeSample> slow = List.of();
+  private volatile HungPrimaryStop stop = HungPrimaryStop.INITIAL;
+  private volatile boolean hasKilled;
+
+  /**
+   * @param showAlive keeps systemd from restarting the agent, which would hang at its start
+   */
+  VolumeReporter(LocalPostgres server, Consumer<AgentMessage.Builder> send, Runnable showAlive) {
+    this.server = server;
+    this.send = send;
+    this.showAlive = showAlive;
+  }
+
+  void onSamples(List<VolumeSample> all) {
+    boolean wasSlow = !slow.isEmpty();
+    slow = all.stream().filter(VolumeSample::isSlowOrFailing).toList();
+    if (wasSlow || !slow.isEmpty()) {
+      send.accept(AgentMessage.newBuilder().setVolumes(VolumeMapper.write(slow)));
+    }
+    boolean isStalled = HungPrimaryStop.needsKill(slow);
+    server.setVolumeStalled(isStalled);
+    if (isStalled) {
+      showAlive.run();
+    } else {
+      hasKilled = false;
+    }
+  }
+
+  synchronized void onReport(AgentReport report) {
+    stop = stop.withReport(report);
+  }
+
+  void onConfirmation(NodeStanding standing) {
+    if (!standing.getPrimary().isEmpty()
+        && !standing.getConfirmedPrimary()
+        && !standing.getObserved()
+        && stop.isDueAfterReplacement(new Epoch(standing.getEpoch()), slow)) {
+      kill(standing.getPrimary() + " is primary now");
+    }
+  }
+
+  void onAgentFailure() {
+    if (stop.isDueAtAgentFailure(slow)) {
+      kill("the agent cannot go on");
+    }
+  }
+
+  private void kill(String why) {
+    if (!hasKilled) {
+      hasKilled = true;
+      server.kill();
+      LOGGER.warn("PostgreSQL is killed, because one of its volumes takes no writes and {}", why);
+    }
+  }
+}

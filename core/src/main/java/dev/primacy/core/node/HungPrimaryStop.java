@@ -1,0 +1,57 @@
+package dev.primacy.core.node;
+
+import dev.primacy.core.id.Epoch;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * Decides when a primary on a hung volume is killed without the agent's loop, which may hang too.
+ * Clients would otherwise wait on the old server. No fence rests on this.
+ *
+ * @param memory that of the agent's last report
+ * @param isPrimary whether the server ran as primary when the agent last knew its role
+ */
+public record HungPrimaryStop(AgentMemory memory, boolean isPrimary) {
+  public static final HungPrimaryStop INITIAL = new HungPrimaryStop(AgentMemory.UNENROLLED, false);
+
+  // Two readings of the device's counters.
+  private static final Duration STALLED = Duration.ofSeconds(2);
+
+  /**
+   * Whether a postmaster may hang if it is asked to stop: it first writes its log and its PID file.
+   */
+  public static boolean needsKill(List<VolumeSample> volumes) {
+    return volumes.stream().anyMatch(volume -> volume.isStalledFor(STALLED));
+  }
+
+  /** Takes the agent's newest report into account. */
+  public HungPrimaryStop withReport(AgentReport report) {
+    return new HungPrimaryStop(
+        report.memory(),
+        switch (report.server()) {
+          case ObservedServer.Primary _ -> true;
+          case ObservedServer.Standby _, ObservedServer.Down _ -> false;
+          case ObservedServer.Unresponsive _, ObservedServer.Unusable _, ObservedServer.Absent _ ->
+              isPrimary;
+        });
+  }
+
+  /** Whether to kill the server, now that another node is the confirmed primary of this epoch. */
+  public boolean isDueAfterReplacement(Epoch confirmed, List<VolumeSample> volumes) {
+    return isManagedPrimary()
+        && !confirmed.isBefore(memory.accepted().epoch())
+        && needsKill(volumes);
+  }
+
+  /**
+   * Whether to kill the server when the agent fails. No next agent may be able to report the
+   * volume.
+   */
+  public boolean isDueAtAgentFailure(List<VolumeSample> volumes) {
+    return isManagedPrimary() && volumes.stream().anyMatch(volume -> volume.error().isPresent());
+  }
+
+  private boolean isManagedPrimary() {
+    return isPrimary && memory.managesServer() && !memory.isPassive();
+  }
+}

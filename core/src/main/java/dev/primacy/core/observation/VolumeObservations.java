@@ -1,0 +1,85 @@
+package dev.primacy.core.observation;
+
+import dev.primacy.core.cluster.Policy.Times;
+import dev.primacy.core.node.VolumeSample;
+import dev.primacy.core.time.MonoTime;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * What a manager has heard of one node's volumes (decision 0058). It arrives beside the reports,
+ * also while the agent's loop hangs. So it is never evidence for a fence, and renews no lease.
+ *
+ * <p>A <em>stalled</em> volume keeps its node from becoming primary. A <em>failed</em> one also
+ * ends its time as primary. The first state begins sooner and ends later, so that volumes which
+ * hang and wake together move nothing.
+ *
+ * @param slow the volumes that the agent last named as slow or failing
+ * @param slowAt when it last named any
+ * @param stalledAt when one was last stalled
+ */
+public record VolumeObservations(
+    List<VolumeSample> slow, Optional<MonoTime> slowAt, Optional<MonoTime> stalledAt) {
+  public static final VolumeObservations NOTHING =
+      new VolumeObservations(List.of(), Optional.empty(), Optional.empty());
+
+  public VolumeObservations {
+    slow = List.copyOf(slow);
+  }
+
+  VolumeObservations withSamples(List<VolumeSample> next, MonoTime now, Times times) {
+    return new VolumeObservations(
+        next,
+        next.isEmpty() ? slowAt : Optional.of(now),
+        next.stream().anyMatch(volume -> isStalled(volume, times)) ? Optional.of(now) : stalledAt);
+  }
+
+  /** Returns the slow or failing volumes, unless the agent has fallen silent. */
+  public List<VolumeSample> listSlow(MonoTime now, Times times) {
+    return isWithin(times.grace(), slowAt, now) ? slow : List.of();
+  }
+
+  /** Returns the volumes that refuse writes, or have completed none for half of {@code stuck}. */
+  public List<VolumeSample> listStalled(MonoTime now, Times times) {
+    return listSlow(now, times).stream().filter(volume -> isStalled(volume, times)).toList();
+  }
+
+  /** Returns the volumes that have hung for {@code stuck}, or refused writes for half of it. */
+  public List<VolumeSample> listFailed(MonoTime now, Times times) {
+    return listSlow(now, times).stream()
+        .filter(volume ->
+            volume
+                    .stalledFor()
+                    .compareTo(volume.error().isPresent() ? halveStuck(times) : times.stuck())
+                >= 0)
+        .toList();
+  }
+
+  /** Whether a volume is stalled, or has only just woken. */
+  public boolean wasJustStalled(MonoTime now, Times times) {
+    return isWithin(times.grace(), stalledAt, now);
+  }
+
+  /** Whether a volume was slow so recently that a commit may still queue there. */
+  boolean wasJustSlow(MonoTime now, Times times) {
+    return isWithin(times.stuck(), slowAt, now);
+  }
+
+  /** Whether the test commit has waited too long, and no queue on a volume explains that. */
+  public boolean isCommitStuck(long waitMillis, MonoTime now, Times times) {
+    return waitMillis >= times.stuck().toMillis() && !wasJustSlow(now, times);
+  }
+
+  private static boolean isStalled(VolumeSample volume, Times times) {
+    return volume.isStalledFor(halveStuck(times));
+  }
+
+  private static Duration halveStuck(Times times) {
+    return Duration.ofNanos(times.stuck().toNanos() / 2);
+  }
+
+  private static boolean isWithin(Duration time, Optional<MonoTime> since, MonoTime now) {
+    return since.filter(at -> now.since(at).compareTo(time) <= 0).isPresent();
+  }
+}

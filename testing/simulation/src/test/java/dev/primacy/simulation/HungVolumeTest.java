@@ -1,0 +1,96 @@
+package dev.primacy.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.safeguard.Safeguards;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests volumes that hang. The invariants look for lost commits after every event. */
+final class HungVolumeTest {
+  private final Stage stage = new Stage(Safeguards.ALL, 4, 1);
+  private final NodeId old = stage.primary();
+  private final Epoch epoch = stage.state().epoch();
+  private final long stuck = stage.state().policy().times().stuck().toMillis();
+
+  /** The agent's state lies on the volume too. */
+  private void hang(NodeId node, boolean on) {
+    stage.agent(node).hangVolume(on);
+    stage.agent(node).stateDisk().hang(on);
+  }
+
+  private void awaitOtherPrimary() {
+    stage.until(
+        "another primary serves",
+        () ->
+            !stage.primary().equals(old) && stage.state().operation() instanceof Operation.Steady);
+    stage.commits(5);
+  }
+
+  @Test
+  void aPrimaryIsReplacedAlthoughItsAgentSendsNoReport() {
+    stage.agent(old).freeze();
+    hang(old, true);
+
+    awaitOtherPrimary();
+
+    assertThat(stage.state().history().getLast().cause().verdict()).isEqualTo(Verdict.STORAGE_HUNG);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 5, 10, 20, 40, 80, 160})
+  void aVolumeThatWakesDuringTheFailoverLosesNothing(int millis) {
+    hang(old, true);
+    stage.until("a failover begins", () -> !stage.state().epoch().equals(epoch));
+    stage.pass(millis);
+
+    hang(old, false);
+
+    stage.until("all follow", stage::isWell);
+    stage.commits(5);
+  }
+
+  @Test
+  void aHungStandbyNeitherSucceedsNorBlocksTheFailover() {
+    NodeId hung = stage.standbys().getFirst();
+    hang(hung, true);
+    stage.pass(stuck);
+
+    stage.agent(old).power(false);
+
+    awaitOtherPrimary();
+    assertThat(stage.primary()).isNotEqualTo(hung);
+  }
+
+  @Test
+  void aChosenNodeWhoseVolumeHangsIsGivenUpSoon() {
+    stage.agent(old).power(false);
+    stage.until("a node is chosen", () -> stage.state().operation() instanceof Operation.Promoting);
+    NodeId chosen = stage.primary();
+
+    hang(chosen, true);
+    stage.pass(2 * stuck);
+
+    assertThat(stage.primary()).isNotEqualTo(chosen);
+    stage.commits(5);
+  }
+
+  @Test
+  void nothingIsFencedIfAllVolumesHangAndThePrimarysWakesLast() {
+    stage.agent(old).hangVolume(true);
+    stage.pass(stuck / 4);
+    stage.standbys().forEach(node -> stage.agent(node).hangVolume(true));
+    stage.pass(2 * stuck);
+    stage.standbys().forEach(node -> stage.agent(node).hangVolume(false));
+    stage.pass(stage.state().policy().times().grace().toMillis() / 3);
+    stage.agent(old).hangVolume(false);
+    stage.pass(stuck);
+
+    assertThat(stage.state().epoch()).isEqualTo(epoch);
+  }
+}
