@@ -121,6 +121,7 @@ nav:
       - Measurements:
           - reference/performance.md
           - reference/benchmarks.md
+          - reference/lost-seconds.md
           - reference/soak.md
   - Design:
       - architecture.md

@@ -20,7 +20,8 @@ import java.util.function.Predicate;
  * The cluster that the benchmark breaks, with a network of its own if the test needs one. Each
  * method that causes a fault returns the {@link Repair} for it.
  */
-public record ClusterUnderTest(ChaosCluster cluster, Optional<HostNetworkNamespaces> networks)
+public record ClusterUnderTest(
+    ChaosCluster cluster, Optional<HostNetworkNamespaces> networks, Optional<LoopDisks> disks)
     implements FailoverCluster, AutoCloseable {
 
   /** Ends a fault and repairs its consequences. */
@@ -38,7 +39,8 @@ public record ClusterUnderTest(ChaosCluster cluster, Optional<HostNetworkNamespa
   /** Prepares a cluster without starting it. */
   public static ClusterUnderTest prepare(LocalClusterLayout.Spec spec, boolean onNetworks) {
     if (!onNetworks) {
-      return new ClusterUnderTest(new ChaosCluster(spec, Optional.empty()), Optional.empty());
+      return new ClusterUnderTest(
+          new ChaosCluster(spec, Optional.empty()), Optional.empty(), Optional.empty());
     }
     OwnNetwork.obstacle()
         .ifPresent(why -> {
@@ -48,14 +50,23 @@ public record ClusterUnderTest(ChaosCluster cluster, Optional<HostNetworkNamespa
     HostNetworkNamespaces networks =
         HostNetworkNamespaces.make(Math.max(spec.nodes(), LocalClusterLayout.MANAGERS));
     return new ClusterUnderTest(
-        new ChaosCluster(spec, Optional.of(networks)), Optional.of(networks));
+        new ChaosCluster(spec, Optional.of(networks)), Optional.of(networks), Optional.empty());
   }
 
-  /** Stops the cluster and its network. It may be called twice. */
+  /**
+   * The disks lose power with their hosts, and go with the cluster. Build them before its start.
+   */
+  public ClusterUnderTest withDisks(LoopDisks newDisks) {
+    return new ClusterUnderTest(cluster, networks, Optional.of(newDisks));
+  }
+
+  /** Stops the cluster, and removes its network and its disks. It may be called twice. */
   @Override
-  public void close() {
+  public synchronized void close() {
+    disks.ifPresent(LoopDisks::release);
     cluster.close();
     networks.ifPresent(HostNetworkNamespaces::close);
+    disks.ifPresent(LoopDisks::remove);
   }
 
   @Override
@@ -156,6 +167,12 @@ public record ClusterUnderTest(ChaosCluster cluster, Optional<HostNetworkNamespa
   Repair cutPower(List<NodeId> nodes) {
     List<Cut> cuts = nodes.stream().map(node -> cut(node, Direction.BOTH)).toList();
     List<Repair> starts = nodes.stream().map(this::killHost).toList();
+    if (disks.isPresent()) {
+      for (NodeId node : nodes) {
+        networks.orElseThrow().killProcesses(cluster.host(node));
+        disks.get().cutPower(cluster.host(node));
+      }
+    }
     return () -> {
       cuts.forEach(Cut::close);
       starts.forEach(Repair::apply);

@@ -147,6 +147,13 @@ public final class HostNetworkNamespaces implements HostPlacement, AutoCloseable
         .toList();
   }
 
+  /** Kills all processes of a host, and waits until they have ended. */
+  public void killProcesses(int host) {
+    for (var left = listProcesses(host); !left.isEmpty(); left = listProcesses(host)) {
+      left.forEach(ProcessHandle::destroyForcibly);
+    }
+  }
+
   private static Optional<Path> findNamespace(long pid) {
     try {
       return Optional.of(Files.readSymbolicLink(Path.of("/proc/" + pid + "/ns/net")));

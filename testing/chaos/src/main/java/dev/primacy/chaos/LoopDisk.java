@@ -101,7 +101,7 @@ public final class LoopDisk {
     }
   }
 
-  /** What a disk has done since it was made, or in some time. */
+  /** What a disk has done so far, or in some time. */
   public record Traffic(long reads, long bytesRead, long writes, long bytesWritten) {
     public Traffic minus(Traffic earlier) {
       return new Traffic(

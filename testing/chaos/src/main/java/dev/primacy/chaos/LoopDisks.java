@@ -162,8 +162,22 @@ public final class LoopDisks {
     ofHosts.values().forEach(disks -> disks.forEach(LoopDisk::release));
   }
 
-  /** Unmounts all disks. It may be called twice. */
+  /**
+   * Unmounts all disks, whose images stay. PostgreSQL's logs are copied out first. It may be called
+   * twice.
+   */
   public synchronized void remove() {
+    for (LoopDisk state : ofAgents.values()) {
+      SetupCommand.require(
+          List.of(
+              "sh",
+              "-c",
+              "cd \"$1\" && cp postgresql.log* ..; true",
+              "sh",
+              state.mount().toString()),
+          "");
+    }
+    ofAgents.clear();
     List<LoopDisk> all = ofHosts.values().stream().flatMap(List::stream).toList();
     ofHosts.clear();
     all.forEach(LoopDisk::remove);

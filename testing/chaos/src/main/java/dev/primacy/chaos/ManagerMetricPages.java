@@ -44,6 +44,11 @@ public record ManagerMetricPages(List<String> lines) {
     return new ManagerMetricPages(lines);
   }
 
+  /** Returns the highest value that a manager has for this metric. */
+  public Optional<Double> findHighest(String metric) {
+    return linesOf(metric).map(ManagerMetricPages::exactValue).max(Double::compare);
+  }
+
   public long subscribers() {
     return linesOf("primacy_subscribers").mapToLong(ManagerMetricPages::value).sum();
   }

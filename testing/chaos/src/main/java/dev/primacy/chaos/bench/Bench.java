@@ -13,6 +13,7 @@ import picocli.CommandLine.Command;
         "Measures failovers in a test cluster on this host, and checks every acknowledged write.",
     subcommands = {
       FailoverBench.class,
+      LostSecondsBench.class,
       SoakBench.class,
       FleetBench.class,
       SaturationBench.class,

@@ -27,6 +27,13 @@ final class ClusterOptions {
   /** Checks the options, and makes the start-up caches if they are missing. */
   LocalClusterLayout.Spec prepareSpec(int nodes, boolean hasTls, PrintStream out)
       throws IOException {
+    LocalClusterLayout.Spec spec = buildSpec(nodes, hasTls);
+    FailoverBench.rehearse(spec, out); // it removes the directory again
+    return spec;
+  }
+
+  /** Checks the options, and creates the directory. */
+  LocalClusterLayout.Spec buildSpec(int nodes, boolean hasTls) throws IOException {
     Path directory =
         dir == null ? Files.createTempDirectory("primacy-bench-") : dir.toAbsolutePath();
     FailoverBench.requireNew(directory);
@@ -34,16 +41,13 @@ final class ClusterOptions {
         binDir != null
             ? PostgresPrograms.requireIn(binDir.toAbsolutePath())
             : PostgresPrograms.find().orElseThrow(FailoverBench::noPostgres);
-    LocalClusterLayout.Spec spec =
-        new LocalClusterLayout.Spec(
-            directory,
-            programs,
-            OsUser.forCaller(),
-            nodes,
-            false,
-            LocalClusterLayout.Spec.ANY_NUMBER,
-            hasTls);
-    FailoverBench.rehearse(spec, out); // it removes the directory again
-    return spec;
+    return new LocalClusterLayout.Spec(
+        directory,
+        programs,
+        OsUser.forCaller(),
+        nodes,
+        false,
+        LocalClusterLayout.Spec.ANY_NUMBER,
+        hasTls);
   }
 }

@@ -3,7 +3,9 @@ package dev.primacy.chaos.bench;
 import dev.primacy.chaos.ClusterUnderTest;
 import dev.primacy.chaos.FailoverCluster;
 import dev.primacy.chaos.FaultScenario;
+import dev.primacy.chaos.LoopDisks;
 import dev.primacy.chaos.MemoryUsage;
+import dev.primacy.chaos.OwnNetwork;
 import dev.primacy.chaos.SetupCommand;
 import dev.primacy.chaos.Trial;
 import dev.primacy.chaos.bench.BenchmarkReport.BusyDatabase;
@@ -47,6 +49,10 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     description = "Measures how long writes stop, and looks for every acknowledged row.")
 final class FailoverBench implements Callable<Integer> {
+
+  static final String DISKS =
+      "Each volume of a cluster is limited to 3,000 IOPS and 125 MB/s, and a power loss drops what was not flushed."
+          + " Requests over the limit queue without a bound; a real device may be kinder.";
 
   private static final Duration START = Duration.ofMinutes(3);
   private static final int MOST_TRIALS = 1000;
@@ -145,7 +151,9 @@ final class FailoverBench implements Callable<Integer> {
     BenchmarkReport.Setup setup =
         new BenchmarkReport.Setup(
             command(), StartupCacheTraining.isInUse(), patroni, busy, linkToChart(), machine);
-    publish(new BenchmarkReport(setup, results, floor, memory).markdown());
+    publish(
+        new BenchmarkReport(setup, results, floor, memory).markdown()
+            + (hasDisks() ? "\n" + DISKS + "\n" : ""));
     if (!isGood()) {
       return Exit.FAILED.code();
     }
@@ -168,11 +176,32 @@ final class FailoverBench implements Callable<Integer> {
           "--patroni, --pgbench-scale and --chart need crash, power_lost or switchover in"
               + " --scenario");
     }
-    for (Path file : Stream.concat(Stream.ofNullable(report), Stream.ofNullable(chart)).toList()) {
-      if (!Files.isDirectory(DurableFiles.parentOf(file.toAbsolutePath()))) {
-        throw new CommandFailure(Exit.USAGE, "cannot write " + file + "; create its directory");
-      }
+    Stream.concat(Stream.ofNullable(report), Stream.ofNullable(chart))
+        .forEach(FailoverBench::requireDirectoryOf);
+  }
+
+  static void requireDirectoryOf(Path file) {
+    if (!Files.isDirectory(DurableFiles.parentOf(file.toAbsolutePath()))) {
+      throw new CommandFailure(Exit.USAGE, "cannot write " + file + "; create its directory");
     }
+  }
+
+  /** Disks need the same privileges as a network. */
+  private static boolean hasDisks() {
+    return OwnNetwork.enter();
+  }
+
+  /** Leaves room for two copies of pgbench's tables, and for the WAL of a bulk load. */
+  static LoopDisks planDisks(int scale, boolean hasWalVolume) {
+    return new LoopDisks(
+        (12L << 30) + scale * (40L << 20),
+        hasWalVolume
+            ? List.of(LoopDisks.Feature.LIMITS, LoopDisks.Feature.WAL_VOLUME)
+            : List.of(LoopDisks.Feature.LIMITS));
+  }
+
+  private LoopDisks planDisks() {
+    return planDisks(scale == null ? 0 : scale, false);
   }
 
   /** Returns the chosen scenarios that are compared between tools and loads, or the others. */
@@ -205,20 +234,24 @@ final class FailoverBench implements Callable<Integer> {
   private void measurePrimacy(LocalClusterLayout.Spec spec, List<FaultScenario> faults)
       throws IOException, SQLException {
     boolean onNetworks = withPatroni || faults.stream().anyMatch(FaultScenario::needsNetworks);
-    ClusterUnderTest testbed = ClusterUnderTest.prepare(spec, onNetworks);
+    ClusterUnderTest hosts = ClusterUnderTest.prepare(spec, onNetworks);
+    ClusterUnderTest testbed = hasDisks() ? hosts.withDisks(planDisks()) : hosts;
     Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(testbed::close));
+    if (testbed.disks().isPresent()) {
+      testbed.disks().get().build(testbed.cluster());
+    }
     testbed.cluster().start(START, out::println);
     testbed.moveLeaderAwayFromPrimary();
     measure(Tool.PRIMACY, testbed, faults, spec.binDir());
     memory = memory.orMore(MemoryUsage.of(testbed.cluster()));
     testbed.close();
     if (isGood()) {
-      testbed.cluster().removeFiles(); // otherwise the logs are needed
+      DurableFiles.deleteTree(spec.directory()); // otherwise the logs are needed
     }
   }
 
   private void measurePatroni(LocalClusterLayout.Spec spec) throws IOException, SQLException {
-    PatroniCluster cluster = new PatroniCluster(spec);
+    PatroniCluster cluster = new PatroniCluster(spec, planDisks(), "32MB");
     Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(cluster::close));
     out.println("starting etcd and Patroni");
     cluster.start(START);
@@ -340,7 +373,7 @@ final class FailoverBench implements Callable<Integer> {
     }
   }
 
-  private static LocalClusterLayout.Spec in(String directory, LocalClusterLayout.Spec spec) {
+  static LocalClusterLayout.Spec in(String directory, LocalClusterLayout.Spec spec) {
     return new LocalClusterLayout.Spec(
         spec.directory().resolve(directory),
         spec.binDir(),

@@ -6,8 +6,11 @@ import dev.primacy.chaos.ClusterUnderTest.Repair;
 import dev.primacy.chaos.FailoverCluster;
 import dev.primacy.chaos.FaultScenario;
 import dev.primacy.chaos.HostNetworkNamespaces;
+import dev.primacy.chaos.LoopDisks;
 import dev.primacy.chaos.OwnNetwork;
+import dev.primacy.chaos.PoolerProcesses;
 import dev.primacy.chaos.SetupCommand;
+import dev.primacy.chaos.load.PooledCluster;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.ConnectionString;
@@ -16,6 +19,7 @@ import dev.primacy.os.Deadline;
 import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.net.http.HttpClient;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -31,7 +35,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** A cluster under Patroni and etcd, on the same simulated hosts as one under Primacy. */
-final class PatroniCluster implements FailoverCluster, AutoCloseable {
+final class PatroniCluster implements FailoverCluster, PooledCluster {
 
   /** The faults that {@link #inject} can cause. */
   static final List<FaultScenario> SCENARIOS =
@@ -42,13 +46,18 @@ final class PatroniCluster implements FailoverCluster, AutoCloseable {
 
   private final LocalClusterLayout.Spec spec;
   private final HostNetworkNamespaces networks;
+  private final LoopDisks disks;
+  private final String buffers;
+  private final PoolerProcesses pooler = new PoolerProcesses();
   private final List<PatroniHost> hosts;
   private final String password = UUID.randomUUID().toString();
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
   /** Creates the hosts, but starts nothing on them. */
-  PatroniCluster(LocalClusterLayout.Spec spec) {
+  PatroniCluster(LocalClusterLayout.Spec spec, LoopDisks disks, String buffers) {
+    this.disks = disks;
+    this.buffers = buffers;
     this.spec = spec;
     this.networks = HostNetworkNamespaces.make(spec.nodes());
     this.hosts =
@@ -91,11 +100,12 @@ final class PatroniCluster implements FailoverCluster, AutoCloseable {
   /** Starts all processes, and creates the application's role and database. */
   void start(Duration limit) throws IOException, SQLException {
     for (PatroniHost host : hosts) {
-      host.configure(hosts, password);
+      host.configure(hosts, password, disks, buffers);
     }
     String directory = spec.directory().toString();
     SetupCommand.require(List.of("chmod", "700", directory), "");
     SetupCommand.require(List.of("chown", "-R", spec.user().name(), directory), "");
+    hosts.forEach(host -> disks.flush(host.number()));
     hosts.forEach(PatroniHost::startEtcd);
     var _ = await("etcd to elect a leader", limit, this::etcdLeader);
     hosts.forEach(PatroniHost::startPatroni);
@@ -106,7 +116,37 @@ final class PatroniCluster implements FailoverCluster, AutoCloseable {
       String name = LocalClusterLayout.APPLICATION;
       statement.execute("create role %s login password '%s'".formatted(name, password));
       statement.execute("create database %s owner %s".formatted(name, name));
+      statement.execute(
+          "create user %s superuser password '%s'".formatted(ADMINISTRATOR, password));
     }
+  }
+
+  @Override
+  public void startWithPooler(Duration limit) throws IOException, SQLException {
+    start(limit);
+    Files.writeString(
+        spec.directory().resolve("databases.ini"), withRole("primary").formatPoolerEntry() + "\n");
+    pooler.startPgBouncer(spec.directory(), spec.user(), password, false);
+  }
+
+  @Override
+  public FailoverCluster failoverCluster() {
+    return this;
+  }
+
+  @Override
+  public LoopDisks disks() {
+    return disks;
+  }
+
+  @Override
+  public HostNetworkNamespaces networks() {
+    return networks;
+  }
+
+  @Override
+  public void prepareTrial(Duration limit) {
+    arrange(FaultScenario.SWITCHOVER, limit);
   }
 
   @Override
@@ -137,7 +177,7 @@ final class PatroniCluster implements FailoverCluster, AutoCloseable {
         primary.crashServer();
         yield () -> {};
       }
-      case POWER_LOST -> cutPower(primary);
+      case POWER_LOST -> cutPower(primary.number());
       case SWITCHOVER -> {
         primary.switchover(withRole("synchronous"));
         yield () -> {};
@@ -146,10 +186,14 @@ final class PatroniCluster implements FailoverCluster, AutoCloseable {
     };
   }
 
-  private Repair cutPower(PatroniHost host) {
+  @Override
+  public Repair cutPower(int number) {
+    PatroniHost host = hosts.get(number);
     HostNetworkNamespaces.Cut cut =
         networks.cut(host.number(), HostNetworkNamespaces.Direction.BOTH);
     host.kill();
+    networks.killProcesses(number);
+    disks.cutPower(number);
     return () -> {
       cut.close();
       host.startEtcd();
@@ -232,9 +276,12 @@ final class PatroniCluster implements FailoverCluster, AutoCloseable {
 
   /** Stops all processes. The files stay. It may be called twice. */
   @Override
-  public void close() {
+  public synchronized void close() {
+    disks.release();
+    pooler.close();
     hosts.forEach(PatroniHost::stop);
     networks.close();
+    disks.remove();
     http.shutdownNow();
   }
 }

@@ -2,7 +2,10 @@ package dev.primacy.chaos.bench;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.primacy.chaos.LoopDisks;
+import dev.primacy.chaos.PoolerProcesses;
 import dev.primacy.core.id.Address;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.HostPlacement;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.NodePostgres;
@@ -81,11 +84,33 @@ final class PatroniHost {
     return spec.directory().resolve(name()).resolve(name);
   }
 
-  /** Writes the configuration of etcd and Patroni. */
-  void configure(List<PatroniHost> all, String password) throws IOException {
-    Files.createDirectories(spec.directory().resolve(name()));
+  /** Mounts the disks, and writes the configuration of etcd and Patroni. */
+  void configure(List<PatroniHost> all, String password, LoopDisks disks, String buffers)
+      throws IOException {
+    NodeId node = new NodeId(name());
+    disks.addVolumes(number, node, spec.directory().resolve(name()));
+    var _ = disks.add(number, file("etcd"), 1L << 30);
+    String walOption = disks.findWalDirectory(node).map(", waldir: \"%s\""::formatted).orElse("");
+    Files.writeString(file("callback"), formatCallback());
     Files.writeString(file("etcd.yaml"), etcdConfiguration(all));
-    Files.writeString(file("patroni.yaml"), patroniConfiguration(password));
+    Files.writeString(file("patroni.yaml"), patroniConfiguration(password, buffers, walOption));
+  }
+
+  String formatPoolerEntry() {
+    return "app = host=%s port=%d".formatted(postgres().host(), POSTGRES);
+  }
+
+  /** Points PgBouncer, if there is one, at a promoted node. No polling could be faster. */
+  private String formatCallback() {
+    return """
+    cd "%s" && [ -f databases.ini ] || exit 0
+    case $2 in master | primary)
+      echo '%s' >databases.new && mv -f databases.new databases.ini
+      "%s/psql" -X -h "$PWD" -p %d -U pgbouncer -c RELOAD -c 'KILL app' -c 'RESUME app'
+    esac
+    """
+        .formatted(
+            spec.directory(), formatPoolerEntry(), spec.binDir(), PoolerProcesses.ADDRESS.port());
   }
 
   private String etcdConfiguration(List<PatroniHost> all) {
@@ -113,7 +138,7 @@ final class PatroniHost {
    * PostgreSQL gets the settings that it has under Primacy. With {@code use_proxies}, Patroni asks
    * only the etcd on its own host, and so never waits for a lost one.
    */
-  private String patroniConfiguration(String password) {
+  private String patroniConfiguration(String password, String buffers, String walOption) {
     return """
     scope: demo
     name: %1$s
@@ -121,7 +146,7 @@ final class PatroniHost {
     etcd3: {hosts: "%3$s", use_proxies: true}
     watchdog: {mode: "off"}
     bootstrap:
-      initdb: [data-checksums, encoding: UTF8]
+      initdb: [data-checksums, encoding: UTF8%12$s]
       dcs: {%4$s, postgresql: {use_pg_rewind: true, parameters: {max_connections: 50, wal_keep_size: 1GB}}}
     postgresql:
       bin_dir: "%5$s"
@@ -132,8 +157,10 @@ final class PatroniHost {
       authentication:
         superuser: {username: %9$s, password: "%10$s"}
         replication: {username: replication, password: "%10$s"}
-      parameters: {shared_buffers: 32MB, wal_retrieve_retry_interval: 100ms, unix_socket_directories: ""}
+      parameters: {shared_buffers: %11$s, wal_retrieve_retry_interval: 100ms, unix_socket_directories: ""}
       pg_hba: [host all all samenet scram-sha-256, host replication all samenet scram-sha-256]
+      basebackup: [checkpoint: fast%12$s]
+      callbacks: {on_role_change: "sh '%13$s'"}
       remove_data_directory_on_rewind_failure: true
     """
         .formatted(
@@ -142,11 +169,14 @@ final class PatroniHost {
             placement.address(number, ETCD_CLIENTS),
             String.join(", ", SETTINGS),
             spec.binDir(),
-            file("data"),
+            file("disk/data"),
             file("pgpass"),
             postgres(),
             SUPERUSER,
-            password);
+            password,
+            buffers,
+            walOption,
+            file("callback"));
   }
 
   void startEtcd() {
@@ -182,14 +212,14 @@ final class PatroniHost {
   }
 
   void crashServer() {
-    NodePostgres.findPostmaster(file("data")).orElseThrow().destroyForcibly();
+    NodePostgres.findPostmaster(file("disk/data")).orElseThrow().destroyForcibly();
   }
 
   /** Kills all processes of this host. */
   synchronized void kill() {
     Stream.concat(
             daemons.stream().map(Process::toHandle),
-            NodePostgres.findPostmaster(file("data")).stream())
+            NodePostgres.findPostmaster(file("disk/data")).stream())
         .flatMap(process -> Stream.concat(Stream.of(process), process.descendants()))
         .toList()
         .forEach(ProcessHandle::destroyForcibly);
@@ -200,7 +230,7 @@ final class PatroniHost {
   /** Also removes the shared memory that a killed server leaves. */
   void stop() {
     kill();
-    NodePostgres.stop(spec.binDir(), spec.user(), file("data"));
+    NodePostgres.stop(spec.binDir(), spec.user(), file("disk/data"));
   }
 
   /** Returns Patroni's status if this health check passes, such as {@code primary}. */
@@ -247,7 +277,8 @@ final class PatroniHost {
 
   private void order(int port, String path, String body) {
     Optional<HttpResponse<String>> answer = send(post(port, path, body).timeout(ORDER));
-    if (answer.filter(a -> a.statusCode() == OK).isEmpty()) {
+    // Patroni gives that answer after 20 s, and goes on with a slow switchover.
+    if (answer.filter(a -> a.statusCode() == OK || a.body().contains("status unknown")).isEmpty()) {
       throw new CommandFailure(
           Exit.FAILED,
           "%s on %s failed: %s; the logs are in %s"

@@ -63,7 +63,9 @@ final class Pgbench {
   }
 
   String databaseSize() throws SQLException {
-    try (Connection connection = DriverManager.getConnection(target.toJdbcUrl());
+    // The servers are still busy with the bulk load.
+    String url = target.toJdbcUrl() + "&loginTimeout=60&connectTimeout=60";
+    try (Connection connection = DriverManager.getConnection(url);
         Statement statement = connection.createStatement();
         ResultSet row =
             statement.executeQuery("select pg_size_pretty(pg_database_size(current_database()))")) {

@@ -11,6 +11,7 @@ import dev.primacy.localcluster.FrozenProcesses;
  */
 enum Fault {
   CRASH,
+  /** The disks of the server, the agent and the manager drop what was not flushed. */
   POWER_LOSS,
   /**
    * All processes of the host stand still, and its network is silent, as in a stalled virtual
@@ -20,7 +21,18 @@ enum Fault {
   /** The other hosts cannot reach the host, but clients can. */
   PARTITION,
   FULL_DISK,
-  ARCHIVE_DOWN;
+  ARCHIVE_DOWN,
+  /** Writes to the data volume wait. */
+  HUNG_VOLUME,
+  /** PostgreSQL's volumes do 5 operations a second. */
+  SLOW_DISK,
+  /** A fifth of the packets to the host is lost. */
+  LOSSY_CABLE;
+
+  /** A primary that is only slow is replaced late, so such a fault must be able to last longer. */
+  int longestSeconds() {
+    return this == SLOW_DISK || this == LOSSY_CABLE ? 45 : 15;
+  }
 
   Repair inject(SoakCluster site, NodeId node) {
     return switch (this) {
@@ -28,11 +40,7 @@ enum Fault {
         site.cluster.server(node).findPostmaster().ifPresent(ProcessHandle::destroyForcibly);
         yield ClusterUnderTest.HEALS_BY_ITSELF;
       }
-      case POWER_LOSS -> {
-        Repair power = site.testbed.cutPower(node);
-        site.killAllProcesses(node);
-        yield power;
-      }
+      case POWER_LOSS -> site.testbed.cutPower(node);
       case STALL -> {
         Repair network = site.testbed.partition(node, Direction.BOTH);
         FrozenProcesses frozen = FrozenProcesses.of(site.listProcesses(node));
@@ -43,6 +51,9 @@ enum Fault {
       }
       case PARTITION -> site.testbed.partition(node, Direction.OTHER_HOSTS);
       case FULL_DISK -> site.disks.fill(node);
+      case HUNG_VOLUME -> site.disks.hang(node)::close;
+      case SLOW_DISK -> site.disks.slowTo(node, 5);
+      case LOSSY_CABLE -> site.testbed.losePackets(node, 20);
       case ARCHIVE_DOWN -> {
         site.archive.set(UnreliableArchive.Condition.DOWN);
         yield () -> site.archive.set(UnreliableArchive.Condition.WORKING);

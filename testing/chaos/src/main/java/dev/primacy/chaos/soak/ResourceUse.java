@@ -47,7 +47,8 @@ final class ResourceUse {
         site.layout.nodes(),
         node ->
             countFiles(node.stateDir().toFile())
-                + countFiles(node.directory().resolve("disk").toFile()));
+                + countFiles(node.directory().resolve("disk").toFile())
+                + countFiles(node.directory().resolve("wal-disk").toFile()));
     add(
         "node: WAL in MiB",
         80,

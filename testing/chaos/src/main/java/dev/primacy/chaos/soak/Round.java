@@ -38,7 +38,7 @@ public record Round(Chore chore, Fault fault, Victim victim, Duration delay, Dur
         fault,
         victim,
         Duration.ofMillis(random.nextInt(chore.usualMillis)),
-        Duration.ofSeconds(random.nextInt(1, 16)));
+        Duration.ofSeconds(random.nextInt(1, fault.longestSeconds() + 1)));
   }
 
   public static Round parse(String text) {

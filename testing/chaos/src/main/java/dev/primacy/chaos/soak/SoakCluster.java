@@ -9,6 +9,7 @@ import dev.primacy.api.v1.Phase;
 import dev.primacy.chaos.ChaosCluster;
 import dev.primacy.chaos.ClusterUnderTest;
 import dev.primacy.chaos.LoopDisks;
+import dev.primacy.chaos.PoolerProcesses;
 import dev.primacy.chaos.SetupCommand;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
@@ -34,7 +35,7 @@ final class SoakCluster implements AutoCloseable {
   final LocalClusterLayout layout;
   final Operator operator;
   final UnreliableArchive archive;
-  final LoopDisks disks = new LoopDisks();
+  final LoopDisks disks;
   final PoolerProcesses pooler = new PoolerProcesses();
   private final SoakPlan plan;
   private final Map<NodeId, Object> dataIdentities = new TreeMap<>();
@@ -42,7 +43,8 @@ final class SoakCluster implements AutoCloseable {
 
   SoakCluster(SoakPlan plan, LocalClusterLayout.Spec spec) {
     this.plan = plan;
-    testbed = ClusterUnderTest.prepare(spec, true);
+    disks = new LoopDisks(1L << 30, plan.listDiskFeatures());
+    testbed = ClusterUnderTest.prepare(spec, true).withDisks(disks);
     cluster = testbed.cluster();
     layout = cluster.plan();
     operator = new Operator(cluster);
@@ -161,10 +163,8 @@ final class SoakCluster implements AutoCloseable {
     return testbed.networks().orElseThrow().listProcesses(cluster.host(node));
   }
 
-  void killAllProcesses(NodeId node) {
-    for (var left = listProcesses(node); !left.isEmpty(); left = listProcesses(node)) {
-      left.forEach(ProcessHandle::destroyForcibly);
-    }
+  private void killAllProcesses(NodeId node) {
+    testbed.networks().orElseThrow().killProcesses(cluster.host(node));
   }
 
   /** Removes a node with all its files except the logs, and starts an empty one under its name. */
@@ -173,8 +173,9 @@ final class SoakCluster implements AutoCloseable {
     runPgCtl(node, "stop", "--mode=immediate"); // a kill would leave its shared memory behind
     operator.repeat("remove-node " + node);
     runScript(
-        "rm -rf %1$s/disk/data* && find %1$s/state -type f ! -name '*.log' -delete"
+        "rm -rf %1$s/disk/data* %1$s/wal-disk/* && find %1$s/state -type f ! -name '*.log' -delete"
             .formatted(node));
+    disks.flush(cluster.host(node));
     dataIdentities.remove(node);
     cluster.startAgent(node);
     var _ =
@@ -188,7 +189,7 @@ final class SoakCluster implements AutoCloseable {
 
   void restartEmpty(ManagerId manager) {
     cluster.killManager(manager);
-    runScript("find %s/raft -mindepth 1 -delete".formatted(manager));
+    runScript("find %s/raft -mindepth 1 -delete && sync -f %<s/raft".formatted(manager));
     cluster.startManager(manager);
     var _ =
         cluster.await(
@@ -271,12 +272,11 @@ final class SoakCluster implements AutoCloseable {
   public synchronized void close() {
     if (!isClosed) {
       isClosed = true;
+      disks.release();
       pooler.close();
       cluster.close();
       listNodes().forEach(this::killAllProcesses);
       testbed.close();
-      runScript("for node in n?; do cp $node/state/postgresql.log* $node; done; true");
-      disks.remove();
     }
   }
 }

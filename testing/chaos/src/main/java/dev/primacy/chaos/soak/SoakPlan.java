@@ -1,5 +1,6 @@
 package dev.primacy.chaos.soak;
 
+import dev.primacy.chaos.LoopDisks;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -50,6 +51,12 @@ public record SoakPlan(
 
   private <T> T choose(List<T> choices) {
     return choices.get(Math.floorMod(seed - 1, choices.size()));
+  }
+
+  List<LoopDisks.Feature> listDiskFeatures() {
+    return choose(List.of(true, true, false, false))
+        ? List.of(LoopDisks.Feature.LIMITS, LoopDisks.Feature.WAL_VOLUME)
+        : List.of(LoopDisks.Feature.LIMITS);
   }
 
   boolean isAsync() {

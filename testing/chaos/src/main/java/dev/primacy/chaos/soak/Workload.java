@@ -1,5 +1,6 @@
 package dev.primacy.chaos.soak;
 
+import dev.primacy.chaos.PoolerProcesses;
 import dev.primacy.core.id.Address;
 import dev.primacy.operatorclient.ConnectionString;
 import java.sql.Connection;

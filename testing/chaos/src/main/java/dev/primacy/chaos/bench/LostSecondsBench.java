@@ -1,0 +1,217 @@
+package dev.primacy.chaos.bench;
+
+import dev.primacy.chaos.LoopDisks;
+import dev.primacy.chaos.SetupCommand;
+import dev.primacy.chaos.load.LoadProfile;
+import dev.primacy.chaos.load.LoadReport;
+import dev.primacy.chaos.load.LoadScenario;
+import dev.primacy.chaos.load.LoadTrials;
+import dev.primacy.chaos.load.PooledCluster;
+import dev.primacy.chaos.load.PooledPrimacy;
+import dev.primacy.localcluster.LocalClusterLayout;
+import dev.primacy.localcluster.StartupCacheTraining;
+import dev.primacy.operatorclient.CommandFailure;
+import dev.primacy.operatorclient.Exit;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.os.ProgramRunner;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Measures what faults, changes of primary and harmless loads cost an application. */
+@Command(
+    name = "lost-seconds",
+    mixinStandardHelpOptions = true,
+    description =
+        "Offers requests at a fixed rate on disks with limits, and counts those that fail or take over 100 ms.")
+final class LostSecondsBench implements Callable<Integer> {
+  // The build directory from which a local cluster copies its program.
+  private static final String PROGRAM = "primacy.program";
+
+  /** What runs the cluster. */
+  enum Contender {
+    PRIMACY("Primacy"),
+    PATRONI("Patroni"),
+    OTHER("Primacy, other build");
+
+    private final String title;
+
+    Contender(String title) {
+      this.title = title;
+    }
+  }
+
+  @Mixin private ClusterOptions options = new ClusterOptions();
+
+  @Option(
+      names = "--scenario",
+      split = ",",
+      paramLabel = "NAME",
+      description =
+          "What happens, in this order and in one cluster: ${COMPLETION-CANDIDATES}. Default: all.")
+  private List<LoadScenario> scenarios = List.of(LoadScenario.values());
+
+  @Option(
+      names = "--tool",
+      split = ",",
+      paramLabel = "NAME",
+      description =
+          "One or more of primacy, patroni and other, which is the build of --launcher. Default: primacy.")
+  private List<Contender> tools = List.of(Contender.PRIMACY);
+
+  @Option(
+      names = "--launcher",
+      paramLabel = "FILE",
+      description =
+          "The script 'primacy' of another source tree that is built. That tree is only read.")
+  private @Nullable Path launcher;
+
+  @Option(
+      names = "--scale",
+      paramLabel = "N",
+      description = "pgbench's scale. Default: 100, which gives 1.5 GB of data in 2 GB of buffers.")
+  private int scale = 100;
+
+  @Option(
+      names = "--rate",
+      paramLabel = "N",
+      description = "Requests in a second; half of them write. Default: 400.")
+  private int rate = 400;
+
+  @Option(names = "--one-volume", description = "Keep pg_wal on the data volume.")
+  private boolean hasOneVolume;
+
+  @Option(
+      names = "--warm-up-seconds",
+      paramLabel = "N",
+      description = "How long the clients run before each scenario. Default: 15.")
+  private int warmUpSeconds = 15;
+
+  @Option(
+      names = "--fault-seconds",
+      paramLabel = "N",
+      description = "When a hung volume, a slow disk or a lossy cable is repaired. Default: 60.")
+  private int faultSeconds = 60;
+
+  @Option(
+      names = "--harmless-seconds",
+      paramLabel = "N",
+      description = "How long a harmless load lasts. Default: 45.")
+  private int harmlessSeconds = 45;
+
+  @Option(
+      names = "--report",
+      paramLabel = "FILE",
+      description = "The report; its chart lies beside it. Default: lost-seconds.md.")
+  private Path page = Path.of("lost-seconds.md");
+
+  private final PrintStream out = new PrintStream(System.out, true, StandardCharsets.UTF_8);
+
+  @Override
+  public Integer call() throws IOException, SQLException {
+    checkOptions();
+    LoadProfile profile =
+        new LoadProfile(scale, rate, !hasOneVolume, warmUpSeconds, faultSeconds, harmlessSeconds);
+    LoadReport report = new LoadReport(page, out);
+    report.addNote(profile.toString());
+    report.addNote(FailoverBench.DISKS);
+    report.addNote(MachineInfo.here().toString());
+    if (tools.contains(Contender.PATRONI)) {
+      report.addNote(PatroniCluster.requireVersions() + ", " + PatroniHost.SETTINGS);
+    }
+    LocalClusterLayout.Spec spec = options.buildSpec(3, false);
+    SetupCommand.require(List.of("chown", spec.user().name(), spec.directory().toString()), "");
+    // The other build comes last, because this process then stays with it.
+    for (Contender tool : new TreeSet<>(tools)) {
+      measure(tool, FailoverBench.in(tool.name().toLowerCase(Locale.ROOT), spec), profile, report);
+    }
+    out.println("the report is " + page);
+    if (!report.hasPassed()) {
+      throw new CommandFailure(
+          Exit.FAILED, "a trial has failed; the logs and disk images are in " + spec.directory());
+    }
+    Files.delete(spec.directory());
+    return Exit.DONE.code();
+  }
+
+  private void checkOptions() {
+    OneClusterBench.requireAtMost("--scale", scale, 10_000);
+    OneClusterBench.requireAtMost("--rate", rate, 10_000);
+    OneClusterBench.requireAtMost("--warm-up-seconds", warmUpSeconds, 600);
+    OneClusterBench.requireAtMost("--fault-seconds", faultSeconds, 600);
+    OneClusterBench.requireAtMost("--harmless-seconds", harmlessSeconds, 600);
+    if (tools.contains(Contender.OTHER) != (launcher != null)) {
+      throw new CommandFailure(Exit.USAGE, "give both --tool other and --launcher, or neither");
+    }
+    if (launcher != null && Files.notExists(findOtherBuild().resolve("classpath"))) {
+      throw new CommandFailure(
+          Exit.USAGE, "the other tree is not built; run: %s version".formatted(launcher));
+    }
+    FailoverBench.requireDirectoryOf(page);
+    if (ProgramRunner.find("pgbouncer").isEmpty()) {
+      throw new CommandFailure(
+          Exit.CONFIGURATION, "PgBouncer is not installed: sudo apt-get install pgbouncer");
+    }
+  }
+
+  private Path findOtherBuild() {
+    return Objects.requireNonNull(launcher).toAbsolutePath().resolveSibling("cli/target");
+  }
+
+  private void measure(
+      Contender tool, LocalClusterLayout.Spec spec, LoadProfile profile, LoadReport report)
+      throws IOException, SQLException {
+    try (PooledCluster cluster = prepare(tool, spec, profile.formatBuffers())) {
+      Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(cluster::close));
+      out.printf("starting %s in %s%n", tool.title, spec.directory());
+      cluster.startWithPooler(LoadTrials.LIMIT);
+      out.println("filling pgbench's tables");
+      Pgbench filled =
+          Pgbench.fill(spec.binDir(), cluster.failoverCluster().connectionString(), scale);
+      report.addNote(
+          "%s: %s of data in %s%s"
+              .formatted(
+                  tool.title,
+                  filled.databaseSize(),
+                  ProgramRunner.run(
+                          List.of(spec.binDir().resolve("postgres").toString(), "-V"),
+                          "",
+                          LoadTrials.LIMIT)
+                      .lastLine(),
+                  tool == Contender.PATRONI || StartupCacheTraining.isInUse()
+                      ? ""
+                      : ", without start-up caches"));
+      new LoadTrials(tool.title, cluster, profile, spec.binDir()).run(scenarios, report);
+    }
+    if (report.hasPassed()) {
+      DurableFiles.deleteTree(spec.directory());
+    }
+  }
+
+  private PooledCluster prepare(Contender tool, LocalClusterLayout.Spec spec, String buffers) {
+    LoopDisks disks = FailoverBench.planDisks(scale, !hasOneVolume);
+    return switch (tool) {
+      case PRIMACY -> {
+        FailoverBench.rehearse(spec, out);
+        yield new PooledPrimacy(spec, disks, buffers);
+      }
+      case PATRONI -> new PatroniCluster(spec, disks, buffers);
+      case OTHER -> {
+        System.setProperty(PROGRAM, findOtherBuild().toString());
+        yield new PooledPrimacy(spec, disks, buffers);
+      }
+    };
+  }
+}

@@ -1,0 +1,132 @@
+package dev.primacy.chaos.load;
+
+import dev.primacy.chaos.ClusterUnderTest.Repair;
+import dev.primacy.chaos.FaultScenario;
+import dev.primacy.chaos.LoopDisk;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Consumer;
+
+/** What happens to a cluster while its clients offer requests at a fixed rate. */
+public enum LoadScenario {
+  VACUUM_FULL(Kind.HARMLESS),
+  BACKUP(Kind.HARMLESS),
+  CHECKPOINT(Kind.HARMLESS),
+  HEAVY_READS(Kind.HARMLESS),
+  BUSY_CORES(Kind.HARMLESS),
+  SLOW_STANDBY(Kind.HARMLESS),
+  ALL_DISKS_SLOW(Kind.HARMLESS),
+  /** A switchover to a standby that was just rebooted. No further move may follow. */
+  COLD_CACHE(Kind.HARMLESS),
+  HUNG_VOLUME(Kind.FAULT),
+  SLOW_DISK(Kind.FAULT),
+  LOSSY_CABLE(Kind.FAULT),
+  SWITCHOVER(Kind.MOVE),
+  POWER_LOST(Kind.MOVE);
+
+  static final int SLOW_IOPS = 5;
+
+  /** Says when a scenario ends, and whether it may move the primary. */
+  enum Kind {
+    /** It lasts for a fixed time, and a move would not help. */
+    HARMLESS,
+    /** It would never end, and is repaired after a fixed time. */
+    FAULT,
+    /** It ends with the first commit on a new primary. */
+    MOVE
+  }
+
+  final Kind kind;
+
+  LoadScenario(Kind kind) {
+    this.kind = kind;
+  }
+
+  /**
+   * @param hosts the primary first
+   * @param onFailure gets the message of a program that should have made load
+   */
+  Repair begin(List<BenchHost> hosts, LoadProfile profile, Consumer<String> onFailure) {
+    BenchHost primary = hosts.getFirst();
+    PooledCluster cluster = primary.cluster();
+    return switch (this) {
+      // A table of its own, or the clients would wait for the lock and never for the disk.
+      case VACUUM_FULL ->
+          primary.repeat(
+              1,
+              formatPsql(
+                  "create table if not exists old_accounts as select aid, filler::char(1000) from pgbench_accounts limit "
+                      + profile.countAccounts() / 40,
+                  "vacuum full old_accounts"),
+              onFailure);
+      // A large database is not in the kernel's cache.
+      case BACKUP ->
+          primary.repeat(
+              1,
+              "find base -size +2M -exec dd if={} iflag=nocache count=0 status=none ';'; pg_basebackup -c fast -X none -F tar -D - --no-manifest >/dev/null",
+              onFailure);
+      // A page has 61 accounts, so this changes every fourth page.
+      case CHECKPOINT ->
+          primary.repeat(
+              1,
+              formatPsql(
+                  "update pgbench_accounts set abalance = 0 where aid = any(array(select generate_series(2 * (random() * 122)::int, %d, 244)))"
+                      .formatted(profile.countAccounts()),
+                  "checkpoint"),
+              onFailure);
+      case HEAVY_READS ->
+          primary.repeat(
+              16,
+              "dd of=/dev/null iflag=direct bs=8k status=none if="
+                  + primary.execute("select pg_relation_filepath('pgbench_accounts')"),
+              onFailure);
+      case BUSY_CORES ->
+          primary.repeat(
+              4 * Runtime.getRuntime().availableProcessors(),
+              "while kill -0 $PPID; do :; done",
+              onFailure);
+      case SLOW_STANDBY -> hosts.getLast().slowDown();
+      case ALL_DISKS_SLOW -> Repair.ofAll(hosts.stream().map(BenchHost::slowDown).toList());
+      case COLD_CACHE, SWITCHOVER -> cluster.failoverCluster().inject(FaultScenario.SWITCHOVER);
+      case HUNG_VOLUME -> cluster.disks().hang(primary.node())::close;
+      case SLOW_DISK -> primary.slowDown();
+      case LOSSY_CABLE -> cluster.networks().losePackets(primary.number(), 20)::close;
+      case POWER_LOST -> cluster.cutPower(primary.number());
+    };
+  }
+
+  private static String formatPsql(String first, String second) {
+    return "psql -Xq -v ON_ERROR_STOP=1 -c \"%s\" -c \"%s\"".formatted(first, second);
+  }
+
+  /**
+   * Whether the kernel's counters show the load. A harmless case without it would prove nothing.
+   */
+  boolean isShownBy(MachineUse use, LoadProfile profile) {
+    long much = profile.estimateDataBytes() / 4;
+    return switch (this) {
+      case VACUUM_FULL, CHECKPOINT -> use.data().getFirst().bytesWritten() > much / 2;
+      case BACKUP -> use.data().getFirst().bytesRead() > much;
+      case HEAVY_READS -> use.data().getFirst().reads() > 0.8 * LoopDisk.USUAL_IOPS * use.seconds();
+      case BUSY_CORES -> use.computeBusyPercent() >= 95;
+      case SLOW_STANDBY -> isSlow(use.wal().getLast(), use);
+      case ALL_DISKS_SLOW -> use.wal().stream().allMatch(volume -> isSlow(volume, use));
+      case COLD_CACHE -> use.data().stream().skip(1).anyMatch(volume -> volume.bytesRead() > much);
+      case HUNG_VOLUME, SLOW_DISK, LOSSY_CABLE, SWITCHOVER, POWER_LOST -> true;
+    };
+  }
+
+  /** The kernel lets some of the file system's own writes pass the limit. */
+  private static boolean isSlow(LoopDisk.Traffic volume, MachineUse use) {
+    return volume.writes() > 0 && volume.writes() < 6 * SLOW_IOPS * use.seconds();
+  }
+
+  boolean allowsMoves(long moves) {
+    return kind != Kind.HARMLESS || moves == (this == COLD_CACHE ? 1 : 0);
+  }
+
+  @Override
+  public String toString() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+}

@@ -1,0 +1,246 @@
+package dev.primacy.chaos.load;
+
+import dev.primacy.chaos.ClusterUnderTest.Repair;
+import dev.primacy.chaos.FailoverCluster;
+import dev.primacy.operatorclient.CommandFailure;
+import dev.primacy.operatorclient.Exit;
+import dev.primacy.os.Deadline;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Runs scenarios one after the other on a cluster that has pgbench's tables. */
+public final class LoadTrials {
+  public static final Duration LIMIT = Duration.ofMinutes(10);
+  private static final Duration INTERVAL = Duration.ofMillis(250);
+  // The managers add to their counters at this interval, and later still after unobserved time.
+  private static final int COUNTER_DELAY_SECONDS = 5;
+
+  private final String tool;
+  private final PooledCluster cluster;
+  private final FailoverCluster nodes;
+  private final LoadProfile profile;
+  private final List<BenchHost> hosts;
+  private final BitSet acknowledged = new BitSet();
+  private final List<String> failures = new CopyOnWriteArrayList<>();
+  private int nextRow;
+
+  public LoadTrials(String tool, PooledCluster cluster, LoadProfile profile, Path binDir) {
+    this.tool = tool;
+    this.cluster = cluster;
+    this.nodes = cluster.failoverCluster();
+    this.profile = profile;
+    this.hosts =
+        IntStream.range(0, nodes.connectionString().addresses().size())
+            .mapToObj(number -> new BenchHost(cluster, binDir, number))
+            .toList();
+  }
+
+  /** Adds each result to the report as soon as it is known. */
+  public void run(List<LoadScenario> scenarios, LoadReport report)
+      throws IOException, SQLException {
+    nodes.awaitSteady(LIMIT);
+    findPrimary()
+        .execute(
+            "create extension pg_prewarm; set role app; create table acknowledged_writes (id integer primary key, written_at timestamptz default now())");
+    for (LoadScenario scenario : scenarios) {
+      prepare(scenario);
+      report.add(measure(scenario));
+    }
+  }
+
+  /** Each trial begins with full and clean buffers, whatever the one before has left. */
+  private void prepare(LoadScenario scenario) throws IOException, SQLException {
+    failures.clear();
+    findPrimary().execute("drop table if exists old_accounts; checkpoint");
+    awaitWhole();
+    hosts.stream()
+        .map(host ->
+            CompletableFuture.runAsync(
+                () ->
+                    host.execute(
+                        "checkpoint; select pg_prewarm('pgbench_accounts'), pg_prewarm('pgbench_accounts_pkey')"),
+                Thread.ofPlatform().daemon()::start))
+        .toList()
+        .forEach(CompletableFuture::join);
+    if (scenario == LoadScenario.COLD_CACHE) {
+      // Both, because the tool chooses the target.
+      for (BenchHost standby : listPrimaryFirst().subList(1, hosts.size())) {
+        cluster.cutPower(standby.number()).apply();
+        awaitWhole();
+      }
+    }
+    cluster.prepareTrial(LIMIT);
+  }
+
+  private LoadResult measure(LoadScenario scenario) throws IOException, SQLException {
+    long epoch = nodes.epoch();
+    FixedRateClients clients = new FixedRateClients(nodes.connectionString(), profile, nextRow);
+    LoadResult.Course course;
+    Optional<PooledCluster.Availability> counted;
+    try (clients) {
+      clients.start();
+      await("a commit through PgBouncer", () -> clients.log.hasCommitAfter(0));
+      clients.awaitTime(clients.now() + profile.warmUpSeconds());
+      counted = cluster.readAvailability();
+      double countedAt = clients.now();
+      course = causeAndRepair(scenario, clients);
+      clients.awaitTime(course.whole() + 1);
+      if (counted.isPresent()) {
+        counted = Optional.of(awaitCounters(counted.get(), course.whole() - countedAt));
+      }
+    }
+    int missing = countMissingRows(clients);
+    require(missing == 0, "acknowledged rows are missing");
+    require(scenario.allowsMoves(nodes.epoch() - epoch), "a harmless load has moved the primary");
+    require(scenario.isShownBy(course.use(), profile), "the load was not reached");
+    return new LoadResult(
+        tool,
+        scenario,
+        clients.log,
+        course,
+        counted,
+        missing,
+        failures.stream().distinct().toList());
+  }
+
+  private void require(boolean holds, String otherwise) {
+    if (!holds) {
+      failures.add(otherwise);
+    }
+  }
+
+  private LoadResult.Course causeAndRepair(LoadScenario scenario, FixedRateClients clients)
+      throws IOException, SQLException {
+    List<BenchHost> primaryFirst = listPrimaryFirst();
+    try (DiagnosticWatch watch = new DiagnosticWatch()) {
+      watch.start(cluster, clients::now);
+      MachineUse use = MachineUse.read(primaryFirst);
+      double began = clients.now();
+      Repair repair =
+          scenario.begin(
+              primaryFirst, profile, line -> failures.add("the load has ended: " + line));
+      try {
+        awaitEnd(scenario, clients, began);
+        use = MachineUse.read(primaryFirst).minus(use);
+      } finally {
+        repair.apply();
+      }
+      double repaired = clients.now();
+      await("a commit after the repair", () -> clients.log.hasCommitAfter(repaired));
+      awaitWhole();
+      return new LoadResult.Course(began, repaired, clients.now(), use, watch.listSightings());
+    }
+  }
+
+  private void awaitEnd(LoadScenario scenario, FixedRateClients clients, double began)
+      throws IOException, SQLException {
+    if (scenario.kind == LoadScenario.Kind.MOVE || scenario == LoadScenario.COLD_CACHE) {
+      await(
+          "a commit on a new primary",
+          () -> clients.log.listMoves().stream().anyMatch(time -> time > began));
+    }
+    clients.awaitTime(
+        switch (scenario.kind) {
+          case HARMLESS -> clients.now() + profile.harmlessSeconds();
+          case FAULT -> began + profile.faultSeconds();
+          case MOVE -> began;
+        });
+  }
+
+  /**
+   * Waits until the tool finds all well, and all standbys have replayed what the primary had then.
+   */
+  private void awaitWhole() throws IOException, SQLException {
+    Deadline deadline = Deadline.after(LIMIT);
+    while (true) {
+      nodes.awaitSteady(LIMIT);
+      try {
+        awaitReplay();
+        nodes.awaitSteady(LIMIT);
+        return;
+      } catch (CommandFailure e) {
+        // The tool may not have noticed yet that a server is down.
+        if (deadline.hasPassed()) {
+          throw e;
+        }
+        LockSupport.parkNanos(INTERVAL.toNanos());
+      }
+    }
+  }
+
+  private void awaitReplay() throws IOException, SQLException {
+    BenchHost primary = findPrimary();
+    String caughtUp =
+        "select count(distinct client_addr) from pg_stat_replication where replay_lsn >= '%s'"
+            .formatted(primary.execute("select pg_current_wal_flush_lsn()"));
+    await(
+        "the standbys to catch up",
+        () -> Integer.parseInt(primary.execute(caughtUp)) == hosts.size() - 1);
+  }
+
+  /** Returns the rise of the counters, once they cover the whole trial. */
+  private PooledCluster.Availability awaitCounters(
+      PooledCluster.Availability before, double seconds) throws IOException, SQLException {
+    require(
+        Deadline.after(Duration.ofMinutes(1))
+            .await(
+                Duration.ofSeconds(1),
+                () ->
+                    cluster.readAvailability().orElse(before).minus(before).sum()
+                        >= seconds + COUNTER_DELAY_SECONDS),
+        "the counters of availability do not cover the trial");
+    return cluster.readAvailability().orElse(before).minus(before);
+  }
+
+  private int countMissingRows(FixedRateClients clients) throws SQLException {
+    clients.log.copyAcknowledged().stream().forEach(request -> acknowledged.set(nextRow + request));
+    nextRow += clients.countRequests();
+    BitSet missing = (BitSet) acknowledged.clone();
+    try (Connection connection = findPrimary().connect();
+        Statement statement = connection.createStatement();
+        ResultSet rows = statement.executeQuery("select id from acknowledged_writes")) {
+      while (rows.next()) {
+        missing.clear(rows.getInt(1));
+      }
+    }
+    return missing.cardinality();
+  }
+
+  /** Asks the servers themselves, and fails unless all answer. */
+  private BenchHost findPrimary() {
+    List<BenchHost> primaries =
+        hosts.stream()
+            .filter(host -> host.execute("select pg_is_in_recovery()").equals("f"))
+            .toList();
+    if (primaries.size() != 1) {
+      throw new CommandFailure(
+          Exit.FAILED, "the cluster has %d primaries".formatted(primaries.size()));
+    }
+    return primaries.getFirst();
+  }
+
+  private List<BenchHost> listPrimaryFirst() {
+    return Stream.concat(Stream.of(findPrimary()), hosts.stream()).distinct().toList();
+  }
+
+  private static void await(String what, Deadline.Condition condition)
+      throws IOException, SQLException {
+    if (!Deadline.after(LIMIT).await(INTERVAL, condition)) {
+      throw new CommandFailure(
+          Exit.FAILED, "gave up after waiting %d s for %s".formatted(LIMIT.toSeconds(), what));
+    }
+  }
+}

@@ -1,0 +1,63 @@
+package dev.primacy.chaos.load;
+
+import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.chaos.ClusterUnderTest.Repair;
+import dev.primacy.chaos.FailoverCluster;
+import dev.primacy.chaos.HostNetworkNamespaces;
+import dev.primacy.chaos.LoopDisks;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/** A cluster on disks with limits, behind a PgBouncer that follows its primary. */
+public interface PooledCluster extends AutoCloseable {
+  /** A superuser with the application's password. */
+  String ADMINISTRATOR = "administrator";
+
+  /** The seconds that a failover tool has counted. */
+  record Availability(double available, double unavailable, double unobserved) {
+    Availability minus(Availability earlier) {
+      return new Availability(
+          available - earlier.available,
+          unavailable - earlier.unavailable,
+          unobserved - earlier.unobserved);
+    }
+
+    double sum() {
+      return available + unavailable + unobserved;
+    }
+  }
+
+  /** Starts the cluster and PgBouncer, and creates the {@link #ADMINISTRATOR}. */
+  void startWithPooler(Duration limit) throws IOException, SQLException;
+
+  FailoverCluster failoverCluster();
+
+  LoopDisks disks();
+
+  HostNetworkNamespaces networks();
+
+  Repair cutPower(int host);
+
+  /**
+   * Moves the leader of the consensus group away from the primary, and lets the tool forget earlier
+   * failovers.
+   */
+  void prepareTrial(Duration limit);
+
+  /** Returns the tool's present problems and warnings. */
+  default List<Diagnostic> listDiagnostics() {
+    return List.of();
+  }
+
+  /** Returns nothing if the tool has no such counters. */
+  default Optional<Availability> readAvailability() throws IOException {
+    return Optional.empty();
+  }
+
+  /** Stops everything. The files stay. It may be called twice. */
+  @Override
+  void close();
+}

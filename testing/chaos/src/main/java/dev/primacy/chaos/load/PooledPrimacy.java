@@ -1,0 +1,115 @@
+package dev.primacy.chaos.load;
+
+import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.api.v1.Severity;
+import dev.primacy.chaos.ChaosCluster;
+import dev.primacy.chaos.ClusterUnderTest;
+import dev.primacy.chaos.ClusterUnderTest.Repair;
+import dev.primacy.chaos.FailoverCluster;
+import dev.primacy.chaos.HostNetworkNamespaces;
+import dev.primacy.chaos.LoopDisks;
+import dev.primacy.chaos.ManagerMetricPages;
+import dev.primacy.chaos.PoolerProcesses;
+import dev.primacy.localcluster.LocalClusterLayout;
+import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
+import dev.primacy.manager.diagnostics.Diagnostics;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/** A cluster under Primacy with its default policy, and PgBouncer with its adapter. */
+public final class PooledPrimacy implements PooledCluster {
+  private final ClusterUnderTest testbed;
+  private final ChaosCluster cluster;
+  private final String buffers;
+  private final PoolerProcesses pooler = new PoolerProcesses();
+
+  public PooledPrimacy(LocalClusterLayout.Spec spec, LoopDisks disks, String buffers) {
+    this.testbed = ClusterUnderTest.prepare(spec, true).withDisks(disks);
+    this.cluster = testbed.cluster();
+    this.buffers = buffers;
+  }
+
+  @Override
+  public void startWithPooler(Duration limit) throws IOException {
+    disks().build(cluster);
+    for (PlannedNode node : cluster.plan().nodes()) {
+      Files.writeString(
+          node.configFile(),
+          Files.readString(node.configFile())
+              .replaceFirst("shared_buffers: \\w+", "shared_buffers: " + buffers)
+              .replace(
+                  "hba: [",
+                  "hba: [\"host replication %s samenet scram-sha-256\", "
+                      .formatted(ADMINISTRATOR)));
+    }
+    cluster.start(limit, _ -> {});
+    cluster
+        .server(cluster.findPrimary())
+        .executeSql(
+            "create user %s superuser password '%s'"
+                .formatted(ADMINISTRATOR, cluster.connectionString().password()));
+    pooler.start(cluster);
+  }
+
+  @Override
+  public FailoverCluster failoverCluster() {
+    return testbed;
+  }
+
+  @Override
+  public LoopDisks disks() {
+    return testbed.disks().orElseThrow();
+  }
+
+  @Override
+  public HostNetworkNamespaces networks() {
+    return testbed.networks().orElseThrow();
+  }
+
+  @Override
+  public Repair cutPower(int host) {
+    return testbed.cutPower(cluster.plan().nodes().get(host).id());
+  }
+
+  @Override
+  public void prepareTrial(Duration limit) {
+    testbed.moveLeaderAwayFromPrimary();
+    testbed.awaitSteady(limit);
+    var _ =
+        cluster.await(
+            "PgBouncer's adapter",
+            limit,
+            status ->
+                status.getClustersList().stream().anyMatch(each -> each.getPoolersCount() > 0));
+    var _ = cluster.resumeFailovers();
+  }
+
+  @Override
+  public List<Diagnostic> listDiagnostics() {
+    return cluster.fetchStatus().stream()
+        .flatMap(status -> Diagnostics.listAll(status).stream())
+        .filter(each -> each.getSeverity() != Severity.SEVERITY_OK)
+        .toList();
+  }
+
+  @Override
+  public Optional<Availability> readAvailability() throws IOException {
+    ManagerMetricPages pages = ManagerMetricPages.of(cluster);
+    return pages
+        .findHighest("primacy_cluster_available_seconds_total")
+        .map(available ->
+            new Availability(
+                available,
+                pages.findHighest("primacy_cluster_unavailable_seconds_total").orElseThrow(),
+                pages.findHighest("primacy_cluster_unobserved_seconds_total").orElseThrow()));
+  }
+
+  @Override
+  public void close() {
+    pooler.close();
+    testbed.close();
+  }
+}

@@ -1,0 +1,48 @@
+package dev.primacy.chaos;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.core.TestPostgres;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * {@code primacy-bench lost-seconds} with a small database. The benchmark itself fails if a row is
+ * missing, or if a harmless load is not reached or moves the primary.
+ */
+@Tag("nightly")
+class LostSecondsIT {
+  @Test
+  void eachFaultMovesThePrimaryOnceAndNoHarmlessLoadDoes(@TempDir Path home) throws IOException {
+    Path page = home.resolve("page.md");
+
+    try (Run.Started bench =
+        Run.startBench(
+            home,
+            "lost-seconds",
+            "--scale=10",
+            "--rate=200",
+            "--bin-dir=" + TestPostgres.selected(),
+            "--report=" + page,
+            "--scenario=vacuum_full,backup,checkpoint,heavy_reads,busy_cores,slow_standby,all_disks_slow,cold_cache,hung_volume,slow_disk,lossy_cable")) {
+      Run run = bench.end(Duration.ofMinutes(40));
+      assertThat(run.exit()).as("%s", run).isZero();
+    }
+
+    List<String> rows = Files.readAllLines(page);
+    assertThat(rows).filteredOn(row -> row.endsWith("| 0 | passed |")).hasSize(11);
+    assertThat(rows)
+        .filteredOn(row -> row.matches("\\| (hung_volume|slow_disk|lossy_cable) .*"))
+        .map(row -> row.split(" \\| ", -1)[4])
+        .as("the times of the moves in %s", rows)
+        .hasSize(3)
+        .allMatch(moves -> moves.matches("[\\d.]+") && Double.parseDouble(moves) < 60);
+    assertThat(home.resolve("page.svg")).content().contains("lossy_cable");
+  }
+}
