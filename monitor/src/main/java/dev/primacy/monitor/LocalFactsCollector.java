@@ -12,6 +12,7 @@ import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
+import dev.primacy.os.Deadline;
 import dev.primacy.os.FailureText;
 import dev.primacy.postgres.ApplyDelay;
 import dev.primacy.postgres.EpochMarkerTable;
@@ -60,12 +61,19 @@ public final class LocalFactsCollector implements AutoCloseable {
           + " have; these data no longer count, but stay until an operator gives them up";
   private static final String NO_FILE_HANDLES = "Too many open files";
 
+  private static final Duration FOR_STREAM = Duration.ofSeconds(3);
+
+  private record StreamAttempt(
+      long incarnation, Optional<ObservedServer.Upstream> upstream, Lsn replayed) {}
+
   private final LocalInstance instance;
   private final IncarnationObservations observations;
   private final EpochMarkerTable marker;
   private final Checkpoints checkpoints;
   private final Runnable observeSoon;
   private final LocalCommitProbe commits;
+  private Optional<StreamAttempt> streamAttempt = Optional.empty();
+  private Deadline streamDue = Deadline.after(FOR_STREAM);
   private final OldestWal oldestWal;
   private final SilentStandbys silent = new SilentStandbys();
   private final ClosedStandbyCheck closed;
@@ -405,8 +413,24 @@ public final class LocalFactsCollector implements AutoCloseable {
         observations.heardMillisAgo(),
         state.replayed(),
         readReplayedMarker(state.replayed()),
-        upstream.isPresent() && state.parkedAt().isPresent() && !state.isStreaming(),
+        lacksWal(state, upstream),
         state.settings().applyDelayMillis() > 0 || new ApplyDelay(instance).isSuspended());
+  }
+
+  /**
+   * If a login takes longer than {@code wal_retrieve_retry_interval}, a refused standby tries again
+   * at once, and is never seen parked. So receivers that get no stream for a while count too.
+   */
+  private boolean lacksWal(ServerState state, Optional<ObservedServer.Upstream> upstream) {
+    boolean waits = upstream.isPresent() && !state.isStreaming();
+    var attempt =
+        Optional.of(new StreamAttempt(observations.incarnation(), upstream, state.replayed()))
+            .filter(_ -> waits && state.heldUp().isEmpty());
+    if (attempt.isEmpty() || !attempt.equals(streamAttempt)) {
+      streamAttempt = attempt;
+      streamDue = Deadline.after(FOR_STREAM);
+    }
+    return waits && (state.parkedAt().isPresent() || (state.receiver() && streamDue.hasPassed()));
   }
 
   private void recordDetails(ServerState state, ObservedServer server) {

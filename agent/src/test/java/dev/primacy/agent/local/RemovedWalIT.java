@@ -15,6 +15,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A standby that needs WAL which the primary has removed differs from one that is slow. */
 @ExtendWith(OrdinaryUser.class)
@@ -37,10 +39,14 @@ class RemovedWalIT {
     cluster.close();
   }
 
-  @Test
-  void aStandbyWhoseWalWasRemovedSaysThatItLacksIt() throws Exception {
+  @ParameterizedTest(name = "a login takes {0} s")
+  @ValueSource(ints = {0, 1})
+  void aStandbyWhoseWalWasRemovedSaysThatItLacksIt(int seconds) throws Exception {
     TestServer b = cluster.detached("b");
     removeWal();
+    a.execute("alter system set pre_auth_delay = " + seconds);
+    a.execute("select pg_reload_conf()");
+
     long number = cluster.number();
     String name = b.admission(number).applicationName();
     b.does(new Attach(new ObservedServer.Upstream(a.address(), name), number, Lineage.FIRST));
