@@ -147,7 +147,6 @@ final class FailuresIT {
 
   /** After a long cut, TCP leaves the old connections silent for up to two minutes more. */
   @Test
-  @Tag("nightly")
   void aLeaderGivesUpSilentConnectionsToAFollower() throws IOException {
     List<Socket> silent = new CopyOnWriteArrayList<>();
     try (TestGroup group = TestGroup.of(directory, 3)) {
