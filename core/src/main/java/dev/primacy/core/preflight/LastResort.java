@@ -22,24 +22,24 @@ import java.util.Optional;
  * the simulated operator does it.
  *
  * @param nodes the nodes that the action names
- * @param missing the silent or stopped nodes whose commits the action may lose
+ * @param missing the silent, stopped or paused nodes whose commits the action may lose
  */
 public record LastResort(Action action, List<NodeId> nodes, List<NodeId> missing) {
   /** Each action gives something up, so the managers never take it themselves. */
   public enum Action {
     ALLOW_ACKNOWLEDGING(
-        "to let %2$s acknowledge commits, remove 'acknowledge: false' there, then: primacy reload %1$s"),
+        "to let %2$s acknowledge commits, remove 'acknowledge: false' from primacy.yaml there, then: primacy reload %1$s"),
     STAY_IN_ONE_ZONE(
         "only standbys outside the primary's zone count; to go on within one zone: primacy config set %s synchronous.other_zone=false"),
     FALL_BACK(
         "to let writes continue with fewer copies of each commit: primacy config set %s synchronous.fallback=10s"),
     ALLOW_PROMOTION(
-        "to let %2$s become primary, remove 'promotion: must_not' there, then: primacy reload %1$s"),
+        "to let %2$s become primary, remove 'promotion: must_not' from primacy.yaml there, then: primacy reload %1$s"),
     FORCE_FAILOVER("see what a forced failover would lose: primacy failover %s --to %s --dry-run"),
     PROMOTE_OTHER_SITE(
         "to go on without the commits that only this site had, type at the other site: primacy site promote %s --dry-run"),
     RESTORE(
-        "if no volume with data can be mounted, restore a backup and adopt it, which loses every commit that is not in the backup or its archive; begin with: primacy release %s --force");
+        "if no volume with data can be mounted, restore a backup and adopt it (guides/restore.md), which loses every commit that is not in the backup or its archive; begin with: primacy release %s --force");
 
     private final String text;
 
@@ -112,7 +112,8 @@ public record LastResort(Action action, List<NodeId> nodes, List<NodeId> missing
     Optional<NodeId> best = findStoppedPrimary(view).or(() -> findBestNode(view));
     List<NodeId> missing =
         view.state().nodes().ids().stream()
-            .filter(id -> !best.equals(Optional.of(id)) && view.runningStandby(id).isEmpty())
+            .filter(id -> !best.equals(Optional.of(id)))
+            .filter(id -> view.runningStandby(id).isEmpty() || view.state().isOutOfService(id))
             .filter(id -> view.findFreshReport(id).filter(r -> isWithoutData(view, r)).isEmpty())
             .toList();
     if (best.isPresent()) {

@@ -38,7 +38,7 @@ final class LastResortTest {
         switch (action) {
           case ALLOW_ACKNOWLEDGING -> {
             loseStandbys().withNode("d", aStandby().build()).neverAcknowledges("d");
-            yield "let d acknowledge commits, remove 'acknowledge: false' there, then: primacy reload orders";
+            yield "let d acknowledge commits, remove 'acknowledge: false' from primacy.yaml there, then: primacy reload orders";
           }
           case STAY_IN_ONE_ZONE -> {
             loseStandbys().inZones("x y z").policy(Policy.QUORUM.withOtherZone(true));
@@ -50,7 +50,7 @@ final class LastResortTest {
           }
           case ALLOW_PROMOTION -> {
             loseAllButB().promotion("b", PromotionPriority.MUST_NOT);
-            yield "let b become primary, remove 'promotion: must_not' there, then: primacy reload orders";
+            yield "let b become primary, remove 'promotion: must_not' from primacy.yaml there, then: primacy reload orders";
           }
           case FORCE_FAILOVER -> {
             loseAllButB();
@@ -142,6 +142,13 @@ final class LastResortTest {
         .promotion("c", PromotionPriority.MUST_NOT);
     assertThat(waiting()).isEqualTo(NoActionReason.CATCHING_UP);
     assertThat(LastResort.find(cluster.view(), waiting())).isEmpty();
+  }
+
+  @Test
+  void aPausedStandbyIsNamedBeforeAFailoverLosesItsCommits() {
+    cluster.withNode("d", aStandby().build()).paused("d");
+    loseAllButB();
+    assertThat(String.join("\n", check())).contains("bring back a, c and d");
   }
 
   private ClusterBuilder loseStandbys() {
