@@ -114,6 +114,7 @@ nav:
       - Behaviour:
           - reference/postgresql.md
           - reference/detection.md
+          - reference/slow-nodes.md
           - reference/source.md
           - reference/giving-up-data.md
           - reference/known-gaps.md

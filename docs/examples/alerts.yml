@@ -45,6 +45,22 @@ groups:
           summary: "commits in {{ $labels.cluster }} hang: too few standbys acknowledge them"
           runbook_url: "file:///usr/share/primacy/docs/runbooks/writes.md#commits-wait"
 
+      - alert: PrimacyPrimarySick
+        expr: max by (cluster) (primacy_diagnostic{code="primary_sick"})
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "the primary of {{ $labels.cluster }} has a sick disk or network, and has not handed over: run primacy check"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/nodes.md#a-node-is-slow-or-sick"
+
+      - alert: PrimacyNodeSlow
+        expr: max by (cluster) (primacy_diagnostic{code=~"node_sick|node_slow"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "a disk or the network of {{ $labels.cluster }} is slow: run primacy check"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/nodes.md#a-node-is-slow-or-sick"
+
       - alert: PrimacyDurabilityDegraded
         expr: max by (cluster) (primacy_diagnostic{code="durability_reduced"})
         for: 1m
@@ -269,6 +285,7 @@ groups:
           code!~"archiver_lags|archiver_off|backup_verify_failed|backup_verify_overdue|certificate_expires|commits_wait",
           code!~"controller_failed|disk_full|failover_delayed|failover_impossible|failover_slow|foreign_timeline|history_not_archived",
           code!~"manager_outside_group|manager_unreachable|managers_on_primary|no_primary|node_error|observed_node_not_ready",
+          code!~"node_sick|primary_sick",
           code!~"pause_overdue|paused|pooler_error|primary_in_doubt|restart_pending|role_change_failed|both_sites_writable|source_without_primary",
           code!~"slot_near_limit|standby_not_ready|timeline_clash|unexpected_primary|unprotected_writer|unread_slot|volume_hung|zone_promise_broken"})
         for: 10m

@@ -82,7 +82,7 @@ function nodeCard(node, diagnostics) {
   const tone = node.agent_paused ? 'busy' : 'good';
   return card(works ? tone : 'bad', `${node.name}: ${node.sync_standby && role === 'standby' ? 'synchronous ' : ''}${role}`,
     line(`${node.agent_paused ? 'paused, ' : ''}${words(node.state, 'NODE_STATE')}, ${node.address}${node.zone ? `, zone ${node.zone}` : ''}`), role !== 'primary' && lagChart(node),
-    archiverLine(node.details?.archiver));
+    node.speed?.commit_micros && line(`a commit takes ${(node.speed.commit_micros / 1000).toFixed(1)} ms`), archiverLine(node.details?.archiver));
 }
 
 function diagnosticCard({cluster, message, remedy, code}, tone) {

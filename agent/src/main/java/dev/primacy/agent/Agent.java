@@ -53,6 +53,7 @@ import dev.primacy.monitor.ActivityInspector;
 import dev.primacy.monitor.HostNames;
 import dev.primacy.monitor.InventoryScan;
 import dev.primacy.monitor.RecentInventory;
+import dev.primacy.monitor.SpeedWatch;
 import dev.primacy.monitor.VolumeWatch;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
@@ -126,6 +127,7 @@ public final class Agent implements AutoCloseable {
   private final ServerWatch serverWatch;
   private final VolumeWatch volumes;
   private final VolumeReporter volumeReporter;
+  private final SpeedWatch speeds = new SpeedWatch();
   private final ConditionWatch condition;
   private final BackupVerifier verifier;
   private volatile Optional<Address> primary = Optional.empty();
@@ -162,7 +164,10 @@ public final class Agent implements AutoCloseable {
             postgres,
             this::wakeLoop,
             settings.settings().acknowledge(),
-            took -> metrics.recordDuration(AgentMetric.COMMIT, took),
+            took -> {
+              metrics.recordDuration(AgentMetric.COMMIT, took);
+              speeds.onLocalCommit(took);
+            },
             new HostNames());
     volumes = new VolumeWatch(() -> DiskSpace.measure(postgres), server.gate());
     volumeReporter =
@@ -348,6 +353,7 @@ public final class Agent implements AutoCloseable {
     agent.ports.start();
     agent.otherTools.start();
     agent.volumes.start(agent.volumeReporter::onSamples);
+    agent.speeds.start(agent.volumes::sample);
     settings.tls().ifPresent(agent::reportCertificate);
     return agent;
   }
@@ -406,6 +412,7 @@ public final class Agent implements AutoCloseable {
     commits.close();
     otherTools.close();
     volumes.close();
+    speeds.close();
     role.close();
     verifier.close();
     promiseResponder.close();
@@ -528,6 +535,7 @@ public final class Agent implements AutoCloseable {
             confirmation.getReplicationAddressesOrDefault(
                 confirmation.getStanding().getPrimary(), ""));
     server.setNodes(confirmation.getReplicationAddressesMap());
+    speeds.setNodes(confirmation.getReplicationAddressesMap());
     lastReport
         .map(latest -> latest.report().memory().accepted().generation())
         .ifPresent(obeyed ->
@@ -638,8 +646,9 @@ public final class Agent implements AutoCloseable {
                 new VirtualIpNotes(settings.postgres().stateDir()).listHeldAddresses())
             .build();
     if (made.memory().goal().managesServer()) {
-      report = report.with(condition.addCondition(report.facts(), details));
+      report = report.with(condition.addCondition(report.facts(), details, speeds.speed()));
     }
+    speeds.onReport(report, details);
     checks.onReport(report);
     promiseResponder.onReport(report, primary);
     lastReport = Optional.of(new AgentGauges.TimedReport(report, details, System.nanoTime()));

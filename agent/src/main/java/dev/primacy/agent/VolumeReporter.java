@@ -46,7 +46,7 @@ final class VolumeReporter {
     server.setVolumeStalled(isStalled);
     if (isStalled) {
       showAlive.run();
-    } else {
+    } else if (slow.isEmpty()) {
       hasKilled = false;
     }
   }
@@ -74,7 +74,9 @@ final class VolumeReporter {
     if (!hasKilled) {
       hasKilled = true;
       server.kill();
-      LOGGER.warn("PostgreSQL is killed, because one of its volumes takes no writes and {}", why);
+      LOGGER.warn(
+          "PostgreSQL is killed, because one of its volumes is slow or takes no writes, and {}",
+          why);
     }
   }
 }

@@ -6,6 +6,8 @@ import dev.primacy.api.v1.DefectKind;
 import dev.primacy.api.v1.FailoverBlocker;
 import dev.primacy.api.v1.FailoverCheck;
 import dev.primacy.api.v1.Fencing;
+import dev.primacy.api.v1.MeasuredPart;
+import dev.primacy.api.v1.MeasuredState;
 import dev.primacy.api.v1.NodeState;
 import dev.primacy.api.v1.OperationPhase;
 import dev.primacy.api.v1.OperationProblemKind;
@@ -40,6 +42,7 @@ import dev.primacy.core.preflight.ForcedFailoverPreflight;
 import dev.primacy.core.preflight.SwitchoverPreflight;
 import dev.primacy.core.preflight.ZoneLoss;
 import dev.primacy.core.recovery.RecoveryPlan;
+import dev.primacy.core.speed.Measurement;
 import dev.primacy.core.view.NoActionReason;
 import dev.primacy.core.view.StalledCommits;
 import java.util.Locale;
@@ -69,6 +72,10 @@ public final class ApiEnums {
       EnumMapping.of(DisplayedNode.State.class, NodeState.class);
   public static final EnumMapping<Defect.Kind, DefectKind> DEFECT_KIND =
       EnumMapping.of(Defect.Kind.class, DefectKind.class);
+  static final EnumMapping<Measurement.Part, MeasuredPart> MEASURED_PART =
+      EnumMapping.of(Measurement.Part.class, MeasuredPart.class);
+  static final EnumMapping<Measurement.State, MeasuredState> MEASURED_STATE =
+      EnumMapping.of(Measurement.State.class, MeasuredState.class);
 
   public static final EnumMapping<PhaseTime.Phase, OperationPhase> OPERATION_PHASE =
       EnumMapping.of(PhaseTime.Phase.class, OperationPhase.class);

@@ -15,6 +15,8 @@ public final class FitnessMapper {
         .addAllFeatures(condition.features())
         .addAllClientRules(condition.clientRules())
         .setOutdated(condition.outdated())
+        .setSpeed(SpeedMapper.write(condition.speed()))
+        .addAllLostAtFailover(condition.lostAtFailover())
         .build();
   }
 
@@ -23,7 +25,9 @@ public final class FitnessMapper {
         readDefects(condition.getDefectsList()),
         condition.getFeaturesList(),
         condition.getClientRulesList(),
-        condition.getOutdated());
+        condition.getOutdated(),
+        SpeedMapper.read(condition.getSpeed()),
+        condition.getLostAtFailoverList());
   }
 
   /** Converts defects to protobuf, in their order. */

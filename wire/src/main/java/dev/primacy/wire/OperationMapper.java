@@ -101,7 +101,7 @@ public final class OperationMapper {
                     ApiEnums.SEEN.read(s.getSeen()),
                     s.getMillisAgo(),
                     s.getHeldUpBy(),
-                    s.getCrashCause()))
+                    s.getDetail()))
             .toList());
   }
 
@@ -109,7 +109,7 @@ public final class OperationMapper {
     return dev.primacy.api.v1.Observation.newBuilder()
         .setObserver(observation.observer())
         .setHeldUpBy(observation.heldUpBy())
-        .setCrashCause(observation.crashCause())
+        .setDetail(observation.detail())
         .setSeen(ApiEnums.SEEN.write(observation.seen()))
         .setMillisAgo(observation.millisAgo())
         .build();

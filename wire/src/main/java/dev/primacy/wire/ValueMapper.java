@@ -157,6 +157,7 @@ public final class ValueMapper {
             .setRemoteApply(policy.remoteApply())
             .setOtherZone(policy.otherZone())
             .setAsyncFallback(write(policy.asyncFallback()))
+            .setKeepsSickPrimary(!policy.replacesSickPrimary())
             .setTimes(write(policy.times()));
     builder
         .getBudgetBuilder()
@@ -198,7 +199,8 @@ public final class ValueMapper {
             ? Optional.of(read(policy.getIsolationLimit()))
             : Optional.empty(),
         policy.getRemoteApply(),
-        policy.getOtherZone());
+        policy.getOtherZone(),
+        !policy.getKeepsSickPrimary());
   }
 
   private static dev.primacy.api.v1.AsyncFallbackPolicy.Builder write(

@@ -26,6 +26,9 @@ import dev.primacy.core.order.NodeToAsk;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.order.RecordCopy;
+import dev.primacy.core.speed.Measurement;
+import dev.primacy.core.speed.NodeSpeed;
+import dev.primacy.core.speed.Throughput;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
@@ -269,7 +272,21 @@ class RoundTripTest {
                 List.of(new Defect(Defect.Kind.COLLATION_MISMATCH, "shop", "reindex")),
                 List.of("TLS"),
                 List.of(-3),
-                true));
+                true,
+                new NodeSpeed(
+                    List.of(
+                        new Measurement(
+                            Measurement.Part.LINK,
+                            "n2",
+                            Measurement.State.SICK,
+                            Duration.ofSeconds(3),
+                            Duration.ofMillis(2),
+                            Duration.ofMillis(1),
+                            20,
+                            Optional.of(new Throughput(4, 5)))),
+                    Optional.of(Duration.ofMillis(6)),
+                    Optional.of(Duration.ZERO)),
+                List.of("the slot cdc")));
     return new AgentReport(N1, settings, new Incarnation(1, 8), memory, facts, new MonoTime(-7));
   }
 }

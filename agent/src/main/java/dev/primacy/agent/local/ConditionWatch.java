@@ -9,6 +9,7 @@ import dev.primacy.core.node.Defect.Kind;
 import dev.primacy.core.node.HostCondition;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.speed.NodeSpeed;
 import dev.primacy.monitor.RecentInventory;
 import dev.primacy.wire.FitnessMapper;
 import java.util.ArrayList;
@@ -31,7 +32,7 @@ public final class ConditionWatch {
   }
 
   /** Returns the facts with the host's condition, and begins the next inspection if it is due. */
-  public LocalFacts addCondition(LocalFacts facts, ServerDetails details) {
+  public LocalFacts addCondition(LocalFacts facts, ServerDetails details, NodeSpeed speed) {
     boolean answers =
         facts.server() instanceof ObservedServer.Primary
             || facts.server() instanceof ObservedServer.Standby;
@@ -55,7 +56,20 @@ public final class ConditionWatch {
             defects,
             listFeatures(last.found()),
             last.found().getClientRulesList().stream().map(String::hashCode).toList(),
-            answers && last.incarnation() != facts.incarnation()));
+            answers && last.incarnation() != facts.incarnation(),
+            speed,
+            details.getFindingsList().stream()
+                .flatMap(finding -> describeLoss(finding).stream())
+                .toList()));
+  }
+
+  private static Optional<String> describeLoss(ServerFinding finding) {
+    return switch (finding.getKind()) {
+      case SERVER_FINDING_KIND_LOGICAL_SLOT_AT_RISK -> Optional.of("the slot " + finding.getName());
+      case SERVER_FINDING_KIND_UNPROTECTED_WRITER ->
+          Optional.of("the last commits of " + finding.getName());
+      default -> Optional.empty();
+    };
   }
 
   /** Findings that a promotion ends, or that would move with the primary role, are no defects. */

@@ -115,7 +115,8 @@ public final class ExplainText {
               + ": "
               + (isClean ? "shut down" : EnumMapping.toWords(operation.getCause().getVerdict())));
       evidence.stream()
-          .map(Observation::getCrashCause)
+          .filter(one -> one.getSeen() != Seen.SEEN_MEASURED)
+          .map(Observation::getDetail)
           .filter(cause -> !cause.isEmpty())
           .forEach(cause -> lines.add("    " + cause));
       evidence.forEach(this::addEvidence);
@@ -198,6 +199,10 @@ public final class ExplainText {
   }
 
   private void addEvidence(Observation observation) {
+    if (observation.getSeen() == Seen.SEEN_MEASURED) {
+      lines.add("    %s: %s".formatted(observation.getObserver(), observation.getDetail()));
+      return;
+    }
     lines.add(
         "    %s: %s, %s before the decision"
             .formatted(

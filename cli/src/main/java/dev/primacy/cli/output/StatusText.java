@@ -44,6 +44,7 @@ import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.diagnostics.ObservedClusterDiagnostics;
 import dev.primacy.manager.diagnostics.PauseDiagnostics;
 import dev.primacy.wire.EnumMapping;
+import dev.primacy.wire.SpeedMapper;
 import dev.primacy.wire.ValueMapper;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -117,7 +118,7 @@ public final class StatusText {
                   ? "does not follow its source"
                   : describeSource(cluster.getSite())));
     } else if (!ObservedClusterDiagnostics.isObserved(cluster)) {
-      lines.add("  " + describeDurability(cluster));
+      lines.add("  " + describeDurability(cluster) + describeCommitTime(cluster));
     }
     addDiagnostics(cluster, each -> each.getSeverity() != SEVERITY_OK && each.getNodesCount() == 0);
     addDiagnostics(cluster, FAILOVER_READY::matches);
@@ -209,6 +210,9 @@ public final class StatusText {
     if (COMMITS_WAIT.isIn(found)) {
       return style.colorize(Tone.BAD, WRITES_HANG);
     }
+    if (DiagnosticCode.PRIMARY_SICK.isIn(found)) {
+      return style.colorize(Tone.BAD, "primary sick");
+    }
     if (NO_PRIMARY.isIn(found)) {
       return style.colorize(Tone.BAD, "primary failed");
     }
@@ -241,6 +245,15 @@ public final class StatusText {
                 : "",
             cluster.getPolicy().getRemoteApply() ? " to replay them" : "",
             pending);
+  }
+
+  private static String describeCommitTime(ClusterStatus cluster) {
+    return cluster.getNodesList().stream()
+        .filter(node -> node.getRole() == Role.ROLE_PRIMARY && !cluster.hasCommitWait())
+        .flatMap(node -> SpeedMapper.read(node.getSpeed()).commit().stream())
+        .map(time -> "; a commit takes " + Amounts.formatLatency(time))
+        .findFirst()
+        .orElse("");
   }
 
   private Cell[] buildCells(ClusterStatus cluster, NodeStatus node) {

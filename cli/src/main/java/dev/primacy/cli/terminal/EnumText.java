@@ -22,7 +22,8 @@ public final class EnumText {
           VERDICT_STORAGE_HUNG,
           VERDICT_DUPLICATE,
           VERDICT_PROMOTION_FAILED,
-          VERDICT_NOT_FOLLOWED ->
+          VERDICT_NOT_FOLLOWED,
+          VERDICT_SICK ->
           Tone.BAD;
       case VERDICT_AGENT_SILENT,
           VERDICT_CUT_OFF,
@@ -92,6 +93,7 @@ public final class EnumText {
       case SEEN_RUNNING_REPORTED -> "the server runs";
       case SEEN_UNRESPONSIVE_REPORTED -> "the server does not answer its agent";
       case SEEN_COMMIT_STUCK -> "a test commit hangs on the server's disk";
+      case SEEN_MEASURED -> "a measurement";
       case SEEN_AGENT_SILENT -> "the agent is silent";
       case SEEN_MEMORY_LOST -> "the agent has lost its state";
       case SEEN_PROMOTION_FAILED -> "the promotion failed";

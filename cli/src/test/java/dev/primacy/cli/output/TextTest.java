@@ -66,10 +66,10 @@ final class TextTest {
   void explainGivesTheCauseOfACrashAndCallsNoShutdownACrash() {
     ExplainResponse.Builder answer = ExplainResponse.newBuilder().setOperation(Answers.failover());
     var evidence = answer.getOperationBuilder().getCauseBuilder().getEvidenceBuilder(0);
-    evidence.setCrashCause("the WAL disk is full");
+    evidence.setDetail("the WAL disk is full");
     assertThat(ExplainText.format(answer.build(), TerminalCapabilities.PLAIN))
         .containsSequence("  why         n1: crashed", "    the WAL disk is full");
-    evidence.clearCrashCause().setSeen(Seen.SEEN_CLEAN_STOP_REPORTED);
+    evidence.clearDetail().setSeen(Seen.SEEN_CLEAN_STOP_REPORTED);
     assertThat(ExplainText.format(answer.build(), TerminalCapabilities.PLAIN))
         .contains("  why         n1: shut down");
   }

@@ -20,6 +20,7 @@ import java.util.Optional;
  * @param remoteApply whether a commit also waits until the synchronous standbys have replayed it
  * @param otherZone whether commits wait only for standbys outside the primary's zone ({@link
  *     ZonePromise})
+ * @param replacesSickPrimary whether a primary with a sick volume or cable hands over
  */
 public record Policy(
     int required,
@@ -30,7 +31,8 @@ public record Policy(
     Budget budget,
     Optional<Duration> isolationLimit,
     boolean remoteApply,
-    boolean otherZone) {
+    boolean otherZone,
+    boolean replacesSickPrimary) {
 
   public static final Duration DEFAULT_ISOLATION_LIMIT = Duration.ofSeconds(30);
 
@@ -245,17 +247,36 @@ public record Policy(
         budget,
         isolationLimit,
         remoteApply,
-        otherZone);
+        otherZone,
+        replacesSickPrimary);
   }
 
   public Policy withOtherZone(boolean promised) {
     return new Policy(
-        required, asyncFallback, loss, times, lease, budget, isolationLimit, remoteApply, promised);
+        required,
+        asyncFallback,
+        loss,
+        times,
+        lease,
+        budget,
+        isolationLimit,
+        remoteApply,
+        promised,
+        replacesSickPrimary);
   }
 
   public Policy withBudget(Budget terms) {
     return new Policy(
-        required, asyncFallback, loss, times, lease, terms, isolationLimit, remoteApply, otherZone);
+        required,
+        asyncFallback,
+        loss,
+        times,
+        lease,
+        terms,
+        isolationLimit,
+        remoteApply,
+        otherZone,
+        replacesSickPrimary);
   }
 
   public Policy withLease(LeaseTerms terms) {
@@ -268,7 +289,32 @@ public record Policy(
         budget,
         isolationLimit,
         remoteApply,
-        otherZone);
+        otherZone,
+        replacesSickPrimary);
+  }
+
+  /** A policy that replaces a sick primary. */
+  public Policy(
+      int required,
+      AsyncFallbackPolicy asyncFallback,
+      LossPolicy loss,
+      Times times,
+      Optional<LeaseTerms> lease,
+      Budget budget,
+      Optional<Duration> isolationLimit,
+      boolean remoteApply,
+      boolean otherZone) {
+    this(
+        required,
+        asyncFallback,
+        loss,
+        times,
+        lease,
+        budget,
+        isolationLimit,
+        remoteApply,
+        otherZone,
+        true);
   }
 
   public Policy {

@@ -35,6 +35,7 @@ import dev.primacy.core.operation.Operation.Promoting;
 import dev.primacy.core.operation.Operation.Steady;
 import dev.primacy.core.operation.Operation.StoppingPrimary;
 import dev.primacy.core.preflight.FailoverReadiness;
+import dev.primacy.core.preflight.SickPrimary;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.NoActionReason;
 import dev.primacy.core.view.OtherSite;
@@ -86,7 +87,10 @@ public final class Failover {
   private static Decision watchPrimary(ClusterView view) {
     Verdict verdict = view.judgement().verdict();
     if (verdict == Verdict.HEALTHY) {
-      return resetFailoverCountIfStable(view);
+      return SickPrimary.find(view)
+          .filter(sick -> sick.findObstacle().isEmpty())
+          .map(sick -> begin(view, Verdict.SICK, sick.collectEvidence()))
+          .orElseGet(() -> resetFailoverCountIfStable(view));
     }
     return NoActionReason.forVerdict(verdict)
         .<Decision>map(Hold::new)
@@ -100,7 +104,7 @@ public final class Failover {
   private static Decision resetFailoverCountIfStable(ClusterView view) {
     ClusterState state = view.state();
     boolean calm = view.hasOperationLasted(state.policy().budget().calm());
-    return calm && state.failovers() > 0
+    return calm && state.failovers() > 0 && !SickPrimary.hasMoveFailed(view)
         ? new Commit(new ResumeFailovers())
         : new Hold(NoActionReason.PRIMARY_HEALTHY);
   }

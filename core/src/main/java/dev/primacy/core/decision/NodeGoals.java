@@ -352,6 +352,7 @@ public final class NodeGoals {
    */
   private static boolean isReinstatementOverdue(ClusterView view, ChoosingPrimary begun) {
     return PrimaryChoiceResult.findPromisedPrimary(view, begun).isPresent()
+        && !PrimaryChoiceResult.isPrimaryInReserve(view, begun)
         && view.hasOperationLasted(view.times().grace())
         && PrimaryChoiceResult.of(view, begun, FailoverCandidate.of(view, begun))
             .choice()

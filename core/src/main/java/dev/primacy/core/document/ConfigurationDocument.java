@@ -26,6 +26,7 @@ import static dev.primacy.core.document.ConfigurationKeys.SOURCE_MAX_DATA_LOSS;
 import static dev.primacy.core.document.ConfigurationKeys.SOURCE_SLOT;
 import static dev.primacy.core.document.ConfigurationKeys.STANDBYS;
 import static dev.primacy.core.document.ConfigurationKeys.VERIFY_COMMAND;
+import static dev.primacy.core.document.ConfigurationKeys.WHEN_SICK;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.primacy.core.cluster.AsyncFallbackPolicy;
@@ -76,6 +77,7 @@ public final class ConfigurationDocument {
     put(MAX_LAG_LAST_SEEN, policy.loss().maxLagLastSeen().map(Units::formatSize).orElse("auto"));
     put(MAX_DATA_LOSS, policy.loss().maxDataLoss().map(Units::formatSize).orElse("auto"));
     put(MAX_IN_A_ROW, String.valueOf(policy.budget().failovers()));
+    put(WHEN_SICK, String.valueOf(policy.replacesSickPrimary()));
     put(ISOLATION_LIMIT, policy.isolationLimit().map(Units::formatTime).orElse("never"));
     put(FENCE, policy.loss().fence().name().toLowerCase(Locale.ROOT));
     put(STANDBYS, String.valueOf(policy.required()));
@@ -163,7 +165,8 @@ public final class ConfigurationDocument {
         new Policy.Budget(Integer.parseInt(getText(MAX_IN_A_ROW)), Policy.Budget.DEFAULT.calm()),
         Units.parseTime(getText(ISOLATION_LIMIT)),
         Boolean.parseBoolean(getText(REMOTE_APPLY)),
-        Boolean.parseBoolean(getText(OTHER_ZONE)));
+        Boolean.parseBoolean(getText(OTHER_ZONE)),
+        Boolean.parseBoolean(getText(WHEN_SICK)));
   }
 
   private AsyncFallbackPolicy toFallbackPolicy() {

@@ -27,7 +27,7 @@ public final class VerdictText {
       case FROZEN -> describeSilence(cause) + ", although its host is up";
       case STORAGE_HUNG ->
           findObservation(cause, Observation.Seen.VOLUME_FAILED)
-              .map(seen -> "on " + node + ", " + seen.crashCause())
+              .map(seen -> "on " + node + ", " + seen.detail())
               .orElse("commits hang on the disk of " + node);
       case OVERLOADED -> "PostgreSQL on " + node + " is too slow for its agent, but answers others";
       case STOPPING -> "PostgreSQL on " + node + " is shutting down";
@@ -43,6 +43,12 @@ public final class VerdictText {
                   .map(_ -> ", because its lease had expired")
                   .orElse("");
       case NOT_FOLLOWED -> "no standby can connect to " + node;
+      case SICK ->
+          node
+              + " is sick"
+              + findObservation(cause, Observation.Seen.MEASURED)
+                  .map(first -> ": " + first.detail())
+                  .orElse("");
       case UNKNOWN -> "nothing is known of " + node;
     };
   }

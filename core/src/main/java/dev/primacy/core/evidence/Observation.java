@@ -6,10 +6,10 @@ package dev.primacy.core.evidence;
  * @param observer a manager's name, or {@code agent} or {@code standby} and the node's name
  * @param millisAgo its age at the time of the decision, by the deciding manager's monotonic clock
  * @param heldUpBy the processes that held up the server's shutdown, in words; mostly empty
- * @param crashCause why the server has crashed, in words; empty if that is unknown
+ * @param detail the cause of a crash, the failed volume or the measurement, in words; may be empty
  */
 public record Observation(
-    String observer, Seen seen, long millisAgo, String heldUpBy, String crashCause) {
+    String observer, Seen seen, long millisAgo, String heldUpBy, String detail) {
 
   public Observation(String observer, Seen seen, long millisAgo) {
     this(observer, seen, millisAgo, "", "");
@@ -34,11 +34,13 @@ public record Observation(
     UNRESPONSIVE_REPORTED,
     /** A commit of the agent's own waits for the server's disk. */
     COMMIT_STUCK,
+    /** An agent has measured the speed of a volume, a link or a commit. */
+    MEASURED,
     HEARD_BY_STANDBY,
     PROMOTION_FAILED,
     /** The server answered, with a certificate that the observer refuses. */
     UNVERIFIED,
-    /** The agent's test writes hang or fail. The cause names the volume. */
+    /** The agent's test writes hang or fail. The detail names the volume. */
     VOLUME_FAILED
   }
 

@@ -53,6 +53,8 @@ public enum Verdict {
    * acknowledge its first commit.
    */
   NOT_FOLLOWED,
+  /** Its volume or cable has been slow without load, beside standbys that are well. */
+  SICK,
   /** There are no observations of it. */
   UNKNOWN
 }

@@ -25,6 +25,7 @@ public record Defect(Kind kind, String subject, String cure) {
     DISK_FULL(Weight.CRITICAL, "has a full disk"),
     MISSING_SOFTWARE(Weight.SERIOUS, "lacks a locale, an extension or a library"),
     CERTIFICATE_EXPIRED(Weight.SERIOUS, "has a certificate that is not valid now"),
+    SLOW(Weight.SERIOUS, "has a slow volume or network"),
     HEALTH_PORT_TAKEN(Weight.MINOR, "cannot answer the health checks of load balancers"),
     MISSING_FEATURE(Weight.MINOR, "lacks a feature of the primary"),
     MISSING_CLIENT_RULE(Weight.MINOR, "lacks client rules of the primary"),

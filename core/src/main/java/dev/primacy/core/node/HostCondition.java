@@ -1,5 +1,6 @@
 package dev.primacy.core.node;
 
+import dev.primacy.core.speed.NodeSpeed;
 import java.util.List;
 
 /**
@@ -10,9 +11,15 @@ import java.util.List;
  * @param clientRules a hash of each rule in pg_hba.conf; empty until the server was first inspected
  * @param outdated whether the server has started, perhaps with other libraries, and is still being
  *     inspected
+ * @param lostAtFailover what any failover away from this node would lose, in words
  */
 public record HostCondition(
-    List<Defect> defects, List<String> features, List<Integer> clientRules, boolean outdated) {
+    List<Defect> defects,
+    List<String> features,
+    List<Integer> clientRules,
+    boolean outdated,
+    NodeSpeed speed,
+    List<String> lostAtFailover) {
   public static final HostCondition UNKNOWN =
       new HostCondition(List.of(), List.of(), List.of(), false);
 
@@ -20,6 +27,17 @@ public record HostCondition(
     defects = List.copyOf(defects);
     features = List.copyOf(features);
     clientRules = List.copyOf(clientRules);
+    lostAtFailover = List.copyOf(lostAtFailover);
+  }
+
+  /** A condition without measurements, of a node whose failover would lose nothing. */
+  public HostCondition(
+      List<Defect> defects, List<String> features, List<Integer> clientRules, boolean outdated) {
+    this(defects, features, clientRules, outdated, NodeSpeed.UNKNOWN, List.of());
+  }
+
+  public HostCondition withSpeed(NodeSpeed measured) {
+    return new HostCondition(defects, features, clientRules, outdated, measured, lostAtFailover);
   }
 
   /** Whether the server was ever inspected. Every server has a client rule, for replication. */

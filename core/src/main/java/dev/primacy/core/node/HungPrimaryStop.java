@@ -5,8 +5,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Decides when a primary on a hung volume is killed without the agent's loop, which may hang too.
- * Clients would otherwise wait on the old server. No fence rests on this.
+ * Decides when a primary on a hung or slow volume is killed without the agent's loop, which may
+ * hang too. Clients would otherwise wait on the old server. No fence rests on this.
  *
  * @param memory that of the agent's last report
  * @param isPrimary whether the server ran as primary when the agent last knew its role
@@ -40,7 +40,7 @@ public record HungPrimaryStop(AgentMemory memory, boolean isPrimary) {
   public boolean isDueAfterReplacement(Epoch confirmed, List<VolumeSample> volumes) {
     return isManagedPrimary()
         && !confirmed.isBefore(memory.accepted().epoch())
-        && needsKill(volumes);
+        && volumes.stream().anyMatch(VolumeSample::isSlowOrFailing);
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.primacy.core.units;
 
+import java.time.Duration;
 import java.util.Locale;
 
 /** Formats sizes and durations for people. */
@@ -35,5 +36,12 @@ public final class Amounts {
       return "%d min %d s".formatted(millis / MINUTE, millis % MINUTE / SECOND);
     }
     return "%d h %d min".formatted(millis / HOUR, millis % HOUR / MINUTE);
+  }
+
+  /** Like {@link #formatMillis}, with tenths below 10 ms. */
+  public static String formatLatency(Duration time) {
+    return time.toMillis() < 10
+        ? String.format(Locale.ROOT, "%.1f ms", Math.max(0.1, time.toNanos() / 1e6))
+        : formatMillis(time.toMillis());
   }
 }

@@ -427,6 +427,7 @@ public record ClusterView(
           DUPLICATE,
           PROMOTION_FAILED,
           NOT_FOLLOWED,
+          SICK,
           UNKNOWN ->
           false;
     };

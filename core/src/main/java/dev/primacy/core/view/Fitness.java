@@ -5,6 +5,7 @@ import dev.primacy.core.node.Defect;
 import dev.primacy.core.node.Defect.Kind;
 import dev.primacy.core.node.Defect.Weight;
 import dev.primacy.core.node.HostCondition;
+import dev.primacy.core.speed.NodeSpeed;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -29,12 +30,25 @@ public record Fitness(ClusterView view) {
         .orElse(HostCondition.UNKNOWN);
   }
 
+  /**
+   * Returns what the node's agent has measured. Unlike a defect, that ends when the agent falls
+   * silent.
+   */
+  public NodeSpeed speedOf(NodeId node) {
+    return view.findReportEvenIfLate(node)
+        .map(report -> report.facts().condition().speed())
+        .orElse(NodeSpeed.UNKNOWN);
+  }
+
   /** Returns the defects that the node reports, and what it lacks of the last primary's setup. */
   public List<Defect> listDefects(NodeId node) {
     HostCondition own = conditionOf(node);
     List<Defect> all = new ArrayList<>(own.defects());
     if (view.hasStalledVolume(node)) {
       all.add(Defect.of(Kind.VOLUME_HUNG));
+    }
+    if (own.speed().isSlowWithoutLoad()) {
+      all.add(Defect.of(Kind.SLOW));
     }
     if (own.isKnown()) {
       HostCondition primary = conditionOfPrimary();

@@ -77,7 +77,8 @@ public enum NoActionReason {
           STORAGE_HUNG,
           STATE_LOST,
           PROMOTION_FAILED,
-          NOT_FOLLOWED ->
+          NOT_FOLLOWED,
+          SICK ->
           Optional.empty();
     };
   }

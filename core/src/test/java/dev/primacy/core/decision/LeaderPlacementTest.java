@@ -65,6 +65,23 @@ final class LeaderPlacementTest {
   }
 
   @Test
+  void awayFromASickHostAndNeverToOne() {
+    List<ClusterView> clusters =
+        List.of(
+            quiet("a")
+                .withStandby("s")
+                .settings("s", _ -> NodeSettings.forAddress("s:5432"))
+                .facts("s", f -> f.volume(900, 30))
+                .view());
+    assertThat(
+            m1Leads("m1@a m2@s m3@c", LONG, "m2", "m3").findBetterLeader(clusters, ViewBuilder.NOW))
+        .isEqualTo(manager("m3"));
+    assertThat(
+            m1Leads("m1@s m2@a m3@c", LONG, "m2", "m3").findBetterLeader(clusters, ViewBuilder.NOW))
+        .isEqualTo(manager("m3"));
+  }
+
+  @Test
   void notSoonAfterTheLastMove() {
     LeaderPlacement young = m1Leads("m1@a m2@b m3@c", LONG - 1, "m2", "m3");
 

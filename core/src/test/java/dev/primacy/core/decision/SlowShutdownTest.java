@@ -78,7 +78,7 @@ final class SlowShutdownTest {
     cluster
         .sees("a", new ObservedServer.Down(false))
         .facts("a", f -> f.crashCause("the WAL disk is full"));
-    assertThat(judged().evidence().getFirst().crashCause()).isEqualTo("the WAL disk is full");
+    assertThat(judged().evidence().getFirst().detail()).isEqualTo("the WAL disk is full");
   }
 
   @Test

@@ -5,6 +5,9 @@ import dev.primacy.core.node.HostCondition;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.ObservedSource;
+import dev.primacy.core.speed.SpeedMeter;
+import dev.primacy.core.speed.Throughput;
+import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.wal.Lsn;
 import java.time.Duration;
 import java.util.List;
@@ -131,6 +134,21 @@ public final class FactsBuilder {
 
   public FactsBuilder source(ObservedSource found) {
     source = Optional.of(found);
+    return this;
+  }
+
+  /**
+   * Its disk does little, and a write has taken {@code millis} instead of 1 ms for so many seconds.
+   */
+  public FactsBuilder volume(long millis, int seconds) {
+    SpeedMeter meter = new SpeedMeter(Duration.ofSeconds(10));
+    for (int second = -60; second < seconds; second++) {
+      MonoTime now = new MonoTime(second * 1_000_000_000L);
+      Duration time = Duration.ofMillis(second < 0 ? 1 : millis);
+      meter.addWrite("data (/pg)", time, Optional.of(new Throughput(5, 0)), now);
+      meter.addCommit(time, now);
+      condition = condition.withSpeed(meter.measure(now));
+    }
     return this;
   }
 

@@ -52,6 +52,9 @@ final class ClusterDiagnostics {
     addPoolers(found, cluster);
     cluster.getNodesList().forEach(node -> addNode(found, cluster, node));
     ZoneDiagnostics.addTo(found, cluster, status.getManagersList());
+    if (DiagnosticCode.PRIMARY_SICK.isIn(found)) {
+      found.removeIf(PRIMARY_SERVES::matches);
+    }
     if (!hasLeader || !PRIMARY_SERVES.isIn(found) || CONTROLLER_FAILED.isIn(found)) {
       // These forecasts assume that the managers can act, and that all is settled now.
       found.removeIf(each -> FAILOVER_READY.matches(each) || ZONE_LOSS_HARMLESS.matches(each));

@@ -177,6 +177,15 @@ public enum DiagnosticCode {
   INDEXES_AT_RISK(SEVERITY_PROBLEM),
   /** A standby is unfit, so a failover prefers another. */
   STANDBY_UNFIT(SEVERITY_WARNING),
+  /** The primary's volume or cable is slow although it does little work. */
+  PRIMARY_SICK(SEVERITY_PROBLEM),
+  /**
+   * A standby's volume or cable, or the link between two nodes, is slow although it does little
+   * work.
+   */
+  NODE_SICK(SEVERITY_PROBLEM),
+  /** A volume or link is slow, and load may be the cause. */
+  NODE_SLOW(SEVERITY_WARNING),
   /** A failover would promote an unfit standby. */
   NEXT_PRIMARY_UNFIT(SEVERITY_PROBLEM),
   /** The target of a switchover has a defect. */

@@ -111,7 +111,7 @@ public record FitnessDiagnostics(ClusterView view) {
       return Optional.empty();
     }
     return view.fitness().listNewMajorDefects(node).stream()
-        .filter(d -> !isMissingEverywhere(d))
+        .filter(d -> !isMissingEverywhere(d) && d.kind() != Kind.SLOW) // SpeedDiagnostics says that
         .map(Defect::kind)
         .min(Comparator.naturalOrder())
         .map(worst ->

@@ -6,6 +6,8 @@ import dev.primacy.core.decision.DisplayedNode;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.observation.NodeObservations;
+import dev.primacy.core.speed.Measurement;
+import dev.primacy.core.speed.NodeSpeed;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.manager.status.NodeStatusMapper;
@@ -65,6 +67,7 @@ final class NodeGauges {
           boolean acknowledges =
               primaryEpoch.filter(r -> ClusterGauges.findActiveRule(r).includes(id)).isPresent();
           page.set(ManagerMetric.NODE_SYNC_STANDBY, acknowledges, cluster, name);
+          addSpeed(page, view.fitness().speedOf(id), cluster, name);
           page.set(ManagerMetric.NODE_REBUILD, node.rebuild().isPresent(), cluster, name);
 
           shown
@@ -73,6 +76,27 @@ final class NodeGauges {
                   addLag(
                       page, lag, NodeStatusMapper.findLagTimes(view, lag, details), cluster, name));
         });
+  }
+
+  private static void addSpeed(GaugeReadings page, NodeSpeed speed, String cluster, String node) {
+    speed
+        .commit()
+        .ifPresent(
+            time -> page.set(ManagerMetric.NODE_COMMIT, time.toNanos() / NANOS, cluster, node));
+    for (Measurement volume : speed.list(Measurement.Part.VOLUME)) {
+      page.set(
+          ManagerMetric.NODE_VOLUME_WRITE,
+          volume.time().toNanos() / NANOS,
+          cluster,
+          node,
+          volume.name());
+    }
+    for (Measurement link : speed.list(Measurement.Part.LINK)) {
+      page.set(
+          ManagerMetric.NODE_LINK_TIME, link.time().toNanos() / NANOS, cluster, node, link.name());
+      page.set(
+          ManagerMetric.NODE_LINK_LOSS, link.lossPercent() / 100.0, cluster, node, link.name());
+    }
   }
 
   private static void addLag(

@@ -27,6 +27,7 @@ import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.diagnostics.FitnessDiagnostics;
 import dev.primacy.manager.diagnostics.InspectedProblems;
 import dev.primacy.manager.diagnostics.SiteDiagnostics;
+import dev.primacy.manager.diagnostics.SpeedDiagnostics;
 import dev.primacy.manager.fences.FenceFindings;
 import dev.primacy.manager.fences.FenceTests;
 import dev.primacy.manager.group.ManagerStatusMapper;
@@ -119,6 +120,7 @@ public record StatusQueries(
       ClusterStatus.Builder shown =
           facts.toBuilder()
               .addAllPoolers(poolers.listStatuses(id))
+              .addAllDiagnostics(new SpeedDiagnostics(view).find())
               .addAllDiagnostics(new FitnessDiagnostics(view).find())
               .addAllDiagnostics(new SiteDiagnostics(view).find(facts.getSite().getPromotionLoss()))
               .addAllDiagnostics(FenceFindings.deriveFromSettings(view, agents.details(id)))

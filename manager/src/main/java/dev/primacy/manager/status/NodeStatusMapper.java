@@ -19,6 +19,7 @@ import dev.primacy.core.view.ClusterView;
 import dev.primacy.manager.diagnostics.findings.NodeFindings;
 import dev.primacy.wire.ApiEnums;
 import dev.primacy.wire.RebuildMapper;
+import dev.primacy.wire.SpeedMapper;
 import java.util.Map;
 import java.util.Optional;
 
@@ -41,6 +42,7 @@ public final class NodeStatusMapper {
             .setName(id.name())
             .setAddress(node.settings().address())
             .setZone(node.settings().zone())
+            .setSpeed(SpeedMapper.write(view.fitness().speedOf(id)))
             .setRole(ApiEnums.ROLE.write(shown.role()))
             .setState(ApiEnums.NODE_STATE.write(shown.state()))
             .setVerdict(ApiEnums.VERDICT.write(shown.verdict()))

@@ -34,6 +34,7 @@ import java.util.function.Consumer;
 public final class SimulatedAgent {
 
   private final World world;
+  private final SimulatedSpeed speed;
   private final NodeId node;
   private final SimulatedHost host;
   private final SimulatedAgentClock clock;
@@ -58,6 +59,7 @@ public final class SimulatedAgent {
 
   SimulatedAgent(World world, SimulatedHost host) {
     this.world = world;
+    this.speed = new SimulatedSpeed(world);
     this.node = host.id();
     this.host = host;
     this.policy = world.scenario().policy();
@@ -339,7 +341,12 @@ public final class SimulatedAgent {
     process.ifPresent(p -> p.post(new AgentEvent.OrderReceived(order)));
   }
 
-  void publish(AgentReport report) {
+  public SimulatedSpeed speed() {
+    return speed;
+  }
+
+  void publish(AgentReport made) {
+    AgentReport report = speed.addTo(made);
     world.reported(this, report);
     lastReport = Optional.of(report);
     if (!reportsInTime()) {

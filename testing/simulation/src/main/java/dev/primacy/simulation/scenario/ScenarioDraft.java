@@ -322,6 +322,11 @@ public final class ScenarioDraft {
     return this;
   }
 
+  public ScenarioDraft budget(Policy.Budget terms) {
+    budget = terms;
+    return this;
+  }
+
   public ScenarioDraft nodes(int number) {
     nodes = number;
     return this;

@@ -1,0 +1,53 @@
+package dev.primacy.core.speed;
+
+import dev.primacy.core.speed.Measurement.Part;
+import dev.primacy.core.speed.Measurement.State;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * What an agent has measured of its node's speed.
+ *
+ * @param commit how long a commit takes, with its wait for standbys; empty on a standby, and while
+ *     no application writes or waits for a disk
+ * @param sinceSick how long ago the node was last sick; empty if this agent has never found that
+ */
+public record NodeSpeed(
+    List<Measurement> measurements, Optional<Duration> commit, Optional<Duration> sinceSick) {
+
+  public static final NodeSpeed UNKNOWN =
+      new NodeSpeed(List.of(), Optional.empty(), Optional.empty());
+
+  public NodeSpeed {
+    measurements = List.copyOf(measurements);
+  }
+
+  /** Returns the measurements of all volumes, or of all links. */
+  public List<Measurement> list(Part part) {
+    return measurements.stream().filter(m -> m.part() == part).toList();
+  }
+
+  /**
+   * Returns what has been sick for so long, and is this node's own fault. A link has two ends, so
+   * links count only if there are several and all are sick.
+   */
+  public List<Measurement> listSickParts(Duration limit) {
+    List<Measurement> links = list(Part.LINK);
+    boolean isOwnCable =
+        links.size() > 1 && links.stream().allMatch(m -> m.hasBeen(State.SICK, limit));
+    return measurements.stream()
+        .filter(m -> m.hasBeen(State.SICK, limit) && (m.part() == Part.VOLUME || isOwnCable))
+        .toList();
+  }
+
+  /** Whether the node has a sick volume or cable now. */
+  public boolean isSick() {
+    return !listSickParts(Duration.ZERO).isEmpty();
+  }
+
+  /** Whether the node is slow, and no load is known that would explain it. */
+  public boolean isSlowWithoutLoad() {
+    return isSick() || list(Part.VOLUME).stream().anyMatch(m -> m.state() == State.SLOW);
+  }
+}

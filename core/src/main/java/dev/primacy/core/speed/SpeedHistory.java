@@ -1,0 +1,175 @@
+package dev.primacy.core.speed;
+
+import dev.primacy.core.speed.Measurement.Part;
+import dev.primacy.core.speed.Measurement.State;
+import dev.primacy.core.time.MonoTime;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+
+/** Keeps the recent tests of one volume or link, and judges them. Not thread-safe. */
+final class SpeedHistory {
+
+  /** One test. A handshake without an answer has no time. */
+  record Sample(MonoTime at, Optional<Duration> time, Optional<Throughput> throughput) {}
+
+  private static final Duration SLOW_ABOVE_USUAL = Duration.ofMillis(50);
+  private static final Duration WELL_ABOVE_USUAL = Duration.ofMillis(20);
+  // A distant node may be slow by nature. A volume that takes longer was already sick at the start.
+  private static final Duration LONGEST_USUAL_WRITE = Duration.ofMillis(25);
+  private static final int FEWEST_SAMPLES = 6;
+  private static final int FEWEST_LOSSES = 5;
+  // So many losses in a row are a host that stalls or is down, which the failure detector judges.
+  private static final int OUTAGE = 5;
+  private static final int MINUTES_OF_A_DAY = 1440;
+
+  private final Part part;
+  private final String name;
+  private final Duration window;
+  private final Deque<Sample> samples = new ArrayDeque<>();
+  private final List<Sample> lostInARow = new ArrayList<>();
+  private final Deque<Duration> timeByMinute = new ArrayDeque<>();
+  private Duration usual = Duration.ZERO;
+  private Throughput highest = Throughput.NONE;
+  private State state = State.UNCLEAR;
+  private MonoTime stateSince;
+  private MonoTime nextMinute;
+
+  SpeedHistory(Part part, String name, Duration window, MonoTime now) {
+    this.part = part;
+    this.name = name;
+    this.window = window;
+    stateSince = now;
+    nextMinute = now;
+  }
+
+  /** A loss counts only when the next answer has shown that it was no outage. */
+  void add(Sample sample) {
+    sample.throughput().ifPresent(work -> highest = highest.max(work));
+    if (sample.time().isPresent()) {
+      samples.addAll(isDown() ? List.of() : lostInARow);
+      samples.add(sample);
+      lostInARow.clear();
+    } else if (!isDown()) {
+      lostInARow.add(sample);
+    }
+  }
+
+  private boolean isDown() {
+    return lostInARow.size() >= OUTAGE;
+  }
+
+  /** Whether frequent tests would tell more than rare ones. */
+  boolean needsCloserLook() {
+    return !isDown()
+        && (!lostInARow.isEmpty()
+            || timeByMinute.isEmpty()
+            || (state != State.WELL && !samples.isEmpty())
+            || (!samples.isEmpty() && isBad(samples.getLast())));
+  }
+
+  /** Whether it was busy by its own work when it was last measured. */
+  boolean isWorkingHard() {
+    return state == State.BUSY
+        && averageWorkWhileBad().filter(work -> !work.isLittle(part, highest)).isPresent();
+  }
+
+  /**
+   * Returns empty if there is no recent answer.
+   *
+   * @param isExcused whether other work may have used up a limit that this part shares
+   */
+  Optional<Measurement> measure(MonoTime now, boolean isExcused) {
+    samples.removeIf(sample -> now.since(sample.at()).compareTo(window) > 0);
+    List<Duration> times =
+        samples.stream().flatMap(sample -> sample.time().stream()).sorted().toList();
+    if (times.isEmpty()) {
+      state = State.UNCLEAR;
+      return Optional.empty();
+    }
+    Duration median = times.get((times.size() - 1) / 2);
+    if (times.size() >= FEWEST_SAMPLES || !timeByMinute.isEmpty()) {
+      learnUsualTime(median, now);
+    }
+    int lost = samples.size() - times.size();
+    State found = judge(times, median, lost, isExcused);
+    stateSince = found == state ? stateSince : now;
+    state = found;
+    return Optional.of(
+        new Measurement(
+            part,
+            name,
+            state,
+            computeLasting(now),
+            median,
+            usual,
+            100 * lost / samples.size(),
+            averageWorkWhileBad()));
+  }
+
+  private State judge(List<Duration> times, Duration median, int lost, boolean isExcused) {
+    if (samples.size() >= FEWEST_SAMPLES
+        && (lost >= FEWEST_LOSSES || exceedsUsual(median, SLOW_ABOVE_USUAL))) {
+      return averageWorkWhileBad()
+          .map(work -> work.isLittle(part, highest) && !isExcused ? State.SICK : State.BUSY)
+          .orElse(State.SLOW);
+    }
+    long late = times.stream().filter(time -> exceedsUsual(time, WELL_ABOVE_USUAL)).count();
+    return lost == 0 && late * 5 <= times.size() ? State.WELL : State.UNCLEAR;
+  }
+
+  /** A sickness stays in the window after its end, and that time must not count. */
+  private Duration computeLasting(MonoTime now) {
+    MonoTime confirmed =
+        state == State.WELL
+            ? now
+            : samples.reversed().stream()
+                .filter(this::isBad)
+                .map(Sample::at)
+                .findFirst()
+                .orElse(now);
+    return stateSince.isBefore(confirmed) ? confirmed.since(stateSince) : Duration.ZERO;
+  }
+
+  /** The usual time is the lower quartile of a day, so that hours of load do not raise it. */
+  private void learnUsualTime(Duration median, MonoTime now) {
+    // A link that stays slow for a day has probably got another route.
+    boolean isNewlySick = state == State.SICK && now.since(stateSince).toDays() < 1;
+    if (now.isBefore(nextMinute)
+        || isNewlySick
+        || (part == Part.VOLUME && median.compareTo(LONGEST_USUAL_WRITE) > 0)) {
+      return;
+    }
+    nextMinute = now.plus(Duration.ofMinutes(1));
+    timeByMinute.add(median);
+    if (timeByMinute.size() > MINUTES_OF_A_DAY) {
+      timeByMinute.remove();
+    }
+    usual = timeByMinute.stream().sorted().toList().get((timeByMinute.size() - 1) / 4);
+  }
+
+  private boolean exceedsUsual(Duration time, Duration margin) {
+    return time.compareTo(usual.plus(usual).plus(margin)) >= 0;
+  }
+
+  private boolean isBad(Sample sample) {
+    return sample.time().map(time -> exceedsUsual(time, SLOW_ABOVE_USUAL)).orElse(true);
+  }
+
+  private Optional<Throughput> averageWorkWhileBad() {
+    List<Throughput> all =
+        samples.stream()
+            .filter(this::isBad)
+            .flatMap(sample -> sample.throughput().stream())
+            .toList();
+    return all.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            new Throughput(
+                all.stream().mapToLong(Throughput::operations).sum() / all.size(),
+                all.stream().mapToLong(Throughput::bytes).sum() / all.size()));
+  }
+}

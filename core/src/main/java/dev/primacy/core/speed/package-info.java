@@ -1,0 +1,5 @@
+/** Tells slow volumes and links from quick ones, and sick ones from busy ones (decision 0057). */
+@NullMarked
+package dev.primacy.core.speed;
+
+import org.jspecify.annotations.NullMarked;

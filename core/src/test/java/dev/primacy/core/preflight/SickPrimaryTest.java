@@ -1,0 +1,124 @@
+package dev.primacy.core.preflight;
+
+import static dev.primacy.core.given.ClusterBuilder.aCluster;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.decision.Decision;
+import dev.primacy.core.decision.Failover;
+import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.node.HostCondition;
+import dev.primacy.core.preflight.SickPrimary.Obstacle;
+import dev.primacy.core.speed.NodeSpeed;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The simulator's {@code SickHostTest} has the cases in which other nodes are slow too. */
+final class SickPrimaryTest {
+  private final ClusterBuilder cluster =
+      aCluster()
+          .withPrimary("a")
+          .withStandby("b")
+          .withStandby("c")
+          .facts("a", f -> f.volume(900, 30))
+          .facts("b", f -> f.volume(1, 30))
+          .facts("c", f -> f.volume(1, 30));
+
+  private Optional<Obstacle> findObstacle() {
+    return SickPrimary.find(cluster.view()).orElseThrow().findObstacle();
+  }
+
+  @Test
+  void beginsAFailoverWithTheMeasurements() {
+    cluster.apply(((Decision.Commit) Failover.decide(cluster.view())).command());
+    assertThat(cluster.state().history().getLast().cause().evidence())
+        .map(seen -> seen.observer() + ": " + seen.detail())
+        .containsExactly(
+            "agent a: a write to the volume for data (/pg) takes 900 ms (usually 1.0 ms) at 5 IOPS and 0 B/s, for 24.0 s",
+            "agent a: a commit takes 900 ms",
+            "agent b: a write to the volume for data (/pg) takes 1.0 ms (usually 1.0 ms)",
+            "agent c: a write to the volume for data (/pg) takes 1.0 ms (usually 1.0 ms)");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"900, 18, TOO_EARLY", "60, 30, HARMLESS"})
+  void waitsForASicknessThatLastsAndHurts(long millis, int seconds, Obstacle expected) {
+    cluster.facts("a", f -> f.volume(millis, seconds));
+    assertThat(findObstacle()).contains(expected);
+  }
+
+  @Test
+  void theKeySwitchesItOff() {
+    Policy p = Policy.QUORUM;
+    cluster.policy(
+        new Policy(
+            1,
+            p.asyncFallback(),
+            p.loss(),
+            p.times(),
+            p.lease(),
+            p.budget(),
+            p.isolationLimit(),
+            false,
+            false,
+            false));
+    assertThat(findObstacle()).contains(Obstacle.SWITCHED_OFF);
+  }
+
+  @Test
+  void givesUpNoSlot() {
+    cluster.facts("a", f -> f.failoverSlots("cdc"));
+    assertThat(findObstacle()).contains(Obstacle.WOULD_LOSE_DATA);
+    cluster.facts("c", f -> f.failoverSlots("cdc"));
+    assertThat(findObstacle()).isEmpty();
+  }
+
+  @Test
+  void givesUpNothingThatTheAgentWarnsOf() {
+    cluster.facts(
+        "a",
+        f ->
+            f.condition(
+                    new HostCondition(
+                        List.of(),
+                        List.of(),
+                        List.of(),
+                        false,
+                        NodeSpeed.UNKNOWN,
+                        List.of("the slot old")))
+                .volume(900, 30));
+    assertThat(findObstacle()).contains(Obstacle.WOULD_LOSE_DATA);
+  }
+
+  @Test
+  void promotesNoUnfitStandby() {
+    List.of("b", "c")
+        .forEach(n -> cluster.facts(n, f -> f.defects("collation_mismatch=shop").volume(1, 30)));
+    assertThat(findObstacle()).contains(Obstacle.NO_WELL_SUCCESSOR);
+  }
+
+  @Test
+  void timeAloneDoesNotAllowASecondMoveIfTheSuccessorFellSick() {
+    cluster
+        .apply(((Decision.Commit) Failover.decide(cluster.view())).command())
+        .candidate("b", "1:100")
+        .candidate("c", "1:100")
+        .choosePromotion("b", "1:100", "c", 1)
+        .confirm("1:100 2")
+        .given(v -> v.judged(Verdict.HEALTHY).operationMillis(3_600_000));
+    assertThat(Failover.decide(cluster.view()))
+        .isEqualTo(new Decision.Commit(new ReplicatedCommand.ResumeFailovers()));
+
+    cluster.facts("b", f -> f.volume(900, 30));
+    assertThat(Failover.decide(cluster.view())).isInstanceOf(Decision.Hold.class);
+    assertThat(findObstacle()).contains(Obstacle.ALREADY_MOVED);
+
+    cluster.apply(new ReplicatedCommand.ResumeFailovers());
+    assertThat(findObstacle()).isNotEqualTo(Optional.of(Obstacle.ALREADY_MOVED));
+  }
+}

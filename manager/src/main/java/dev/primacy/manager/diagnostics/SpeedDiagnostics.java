@@ -1,0 +1,152 @@
+package dev.primacy.manager.diagnostics;
+
+import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.preflight.SickPrimary;
+import dev.primacy.core.speed.Measurement;
+import dev.primacy.core.speed.Measurement.Part;
+import dev.primacy.core.speed.NodeSpeed;
+import dev.primacy.core.units.Amounts;
+import dev.primacy.core.view.ClusterView;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Tells operators which volume or link is slow, and whether the primary will move because of it.
+ */
+public record SpeedDiagnostics(ClusterView view) {
+
+  /** Returns the diagnostics of all nodes. */
+  public List<Diagnostic> find() {
+    List<Diagnostic> found = new ArrayList<>();
+    for (NodeId node : view.state().nodes().ids()) {
+      if (view.hasStalledVolume(node)) {
+        continue; // that has a finding of its own
+      }
+      List<Measurement> sick = speedOf(node).listSickParts(Duration.ZERO);
+      if (!sick.isEmpty()) {
+        found.add(describeSickNode(node, sick));
+      }
+      speedOf(node).measurements().stream()
+          .filter(m -> m.isSlow() && !sick.contains(m) && !isToldByOtherEnd(node, m))
+          .forEach(m -> found.add(describeSlowPart(node, m)));
+    }
+    return found;
+  }
+
+  private Diagnostic describeSickNode(NodeId node, List<Measurement> sick) {
+    String message = "%s is sick: %s".formatted(node, describe(node, sick));
+    String repair =
+        "have the %s of %s repaired"
+            .formatted(sick.getFirst().part() == Part.VOLUME ? "storage" : "network", node);
+    return SickPrimary.find(view)
+        .filter(primary -> primary.node().equals(node))
+        .map(primary ->
+            DiagnosticCode.PRIMARY_SICK.createFor(
+                node.name(), "the primary " + message, advise(primary, repair)))
+        .orElseGet(() ->
+            DiagnosticCode.NODE_SICK.createFor(
+                node.name(), message, "it ranks last as a successor; " + repair));
+  }
+
+  private String advise(SickPrimary primary, String repair) {
+    String cluster = view.state().id().name();
+    String orMove = "; %s, or type: primacy switchover %s".formatted(repair, cluster);
+    return switch (primary.findObstacle().orElse(SickPrimary.Obstacle.TOO_EARLY)) {
+      case TOO_EARLY ->
+          "if that lasts for %s, a standby that is well takes over; %s"
+              .formatted(Amounts.formatMillis(primary.limit().toMillis()), repair);
+      case SWITCHED_OFF -> "it stays primary, because failover.when_sick is false" + orMove;
+      case PAUSED -> "it stays primary until you type: primacy resume " + cluster;
+      case NOT_SYNCHRONOUS -> "it stays primary, because its commits wait for no standby" + orMove;
+      case WOULD_LOSE_DATA ->
+          "it stays primary, because a failover would lose %s; %s"
+              .formatted(String.join(" and ", primary.listLosses()), repair);
+      case ALREADY_MOVED ->
+          "it stays primary, because the last failover for a sickness has not helped; look for a common cause, or allow another failover with: primacy resume "
+              + cluster;
+      case NO_WELL_SUCCESSOR ->
+          "it stays primary, because too few standbys are well and up to date; " + repair;
+      case HARMLESS -> "it stays primary while applications hardly wait for it" + orMove;
+    };
+  }
+
+  private Diagnostic describeSlowPart(NodeId node, Measurement slow) {
+    String figures = describe(node, List.of(slow));
+    return switch (slow.state()) {
+      case SICK ->
+          DiagnosticCode.NODE_SICK.createFor(
+              node.name(),
+              "on %s, %s".formatted(node, figures),
+              "either end may be at fault, so this causes no failover; have the network repaired");
+      case BUSY ->
+          DiagnosticCode.NODE_SLOW.createFor(
+              node.name(),
+              "%s is busy: %s".formatted(node, figures),
+              "load causes no failover; if it lasts, find its source, or raise the host's limits");
+      default ->
+          DiagnosticCode.NODE_SLOW.createFor(
+              node.name(),
+              "%s is slow: %s".formatted(node, figures),
+              "its load is unknown, so this causes no failover; if it has little, have it repaired");
+    };
+  }
+
+  private String describe(NodeId node, List<Measurement> slow) {
+    Stream<String> commit =
+        speedOf(node)
+            .commit()
+            .map(time -> "a commit takes " + Amounts.formatLatency(time))
+            .stream();
+    return Stream.of(
+            slow.stream().map(Measurement::describe),
+            compare(node, slow.getFirst().part()).stream(),
+            commit)
+        .flatMap(sentences -> sentences)
+        .collect(Collectors.joining("; "));
+  }
+
+  /** Gives the worst figures of the same part on the other nodes. */
+  private Optional<String> compare(NodeId node, Part part) {
+    List<Measurement> others =
+        view.state().nodes().ids().stream()
+            .filter(id -> !id.equals(node))
+            .flatMap(id -> speedOf(id).list(part).stream())
+            .filter(m -> !m.leadsTo(node))
+            .toList();
+    int loss = others.stream().mapToInt(Measurement::lossPercent).max().orElse(0);
+    return others.stream()
+        .map(Measurement::time)
+        .max(Comparator.naturalOrder())
+        .map(Amounts::formatLatency)
+        .map(time ->
+            part == Part.VOLUME
+                ? "the other nodes take up to " + time
+                : "links between the other nodes take up to %s and lose %d%%"
+                    .formatted(time, loss));
+  }
+
+  /**
+   * Both ends measure a link. It is shown once, and at the node whose cable is sick if there is
+   * one.
+   */
+  private boolean isToldByOtherEnd(NodeId node, Measurement link) {
+    return view.state().nodes().ids().stream()
+        .filter(link::leadsTo)
+        .anyMatch(other ->
+            speedOf(other).measurements().stream()
+                .filter(back -> back.leadsTo(node) && back.isSlow())
+                .anyMatch(back ->
+                    other.compareTo(node) < 0
+                        || speedOf(other).listSickParts(Duration.ZERO).contains(back)));
+  }
+
+  private NodeSpeed speedOf(NodeId node) {
+    return view.fitness().speedOf(node);
+  }
+}

@@ -1,0 +1,154 @@
+package dev.primacy.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.simulation.cluster.SimulatedSpeed.Condition;
+import dev.primacy.simulation.scenario.ScenarioDraft;
+import dev.primacy.simulation.scenario.SimulatedFault;
+import java.util.List;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Tests which slow hosts lose the primary role. All invariants are checked meanwhile. */
+final class SickHostTest {
+  // Twice the time in which a sick primary is replaced.
+  private static final long LONG_MILLIS = 10_000;
+
+  private static Stage start(ScenarioDraft draft) {
+    Stage stage =
+        new Stage(
+            draft
+                .budget(Policy.Budget.DEFAULT)
+                .reportsEveryMillis(50)
+                .commitsEveryMillis(40)
+                .build(),
+            Integer.getInteger("trace", 0));
+    stage.nodes().forEach(node -> set(stage, node, Condition.WELL));
+    stage.pass(2_000);
+    return stage;
+  }
+
+  private static Stage start(int nodes, int required) {
+    return start(ScenarioDraft.tight(1).nodes(nodes).required(required));
+  }
+
+  private static void set(Stage stage, NodeId node, Condition condition) {
+    stage.agent(node).speed().set(condition);
+  }
+
+  private static void awaitFailover(Stage stage) {
+    stage.until(
+        "a failover begins", () -> stage.state().operation() instanceof Operation.ChoosingPrimary);
+  }
+
+  private static void awaitCommits(Stage stage) {
+    stage.until(
+        "a primary is confirmed", () -> stage.state().operation() instanceof Operation.Steady);
+    stage.commits(5);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      textBlock =
+          """
+          # W, primary,  standbys,                moves
+          1, SICK_DISK,   WELL WELL,               true
+          1, LOSSY_CABLE, WELL WELL,               true
+          1, SICK_DISK,   SICK_DISK WELL WELL,     true
+          1, BUSY_DISK,   WELL WELL,               false
+          1, WELL,        SICK_DISK LOSSY_CABLE,   false
+          1, WELL,        LOSSY_CABLE LOSSY_CABLE, false
+          1, SICK_DISK,   SICK_DISK SICK_DISK,     false
+          1, SICK_DISK,   WELL BUSY_DISK,          false
+          1, SICK_DISK,   WELL LOSSY_CABLE,        false
+          1, SICK_DISK,   WELL,                    false
+          2, SICK_DISK,   WELL WELL,               false
+          0, SICK_DISK,   WELL WELL,               false
+          """)
+  void onlyASickPrimaryMovesAndOnlyToNodesThatAreWell(
+      int required, Condition primary, String standbys, boolean moves) {
+    List<Condition> conditions =
+        Stream.of(standbys.split(" ", -1)).map(Condition::valueOf).toList();
+    Stage stage = start(conditions.size() + 1, required);
+    List<NodeId> others = stage.standbys();
+    set(stage, stage.primary(), primary);
+    others.forEach(node -> set(stage, node, conditions.get(others.indexOf(node))));
+
+    stage.pass(LONG_MILLIS);
+    stage.commits(5);
+
+    assertThat(stage.state().history())
+        .map(past -> past.cause().verdict())
+        .isEqualTo(moves ? List.of(Verdict.SICK) : List.of());
+    if (moves) {
+      assertThat(stage.primary()).isIn(others);
+      assertThat(conditions.get(others.indexOf(stage.primary()))).isEqualTo(Condition.WELL);
+    }
+  }
+
+  @Test
+  void aMoveThatDidNotHelpIsNotRepeated() {
+    Stage stage = start(3, 1);
+    NodeId first = stage.primary();
+    set(stage, first, Condition.SICK_DISK);
+    awaitFailover(stage);
+    awaitCommits(stage);
+
+    set(stage, first, Condition.WELL);
+    set(stage, stage.primary(), Condition.SICK_DISK);
+    stage.until("the cluster is whole", stage::isWell);
+    stage.pass(LONG_MILLIS);
+
+    assertThat(stage.state().history()).hasSize(1);
+  }
+
+  @Test
+  void theSickPrimaryGoesOnWithoutARestartIfAStandbyFailsMeanwhile() {
+    Stage stage = start(3, 1);
+    NodeId sick = stage.primary();
+    long starts = stage.agent(sick).host().starts();
+    set(stage, sick, Condition.SICK_DISK);
+    awaitFailover(stage);
+
+    stage.inject(SimulatedFault.POWER_OFF, stage.standbys().getFirst());
+    awaitCommits(stage);
+
+    assertThat(stage.primary()).isEqualTo(sick);
+    assertThat(stage.agent(sick).host().starts()).isEqualTo(starts);
+  }
+
+  static LongStream seeds() {
+    return LongStream.rangeClosed(1, Long.getLong("seeds.sick", 10));
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void randomFaultsDuringTheMoveLoseNothing(long seed) {
+    Stage stage =
+        start(
+            ScenarioDraft.tight(
+                seed,
+                SimulatedFault.KILL_SERVER,
+                SimulatedFault.POWER_OFF,
+                SimulatedFault.FREEZE_HOST,
+                SimulatedFault.CRASH_AGENT,
+                SimulatedFault.CUT_ONE_WAY,
+                SimulatedFault.CRASH_MANAGER));
+    set(stage, stage.primary(), Condition.SICK_DISK);
+    awaitFailover(stage);
+
+    stage.world().faultScheduler().startFaults();
+    stage.pass(500);
+    stage.world().faultScheduler().calm();
+
+    awaitCommits(stage);
+  }
+}
