@@ -10,6 +10,7 @@ import dev.primacy.api.v1.Outcome;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.api.v1.Verdict;
+import dev.primacy.chaos.ClusterUnderTest.Repair;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.LocalCluster;
@@ -24,14 +25,19 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Tests processes that run and answer, but whose disk accepts no more writes. */
+/** Tests processes that run and answer, but whose disk accepts few writes or none. */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class HungStorageIT {
 
-  private static final LoopDisks DISKS = new LoopDisks(LoopDisks.Feature.WAL_VOLUME);
+  private static final LoopDisks DISKS =
+      new LoopDisks(LoopDisks.Feature.WAL_VOLUME, LoopDisks.Feature.LIMITS);
 
   @RegisterExtension static final RealCluster CLUSTER = RealCluster.on(DISKS, 3);
 
@@ -102,6 +108,24 @@ class HungStorageIT {
     }
     assertThat(writer.awaitMore(10, RealCluster.SOON)).isTrue();
     assertThat(CLUSTER.awaitSteady().getEpoch()).isEqualTo(epoch);
+  }
+
+  /** It runs last, so that the agents know the usual times of their volumes. */
+  @Test
+  @Order(Integer.MAX_VALUE)
+  void aPrimaryWhoseDiskIsSlowHandsOver() {
+    NodeId old = CLUSTER.primary();
+    ProcessHandle postmaster = findPostmaster(old);
+
+    Repair repair = DISKS.slowTo(old, 5);
+    try {
+      awaitSuccessor(old, postmaster);
+    } finally {
+      repair.apply();
+    }
+
+    assertThat(CLUSTER.operation().getCause().getVerdict()).isEqualTo(Verdict.VERDICT_SICK);
+    assertThat(CLUSTER.awaitSteady().getPrimary()).as("when all follow").isNotEqualTo(old.name());
   }
 
   /** The manager goes on sending heartbeats, so only it can notice that it decides nothing. */
