@@ -334,3 +334,30 @@ groups:
         annotations:
           summary: "{{ $labels.cluster }} has fewer adapters of poolers than earlier in the last hour"
           runbook_url: "file:///usr/share/primacy/docs/runbooks/clients.md#a-pooler-does-not-follow-the-primary"
+
+  # docs/guides/monitoring.md#availability explains these. All managers export the same totals, so take the highest.
+  - name: primacy-availability
+    interval: 2m # each evaluation reads 30 days
+    rules:
+      - record: cluster:primacy_available_seconds:increase30d
+        expr: max by (cluster) (increase(primacy_cluster_available_seconds_total[30d]))
+
+      - record: cluster:primacy_unavailable_seconds:increase30d
+        expr: max by (cluster) (increase(primacy_cluster_unavailable_seconds_total[30d]))
+
+      - record: cluster:primacy_unobserved_seconds:increase30d
+        expr: max by (cluster) (increase(primacy_cluster_unobserved_seconds_total[30d]))
+
+      - record: cluster:primacy_availability:ratio30d
+        expr: >-
+          cluster:primacy_available_seconds:increase30d
+          / (cluster:primacy_available_seconds:increase30d + cluster:primacy_unavailable_seconds:increase30d > 0)
+
+      - record: cluster:primacy_worst_case_availability:ratio30d
+        expr: >-
+          cluster:primacy_available_seconds:increase30d
+          / ((cluster:primacy_available_seconds:increase30d + cluster:primacy_unavailable_seconds:increase30d > 0)
+          + cluster:primacy_unobserved_seconds:increase30d)
+
+      - record: cluster:primacy_downtime_left_seconds:30d
+        expr: (1 - 0.9999) * 30 * 86400 - cluster:primacy_unavailable_seconds:increase30d

@@ -23,6 +23,7 @@ import dev.primacy.manager.group.DissolveGroupHandler;
 import dev.primacy.manager.group.GroupJoiner;
 import dev.primacy.manager.group.MembershipWatch;
 import dev.primacy.manager.group.PeerService;
+import dev.primacy.manager.metrics.AvailabilityCounts;
 import dev.primacy.manager.metrics.DiagnosticGauges;
 import dev.primacy.manager.metrics.InstrumentedReplicatedLog;
 import dev.primacy.manager.metrics.ManagerGauges;
@@ -69,6 +70,7 @@ public final class Manager implements AutoCloseable {
   private final FenceRunner fences;
   private final PoolerStreams poolers;
   private final HighWaterMarkFile marks;
+  private final AvailabilityCounts availability;
   private final AuditQueue history;
   private final ApiServer server;
   private final HttpServer http;
@@ -114,6 +116,9 @@ public final class Manager implements AutoCloseable {
     Prober prober = new Prober(settings.id());
     OperationCounts operations = new OperationCounts(metrics, audit.millis());
     marks = new HighWaterMarkFile(settings.dataDir(), member.group().toString());
+    availability =
+        new AvailabilityCounts(
+            settings.dataDir(), member.group().toString(), metrics, Manager::now, audit::millis);
     fences = new FenceRunner(settings, log, this::post);
     FenceTests fenceTests = new FenceTests(settings, peers, System::nanoTime);
     loop =
@@ -134,10 +139,12 @@ public final class Manager implements AutoCloseable {
             snapshot -> {
               onSnapshot(snapshot, operations);
               events.onSnapshot(snapshot);
+              availability.observe(snapshot.view());
             },
             cluster -> {
               topology.withdraw(cluster);
               events.onClusterRemoved(cluster);
+              availability.onClusterRemoved(cluster);
             },
             this::fail,
             onIteration);
@@ -171,7 +178,8 @@ public final class Manager implements AutoCloseable {
             this::post,
             router,
             leaveGroup::leaveGroupLocally,
-            fenceTests::runLocally));
+            fenceTests::runLocally,
+            availability::buildAnswer));
     history = new AuditQueue(request -> router.call(AuditServiceGrpc.getRecordMethod(), request));
     services.add(new HealthStatusManager().getHealthService());
     services.add(ProtoReflectionServiceV1.newInstance());
@@ -231,6 +239,7 @@ public final class Manager implements AutoCloseable {
     Thread.ofPlatform().name("control").start(loop);
     log.addListener(loop);
     marks.startSavingPeriodically(loop::snapshots);
+    availability.start(peers, log::status);
     placement.start(this::fail);
     pauseExpiry.start(this::fail);
     membership.start();
@@ -286,6 +295,7 @@ public final class Manager implements AutoCloseable {
     placement.close();
     pauseExpiry.close();
     marks.close();
+    availability.close();
     server.close();
     history.close();
     topology.close();

@@ -186,6 +186,25 @@ public enum ManagerMetric implements Metric {
           + " none, it is being replaced, it does not respond, its disk hangs, or its commits"
           + " wait for standbys. No series in a standby cluster.",
       "cluster"),
+  CLUSTER_AVAILABLE(
+      "primacy_cluster_available_seconds_total",
+      COUNTER,
+      EVERY_MANAGER,
+      "The time in which a commit would have worked. The managers share this total and the next two,"
+          + " and keep them when they restart.",
+      "cluster"),
+  CLUSTER_UNAVAILABLE(
+      "primacy_cluster_unavailable_seconds_total",
+      COUNTER,
+      EVERY_MANAGER,
+      "The time without commits: no primary worked, or a commit waited for a second or longer.",
+      "cluster"),
+  CLUSTER_UNOBSERVED(
+      "primacy_cluster_unobserved_seconds_total",
+      COUNTER,
+      EVERY_MANAGER,
+      "The time of which no manager can tell whether commits worked.",
+      "cluster"),
   SITE_LOSS_BYTES(
       "primacy_site_promotion_loss_bytes",
       GAUGE,

@@ -23,7 +23,7 @@ class CatalogueTest {
 
   private static final Path PAGE = Path.of("../docs/reference/metrics.md");
   private static final Path ALERTS = Path.of("../docs/examples/alerts.yml");
-  private static final Pattern USED = Pattern.compile("(primacy_[a-z0-9_]+)(?:\\{([^}]*)})?");
+  private static final Pattern USED = Pattern.compile("(?<!:)(primacy_[a-z0-9_]+)(?:\\{([^}]*)})?");
 
   static Stream<Metric> all() {
     return Stream.of(ManagerMetric.values(), AgentMetric.values()).flatMap(Stream::of);

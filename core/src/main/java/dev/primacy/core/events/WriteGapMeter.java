@@ -1,7 +1,6 @@
 package dev.primacy.core.events;
 
 import dev.primacy.core.durability.PrimaryEpoch;
-import dev.primacy.core.evidence.Observation;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
@@ -82,13 +81,6 @@ final class WriteGapMeter {
 
   private static Optional<MonoTime> findLastSignOfLife(ClusterView view) {
     long hanging = view.runningPrimary().map(ObservedServer.Primary::commitWaitMillis).orElse(0L);
-    return view.judgement().evidence().stream()
-        .filter(one ->
-            one.seen() == Observation.Seen.RUNNING_REPORTED
-                || one.seen() == Observation.Seen.ANSWERED
-                || one.seen() == Observation.Seen.HEARD_BY_STANDBY)
-        .map(Observation::millisAgo)
-        .min(Long::compare)
-        .map(ago -> view.now().minusMillis(ago + hanging));
+    return view.judgement().findLastSignOfLife(view.now()).map(at -> at.minusMillis(hanging));
   }
 }

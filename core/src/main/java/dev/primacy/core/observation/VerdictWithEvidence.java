@@ -3,8 +3,10 @@ package dev.primacy.core.observation;
 import dev.primacy.core.evidence.Observation;
 import dev.primacy.core.evidence.Observation.Seen;
 import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.time.MonoTime;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A verdict on a node, with the observations on which it rests.
@@ -37,6 +39,18 @@ public record VerdictWithEvidence(
   public boolean isExitReported() {
     return evidence.stream()
         .anyMatch(s -> s.seen() == Seen.EXIT_REPORTED || s.seen() == Seen.LEASE_STOP_REPORTED);
+  }
+
+  /** Returns when any observer last heard from the server. */
+  public Optional<MonoTime> findLastSignOfLife(MonoTime now) {
+    return evidence.stream()
+        .filter(one ->
+            one.seen() == Seen.RUNNING_REPORTED
+                || one.seen() == Seen.ANSWERED
+                || one.seen() == Seen.HEARD_BY_STANDBY)
+        .map(Observation::millisAgo)
+        .min(Long::compare)
+        .map(now::minusMillis);
   }
 
   static VerdictWithEvidence of(Verdict verdict, Observation... evidence) {

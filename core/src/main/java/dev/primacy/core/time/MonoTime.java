@@ -27,4 +27,14 @@ public record MonoTime(long nanos) {
   public boolean isBefore(MonoTime other) {
     return nanos - other.nanos < 0;
   }
+
+  /** Returns the earlier of the two times. */
+  public MonoTime orEarlier(MonoTime other) {
+    return isBefore(other) ? this : other;
+  }
+
+  /** Returns the later of the two times. */
+  public MonoTime orLater(MonoTime other) {
+    return isBefore(other) ? other : this;
+  }
 }

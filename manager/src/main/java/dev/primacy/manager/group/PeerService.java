@@ -3,6 +3,8 @@ package dev.primacy.manager.group;
 import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.v1.ForwardRequest;
 import dev.primacy.api.v1.ForwardResponse;
+import dev.primacy.api.v1.GetAvailabilityRequest;
+import dev.primacy.api.v1.GetAvailabilityResponse;
 import dev.primacy.api.v1.LeaveRequest;
 import dev.primacy.api.v1.LeaveResponse;
 import dev.primacy.api.v1.ManagerServiceGrpc;
@@ -49,6 +51,7 @@ public final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase
   private final RequestRouter router;
   private final Runnable leaveGroup;
   private final Function<TestFencesRequest, TestFencesResponse> fenceTests;
+  private final Supplier<GetAvailabilityResponse> availability;
 
   public PeerService(
       ManagerSettings settings,
@@ -57,7 +60,8 @@ public final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase
       AgentStreams.Inbox inbox,
       RequestRouter router,
       Runnable leaveGroup,
-      Function<TestFencesRequest, TestFencesResponse> fenceTests) {
+      Function<TestFencesRequest, TestFencesResponse> fenceTests,
+      Supplier<GetAvailabilityResponse> availability) {
     this.self = settings.id();
     this.zone = settings.zone();
     this.tls = settings.tls();
@@ -68,6 +72,7 @@ public final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase
     this.router = router;
     this.leaveGroup = leaveGroup;
     this.fenceTests = fenceTests;
+    this.availability = availability;
   }
 
   @Override
@@ -92,6 +97,13 @@ public final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase
     response.addAllAddresses(OtherManagers.toMessages(log));
     log.leader().map(ManagerId::name).ifPresent(response::setLeader);
     answer.onNext(response.build());
+    answer.onCompleted();
+  }
+
+  @Override
+  public void getAvailability(
+      GetAvailabilityRequest request, StreamObserver<GetAvailabilityResponse> answer) {
+    answer.onNext(availability.get());
     answer.onCompleted();
   }
 

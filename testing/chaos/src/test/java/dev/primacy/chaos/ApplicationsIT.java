@@ -54,7 +54,9 @@ class ApplicationsIT {
   @BeforeAll
   static void startPrometheus() throws IOException {
     ChaosCluster cluster = CLUSTER.cluster();
-    copyToCluster(ALERTS);
+    Files.writeString(
+        cluster.plan().directory().resolve("alerts.yml"),
+        Files.readString(ALERTS).replace("interval: 2m", "interval: 2s"));
     Files.writeString(
         cluster.plan().directory().resolve("prometheus.yml"),
         """
@@ -356,8 +358,10 @@ class ApplicationsIT {
   void theAlertsForPoolersFireOnlyForALostOrBrokenOne() throws IOException {
 
     copyToCluster(Path.of("src/test/resources/alerts-test.yml"));
+    copyToCluster(Path.of("src/test/resources/availability-test.yml"));
     try (OtherProgram promtool =
-        OtherProgram.start(cluster, "promtool", "test", "rules", "alerts-test.yml")) {
+        OtherProgram.start(
+            cluster, "promtool", "test", "rules", "alerts-test.yml", "availability-test.yml")) {
       assertThat(promtool.awaitSuccess()).contains("SUCCESS");
     }
   }
