@@ -220,6 +220,13 @@ groups:
           summary: "a replication slot keeps much WAL on {{ $labels.node }} of {{ $labels.cluster }}: run primacy check"
           runbook_url: "file:///usr/share/primacy/docs/runbooks/disk.md#a-slot-keeps-wal"
 
+      - alert: PrimacyChecksumFailures
+        expr: max by (cluster, node) (primacy_diagnostic{code="checksum_failures"})
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.node }} of {{ $labels.cluster }} has damaged pages: run primacy check"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/disk.md#a-node-has-damaged-pages"
+
       - alert: PrimacyLogicalSlotLost
         expr: max by (cluster, node) (primacy_diagnostic{code="logical_slot_lost"})
         labels: {severity: warning}
@@ -281,7 +288,7 @@ groups:
         # Every problem that has no alert of its own, except for a restart that is pending.
         expr: >-
           max by (cluster, code) (primacy_diagnostic{severity="problem",
-          code!~"adoption_waits|archive_hole|archive_not_readable|archived_file_differs|archived_file_not_compared|archiver_fails",
+          code!~"adoption_waits|archive_hole|archive_not_readable|archived_file_differs|archived_file_not_compared|archiver_fails|checksum_failures",
           code!~"archiver_lags|archiver_off|backup_verify_failed|backup_verify_overdue|certificate_expires|commits_wait",
           code!~"controller_failed|disk_full|failover_delayed|failover_impossible|failover_slow|foreign_timeline|history_not_archived",
           code!~"manager_outside_group|manager_unreachable|managers_on_primary|no_primary|node_error|observed_node_not_ready",

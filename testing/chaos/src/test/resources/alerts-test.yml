@@ -3,6 +3,7 @@ rule_files: [alerts.yml]
 tests:
   - interval: 1m
     input_series:
+      - {series: 'primacy_diagnostic{cluster="damaged", node="a", severity="problem", code="checksum_failures"}', values: '1+0x12'}
       - {series: 'primacy_diagnostic{cluster="down", node="a", severity="problem", code="archiver_fails"}', values: '1+0x12'}
       - {series: 'primacy_diagnostic{cluster="hangs", severity="problem", code="archiver_lags"}', values: '1+0x12'}
       - {series: 'primacy_diagnostic{cluster="briefly", severity="problem", code="archiver_fails"}', values: '_x11 1 1'}
@@ -17,6 +18,7 @@ tests:
       - expr: count by (alertname, cluster) (ALERTS{cluster!="", alertstate="firing"})
         eval_time: 12m
         exp_samples:
+          - {labels: '{alertname="PrimacyChecksumFailures", cluster="damaged"}', value: 1}
           - {labels: '{alertname="PrimacyArchiverBehind", cluster="down"}', value: 1}
           - {labels: '{alertname="PrimacyArchiverBehind", cluster="hangs"}', value: 1}
           - {labels: '{alertname="PrimacyRestoreAtRisk", cluster="drops"}', value: 1}

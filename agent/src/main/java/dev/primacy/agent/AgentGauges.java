@@ -74,6 +74,12 @@ final class AgentGauges implements Consumer<GaugeReadings> {
             .anyMatch(f -> f.getKind() == ServerFindingKind.SERVER_FINDING_KIND_ROLE_CHANGE_FAILED);
     page.set(AgentMetric.ROLE_CHANGE_FAILED, commandFailed);
     page.set(AgentMetric.TROUBLE, commandFailed || facts.trouble().isPresent());
+    page.set(
+        AgentMetric.CHECKSUM_FAILURES,
+        details.getFindingsList().stream()
+            .filter(f -> f.getKind() == ServerFindingKind.SERVER_FINDING_KIND_CHECKSUM_FAILURES)
+            .mapToLong(f -> Long.parseLong(f.getValue()))
+            .sum());
     if (!details.getServerVersion().isEmpty()) {
       page.set(AgentMetric.POSTGRES_VERSION, true, details.getServerVersion());
     }

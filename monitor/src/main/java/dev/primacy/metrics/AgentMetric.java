@@ -43,6 +43,10 @@ public enum AgentMetric implements Metric {
       GAUGE,
       "1 for the version of the running PostgreSQL server.",
       "version"),
+  CHECKSUM_FAILURES(
+      "primacy_agent_checksum_failures",
+      GAUGE,
+      "How often the server has read a page with a wrong checksum since its last clone or repair."),
   DISK_FREE(
       "primacy_agent_disk_free_bytes",
       GAUGE,

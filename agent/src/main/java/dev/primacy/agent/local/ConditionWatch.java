@@ -77,6 +77,7 @@ public final class ConditionWatch {
     return switch (finding.getKind()) {
       case SERVER_FINDING_KIND_DISK_FULL -> Optional.of(Kind.DISK_FULL);
       case SERVER_FINDING_KIND_DISK_LOW -> Optional.of(Kind.DISK_LOW);
+      case SERVER_FINDING_KIND_CHECKSUM_FAILURES -> Optional.of(Kind.DAMAGED_PAGES);
       case SERVER_FINDING_KIND_HEALTH_PORT_TAKEN -> Optional.of(Kind.HEALTH_PORT_TAKEN);
       case SERVER_FINDING_KIND_OTHER_FAILOVER_TOOL -> Optional.of(Kind.OTHER_FAILOVER_TOOL);
       case SERVER_FINDING_KIND_ARCHIVE_NOT_READABLE, SERVER_FINDING_KIND_UNARCHIVED_WAL_NOT_KEPT ->

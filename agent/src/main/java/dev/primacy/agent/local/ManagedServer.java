@@ -174,6 +174,7 @@ final class ManagedServer implements AutoCloseable {
     watches.addCheck(catalog::clearOldFindings);
     tls.addTo(watches);
     archiver.addTo(watches);
+    new ChecksumWatch(instance).addTo(watches);
 
     // An adopted standby gets its settings when it is detached.
     urgentRepairs = new UpkeepRunner(instance.gate());

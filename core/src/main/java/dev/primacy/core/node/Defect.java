@@ -23,6 +23,7 @@ public record Defect(Kind kind, String subject, String cure) {
         Weight.CRITICAL, "sorts text by another collation version than a database has recorded"),
     VOLUME_HUNG(Weight.CRITICAL, "has a volume that hangs or refuses writes"),
     DISK_FULL(Weight.CRITICAL, "has a full disk"),
+    DAMAGED_PAGES(Weight.CRITICAL, "has damaged pages"),
     MISSING_SOFTWARE(Weight.SERIOUS, "lacks a locale, an extension or a library"),
     CERTIFICATE_EXPIRED(Weight.SERIOUS, "has a certificate that is not valid now"),
     SLOW(Weight.SERIOUS, "has a slow volume or network"),

@@ -73,6 +73,16 @@ public enum AgentFile {
       "backup-taken",
       new Fates(DELETED, DELETED, DELETED, DELETED),
       "An operator creates it to confirm that a backup is newer than a hole in the archive."),
+  CHECKSUM_FAILURES(
+      STATE,
+      "checksum-failures",
+      new Fates(DELETED, KEPT, DELETED, KEPT),
+      "The checksum failures of these data, which PostgreSQL forgets at a crash."),
+  PAGES_REPAIRED(
+      STATE,
+      "pages-repaired",
+      new Fates(DELETED, DELETED, DELETED, DELETED),
+      "An operator creates it to end the report of the checksum failures so far."),
   OBSERVED(
       STATE,
       "observed",

@@ -128,6 +128,7 @@ final class ArchitectureTest {
             // The agent's own state, and scratch copies. The server reads none of them.
             "AgentStateFile",
             "LeaseFile",
+            "ChecksumWatch",
             "KnownManagersFile",
             "ReceivedConfiguration",
             "TrialStart",
