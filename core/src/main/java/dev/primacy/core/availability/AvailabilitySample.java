@@ -48,6 +48,9 @@ record AvailabilitySample(Availability kind, MonoTime at) {
     if (state.isReplaced() || !(state.hasHadPrimary() || state.isObserved())) {
       return atPresent(NOT_EXPECTED, view);
     }
+    if (view.hasVerdict(Verdict.STORAGE_HUNG)) {
+      return atPresent(UNAVAILABLE, view);
+    }
     if (reports.isEmpty()) {
       return Optional.empty(); // the fault may lie with the managers' network
     }
@@ -56,7 +59,17 @@ record AvailabilitySample(Availability kind, MonoTime at) {
     }
     return judgeReport(view)
         .or(() -> state.isPaused() ? judgeUnmanagedPrimary(view) : Optional.empty())
-        .or(() -> judgeVerdict(view));
+        .or(() -> judgeVerdict(view))
+        .map(sample -> sample.limitByStalledVolume(view));
+  }
+
+  /**
+   * The test commit needs only the WAL's volume. The verdict tells later whether another one hung.
+   */
+  private AvailabilitySample limitByStalledVolume(ClusterView view) {
+    return kind == UNAVAILABLE
+        ? this
+        : new AvailabilitySample(kind, at.orEarlier(view.findStartOfPrimaryVolumeStall()));
   }
 
   private static Optional<AvailabilitySample> judgeReport(ClusterView view) {
@@ -133,7 +146,6 @@ record AvailabilitySample(Availability kind, MonoTime at) {
             || view.state().operation() instanceof Operation.Promoting
             || judgement.isExitReported()
             || view.hasVerdict(Verdict.STOPPING)
-            || view.hasVerdict(Verdict.STORAGE_HUNG)
             || judgement.evidence().stream().filter(one -> NO_ANSWER.contains(one.seen())).count()
                 > 1;
     return isDown ? atPresent(UNAVAILABLE, view) : Optional.empty();

@@ -81,6 +81,8 @@ final class WriteGapMeter {
 
   private static Optional<MonoTime> findLastSignOfLife(ClusterView view) {
     long hanging = view.runningPrimary().map(ObservedServer.Primary::commitWaitMillis).orElse(0L);
-    return view.judgement().findLastSignOfLife(view.now()).map(at -> at.minusMillis(hanging));
+    return view.judgement()
+        .findLastSignOfLife(view.now())
+        .map(at -> at.minusMillis(hanging).orEarlier(view.findStartOfPrimaryVolumeStall()));
   }
 }

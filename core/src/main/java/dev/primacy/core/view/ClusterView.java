@@ -376,6 +376,14 @@ public record ClusterView(
     return observations(node).volumes().wasJustStalled(now, times);
   }
 
+  /** Returns since when a volume of the primary has completed no write; now, if all do. */
+  public MonoTime findStartOfPrimaryVolumeStall() {
+    return state.primary().stream()
+        .flatMap(node -> observations(node).volumes().listSlow(now, times).stream())
+        .map(volume -> now.minusMillis(volume.stalledFor().toMillis()))
+        .reduce(now, MonoTime::orEarlier);
+  }
+
   /** Whether every lease of the node's agent has expired, whichever leader granted it. */
   public boolean isLeaseOver(NodeId node) {
     MonoTime end = leaseEnds.get(node);

@@ -70,6 +70,15 @@ final class AvailabilityTest {
   }
 
   @Test
+  void aHungVolumeCountsFromItsBeginning() {
+    long stuck = stage.state().policy().times().stuck().toMillis();
+    primary.hangVolume(true); // the simulated clients do not notice it
+    assertThat(awaitTotals())
+        .allSatisfy(totals ->
+            assertThat(totals.unavailable().toMillis()).isCloseTo(stuck + longestGap, TWO_REPORTS));
+  }
+
+  @Test
   void aSwitchoverCounts() {
     stage.orderSwitchover();
     assertAgreesWithClients();
