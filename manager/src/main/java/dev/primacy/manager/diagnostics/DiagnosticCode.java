@@ -179,10 +179,7 @@ public enum DiagnosticCode {
   STANDBY_UNFIT(SEVERITY_WARNING),
   /** The primary's volume or cable is slow although it does little work. */
   PRIMARY_SICK(SEVERITY_PROBLEM),
-  /**
-   * A standby's volume or cable, or the link between two nodes, is slow although it does little
-   * work.
-   */
+  /** A standby's volume or cable, or a link between nodes, is slow with little work. */
   NODE_SICK(SEVERITY_PROBLEM),
   /** A volume or link is slow, and load may be the cause. */
   NODE_SLOW(SEVERITY_WARNING),
