@@ -325,7 +325,8 @@ class ApplicationsIT {
   }
 
   @Test
-  void prometheusAnswersEachQueryOfTheBoardAndEvaluatesEachAlert() throws IOException {
+  void prometheusAnswersEachQueryOfTheBoardAndEvaluatesEachAlert()
+      throws IOException, SQLException {
 
     List<String> queries =
         Pattern.compile("\"expr\": \"(.*?)\", ")
@@ -336,15 +337,17 @@ class ApplicationsIT {
     assertThat(queries).isNotEmpty();
 
     prometheus.awaitOutput("ready to receive");
-    for (String query : queries) {
-      await()
-          .atMost(RealCluster.SOON)
-          .untilAsserted(() ->
-              assertThat(
-                      askPrometheus(
-                          "query?query=" + URLEncoder.encode(query, StandardCharsets.UTF_8)))
-                  .as(query)
-                  .contains("\"value\""));
+    try (ChaosWriter _ = CLUSTER.startWriter()) { // an idle primary has no time of commits
+      for (String query : queries) {
+        await()
+            .atMost(RealCluster.SOON)
+            .untilAsserted(() ->
+                assertThat(
+                        askPrometheus(
+                            "query?query=" + URLEncoder.encode(query, StandardCharsets.UTF_8)))
+                    .as(query)
+                    .contains("\"value\""));
+      }
     }
     await()
         .atMost(RealCluster.SOON)

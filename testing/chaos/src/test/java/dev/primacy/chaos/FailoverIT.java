@@ -101,24 +101,26 @@ class FailoverIT {
   @Tag("basic")
   void theNextLeaderFinishesWhenOneDiesTogetherWithThePrimary() throws InterruptedException {
     ClusterAvailability before = awaitTotalsUntilNow();
+    int earlierGaps = writer.gaps().size();
     NodeId old = cluster.findPrimary();
     ManagerId leader = LocalCluster.findLeader(cluster.fetchStatus().orElseThrow()).orElseThrow();
     var _ = cluster.server(old).kill();
     cluster.killManager(leader);
-    assertThat(writer.awaitGap(0, GAP)).isPresent();
+
+    long gap = writer.awaitGap(earlierGaps, GAP).orElseThrow().length().toMillis();
     cluster.startManager(leader);
     assertThat(CLUSTER.awaitSteady().getPrimary()).isNotEqualTo(old.name());
 
     cluster.awaitManagers(RealCluster.RECOVERY_TIMEOUT);
     ClusterAvailability after = awaitTotalsUntilNow();
-    long gap = writer.longestPause().toMillis();
+
     long unavailable = after.getUnavailableMillis() - before.getUnavailableMillis();
     long unobserved = after.getUnobservedMillis() - before.getUnobservedMillis();
     System.out.printf(
         "gap %d ms, unavailable %d ms, unobserved %d ms%n", gap, unavailable, unobserved);
     // On a busy machine, the client needs long to connect, and other commits stall too.
     assertThat(unavailable + unobserved).isGreaterThan(gap / 4);
-    assertThat(unavailable).isLessThan(2 * gap + 5000);
+    assertThat(unavailable).isLessThan(2 * writer.longestPause().toMillis() + 5000);
     await()
         .atMost(GAP)
         .ignoreExceptions()

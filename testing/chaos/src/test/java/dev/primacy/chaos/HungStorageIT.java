@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -91,7 +92,12 @@ class HungStorageIT {
   @Tag("nightly")
   void thePrimaryStaysIfAllVolumesHang() {
     long epoch = CLUSTER.epoch();
-    List<PlannedNode> nodes = CLUSTER.cluster().plan().nodes();
+    NodeId primary = CLUSTER.primary();
+    // The primary hangs last and wakes first, so that no standby is ever better off.
+    List<PlannedNode> nodes =
+        CLUSTER.cluster().plan().nodes().stream()
+            .sorted(Comparator.comparing(node -> node.id().equals(primary)))
+            .toList();
     try (LoopDisks.Hung _ = DISKS.hang(nodes.get(0).id());
         LoopDisks.Hung _ = DISKS.hang(nodes.get(1).id());
         LoopDisks.Hung _ = DISKS.hang(nodes.get(2).id())) {

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import dev.primacy.localcluster.LocalClusterLayout;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -60,19 +61,25 @@ final class SecretSearch implements AutoCloseable {
   List<String> files(LocalClusterLayout plan) throws IOException {
     Path root = plan.directory();
     List<String> with = new ArrayList<>();
-    try (Stream<Path> all = Files.walk(root)) {
-      for (Path file : all.toList()) {
-        if (Files.isRegularFile(file)
-            && !file.startsWith(root.resolve("secrets"))
-            && !file.startsWith(plan.tlsDirectory())
-            && !file.startsWith(root.resolve("program")) // has the classes of this test
-            && Files.size(file) < LARGEST
-            && isIn(file)) {
-          with.add(root.relativize(file) + " " + Files.getPosixFilePermissions(file).size());
-        }
+    for (Path file : listFiles(root).toList()) {
+      if (!file.startsWith(root.resolve("secrets"))
+          && !file.startsWith(plan.tlsDirectory())
+          && !file.startsWith(root.resolve("program")) // has the classes of this test
+          && file.toFile().length() < LARGEST
+          && isIn(file)) {
+        with.add(root.relativize(file) + " " + Files.getPosixFilePermissions(file).size());
       }
     }
     return with;
+  }
+
+  /** Unlike {@link Files#walk}, it goes on if a running process removes a file. */
+  private static Stream<Path> listFiles(Path path) {
+    return Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)
+        ? Stream.ofNullable(path.toFile().list())
+            .flatMap(Stream::of)
+            .flatMap(name -> listFiles(path.resolve(name)))
+        : Stream.of(path).filter(Files::isRegularFile);
   }
 
   private boolean isIn(Path file) {
