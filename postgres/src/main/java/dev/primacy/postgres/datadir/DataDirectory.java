@@ -75,7 +75,11 @@ public record DataDirectory(Path path) {
 
   /** Whether an entry belongs to the file system, or is one of Primacy's work directories. */
   public static boolean isIgnored(String name) {
-    return name.equals("lost+found") || name.startsWith(ReplacementPaths.WORK);
+    // NFS and FUSE rename a file that is deleted while it is open, like that of the test writes.
+    return name.equals("lost+found")
+        || name.startsWith(".nfs")
+        || name.startsWith(".fuse_hidden")
+        || name.startsWith(ReplacementPaths.WORK);
   }
 
   /** Returns the directories that may each be on another disk. */
