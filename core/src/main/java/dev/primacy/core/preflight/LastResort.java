@@ -22,7 +22,7 @@ import java.util.Optional;
  * the simulated operator does it.
  *
  * @param nodes the nodes that the action names
- * @param missing the silent, stopped or paused nodes whose commits the action may lose
+ * @param missing the silent, stopped, hung or paused nodes whose commits the action may lose
  */
 public record LastResort(Action action, List<NodeId> nodes, List<NodeId> missing) {
   /** Each action gives something up, so the managers never take it themselves. */
@@ -113,7 +113,10 @@ public record LastResort(Action action, List<NodeId> nodes, List<NodeId> missing
     List<NodeId> missing =
         view.state().nodes().ids().stream()
             .filter(id -> !best.equals(Optional.of(id)))
-            .filter(id -> view.runningStandby(id).isEmpty() || view.state().isOutOfService(id))
+            .filter(id ->
+                view.runningStandby(id).isEmpty()
+                    || view.state().isOutOfService(id)
+                    || view.hasStalledVolume(id))
             .filter(id -> view.findFreshReport(id).filter(r -> isWithoutData(view, r)).isEmpty())
             .toList();
     if (best.isPresent()) {

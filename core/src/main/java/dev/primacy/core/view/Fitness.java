@@ -145,7 +145,10 @@ public record Fitness(ClusterView view) {
   }
 
   private boolean isNew(Defect defect) {
-    return !conditionOfPrimary().defects().contains(defect);
+    // A switchover must stay possible while all nodes are slow.
+    return defect.kind() == Kind.SLOW
+        ? !conditionOfPrimary().speed().isSlowWithoutLoad()
+        : !conditionOfPrimary().defects().contains(defect);
   }
 
   private HostCondition conditionOfPrimary() {
