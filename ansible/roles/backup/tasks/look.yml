@@ -11,7 +11,8 @@
       postgresql: "{{ primacy_postgresql_version }}"
       oldest: "{{ primacy_oldest_pgbackrest }}"
       schedules: "{{ primacy_backup_schedule.values() | list }}"
-      new_cluster: "{{ not primacy_status_of_cluster and not primacy_is_standby_cluster }}"
+      # Once this run has created the stanza, a node without data is only waiting for its clone.
+      new_cluster: "{{ not (primacy_status_of_cluster or primacy_is_standby_cluster or primacy_stanza_expected | default(false)) }}"
   register: primacy_repository_answer
   no_log: true
   changed_when: false
