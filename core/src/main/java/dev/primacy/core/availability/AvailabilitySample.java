@@ -19,6 +19,7 @@ import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.UnacknowledgedWal;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -34,7 +35,7 @@ record AvailabilitySample(Availability kind, MonoTime at) {
   private static final Duration OUTAGE = Duration.ofSeconds(1);
 
   private static final Set<Seen> NO_ANSWER =
-      Set.of(Seen.REFUSED, Seen.RESET, Seen.TIMED_OUT, Seen.MUTE, Seen.UNRESPONSIVE_REPORTED);
+      EnumSet.of(Seen.REFUSED, Seen.RESET, Seen.TIMED_OUT, Seen.MUTE, Seen.UNRESPONSIVE_REPORTED);
 
   /** Returns empty if only a later view can tell. */
   static Optional<AvailabilitySample> of(ClusterView view) {

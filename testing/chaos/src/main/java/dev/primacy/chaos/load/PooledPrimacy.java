@@ -2,6 +2,7 @@ package dev.primacy.chaos.load;
 
 import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.Severity;
+import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.chaos.ChaosCluster;
 import dev.primacy.chaos.ClusterUnderTest;
 import dev.primacy.chaos.ClusterUnderTest.Repair;
@@ -12,12 +13,12 @@ import dev.primacy.chaos.ManagerMetricPages;
 import dev.primacy.chaos.PoolerProcesses;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
-import dev.primacy.manager.diagnostics.Diagnostics;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** A cluster under Primacy with its default policy, and PgBouncer with its adapter. */
 public final class PooledPrimacy implements PooledCluster {
@@ -90,7 +91,7 @@ public final class PooledPrimacy implements PooledCluster {
   @Override
   public List<Diagnostic> listDiagnostics() {
     return cluster.fetchStatus().stream()
-        .flatMap(status -> Diagnostics.listAll(status).stream())
+        .flatMap(status -> listAll(status).stream())
         .filter(each -> each.getSeverity() != Severity.SEVERITY_OK)
         .toList();
   }
@@ -111,5 +112,12 @@ public final class PooledPrimacy implements PooledCluster {
   public void close() {
     pooler.close();
     testbed.close();
+  }
+
+  private static List<Diagnostic> listAll(StatusResponse status) {
+    return Stream.concat(
+            status.getDiagnosticsList().stream(),
+            status.getClustersList().stream().flatMap(each -> each.getDiagnosticsList().stream()))
+        .toList();
   }
 }
