@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import dev.primacy.core.id.Address;
 import dev.primacy.localcluster.LocalClusterLayout;
+import dev.primacy.ports.ConnectionLimit;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -30,6 +31,9 @@ final class PortAttack implements AutoCloseable {
   private static final byte[] CLIENT_HELLO = {22, 3, 1, 0, (byte) 248, 1, 0, 0, (byte) 244, 3, 3};
   private static final byte[] HTTP2 = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(US_ASCII);
   private static final byte[] HEADER = "GET /metrics HTTP/1.1\r\nEndless: ".getBytes(US_ASCII);
+  // They come without a pause. A port closes most others at once, so on a slow machine those
+  // would never reach its limit.
+  private static final int FIRST_SILENT = 3 * ConnectionLimit.MAX_PER_ADDRESS;
   private static final int NOISE = 2000;
   private static final long FIRST_PACE = 1_000_000;
   private static final long PACE = 20_000_000;
@@ -54,11 +58,13 @@ final class PortAttack implements AutoCloseable {
     Deque<Socket> kept = new ArrayDeque<>();
     while (!ended) {
       try {
-        kept.add(connect(port, random));
+        kept.add(connect(port, kept.size() < FIRST_SILENT ? new byte[0] : words(random)));
       } catch (IOException e) {
         // refused or closed: just go on
       }
-      LockSupport.parkNanos(kept.size() < CONNECTIONS ? FIRST_PACE : PACE);
+      if (kept.size() >= FIRST_SILENT) {
+        LockSupport.parkNanos(kept.size() < CONNECTIONS ? FIRST_PACE : PACE);
+      }
       if (kept.size() > CONNECTIONS) {
         close(kept.remove());
       }
@@ -66,12 +72,12 @@ final class PortAttack implements AutoCloseable {
     kept.forEach(PortAttack::close);
   }
 
-  private static Socket connect(Address port, Random random) throws IOException {
+  private static Socket connect(Address port, byte[] words) throws IOException {
     Socket socket = new Socket();
     try {
       socket.bind(new InetSocketAddress(InetAddress.ofLiteral(ORIGIN), 0));
       socket.connect(new InetSocketAddress(port.host(), port.port()), 100);
-      socket.getOutputStream().write(words(random));
+      socket.getOutputStream().write(words);
       return socket;
     } catch (IOException e) {
       socket.close();
