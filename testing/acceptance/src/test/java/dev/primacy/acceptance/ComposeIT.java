@@ -136,6 +136,11 @@ class ComposeIT {
       System.out.println(
           "writes stopped for " + writer.awaitGap(0, TIMEOUT).orElseThrow().length());
       assertThat(writer.awaitMore(SOME_ROWS, TIMEOUT)).isTrue();
+      // Until its third failed check, HAProxy may send a new connection to the dead host, and cut
+      // it.
+      String lastChange =
+          "docker compose logs haproxy | grep 'Server primary/%s is' | tail -n 1".formatted(name);
+      await().atMost(TIMEOUT).until(() -> shell(lastChange).contains("DOWN"));
       assertThat(query(PRIMARY, "show cluster_name")).isNotEqualTo(name);
       shell("docker compose start " + name);
       shell("docker compose exec -T pg1 primacy check --wait " + TIMEOUT.toSeconds());
