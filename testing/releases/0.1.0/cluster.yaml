@@ -4,6 +4,7 @@ failover:
   max_data_loss: 1GB
   max_in_a_row: 3
   when_sick: false
+  analyze: false
   isolation_limit: 1min
   fence: lease
 synchronous:

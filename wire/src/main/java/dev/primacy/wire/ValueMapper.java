@@ -158,6 +158,7 @@ public final class ValueMapper {
             .setOtherZone(policy.otherZone())
             .setAsyncFallback(write(policy.asyncFallback()))
             .setKeepsSickPrimary(!policy.replacesSickPrimary())
+            .setSkipsAnalyze(!policy.analyzes())
             .setTimes(write(policy.times()));
     builder
         .getBudgetBuilder()
@@ -200,7 +201,8 @@ public final class ValueMapper {
             : Optional.empty(),
         policy.getRemoteApply(),
         policy.getOtherZone(),
-        !policy.getKeepsSickPrimary());
+        !policy.getKeepsSickPrimary(),
+        !policy.getSkipsAnalyze());
   }
 
   private static dev.primacy.api.v1.AsyncFallbackPolicy.Builder write(

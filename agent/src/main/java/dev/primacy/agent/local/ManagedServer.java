@@ -11,6 +11,7 @@ import dev.primacy.agent.replication.copy.CloneSlots;
 import dev.primacy.agent.replication.copy.CopyProgress;
 import dev.primacy.agent.replication.logical.LogicalSlotWatch;
 import dev.primacy.agent.replication.slots.SlotKeeper;
+import dev.primacy.agent.server.autovacuum.AutovacuumCounters;
 import dev.primacy.agent.server.lifecycle.ReplayUnblocker;
 import dev.primacy.agent.server.lifecycle.ShutdownSupervisor;
 import dev.primacy.agent.server.lifecycle.SourceArchive;
@@ -80,6 +81,7 @@ final class ManagedServer implements AutoCloseable {
   private final UpstreamLogin login;
   private final TlsWatch tls;
   private final ArchiverWatch archiver;
+  private final AutovacuumCounters counters;
   private final BacklogKeeper backlog;
   private final TimelineWatch timelines;
   private final ArchiverHandover handover;
@@ -126,6 +128,7 @@ final class ManagedServer implements AutoCloseable {
     login = new UpstreamLogin(instance);
     tls = new TlsWatch(instance);
     archiver = new ArchiverWatch(instance);
+    counters = new AutovacuumCounters(instance);
     backlog = new BacklogKeeper(instance, archive);
     timelines = new TimelineWatch(instance, archive);
     handover = new ArchiverHandover(instance, archive);
@@ -174,6 +177,7 @@ final class ManagedServer implements AutoCloseable {
     watches.addCheck(catalog::clearOldFindings);
     tls.addTo(watches);
     archiver.addTo(watches);
+    counters.addTo(watches);
     new ChecksumWatch(instance).addTo(watches);
 
     // An adopted standby gets its settings when it is detached.
@@ -334,6 +338,7 @@ final class ManagedServer implements AutoCloseable {
     catalog.close();
     marker.close();
     archiver.close();
+    counters.close();
     checkpoints.close();
     backlog.close();
     timelines.stop();

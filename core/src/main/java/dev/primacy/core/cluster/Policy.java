@@ -21,6 +21,7 @@ import java.util.Optional;
  * @param otherZone whether commits wait only for standbys outside the primary's zone ({@link
  *     ZonePromise})
  * @param replacesSickPrimary whether a primary with a sick volume or cable hands over
+ * @param analyzes whether a new primary restores the counters of autovacuum
  */
 public record Policy(
     int required,
@@ -32,7 +33,8 @@ public record Policy(
     Optional<Duration> isolationLimit,
     boolean remoteApply,
     boolean otherZone,
-    boolean replacesSickPrimary) {
+    boolean replacesSickPrimary,
+    boolean analyzes) {
 
   public static final Duration DEFAULT_ISOLATION_LIMIT = Duration.ofSeconds(30);
 
@@ -248,7 +250,8 @@ public record Policy(
         isolationLimit,
         remoteApply,
         otherZone,
-        replacesSickPrimary);
+        replacesSickPrimary,
+        analyzes);
   }
 
   public Policy withOtherZone(boolean promised) {
@@ -262,7 +265,8 @@ public record Policy(
         isolationLimit,
         remoteApply,
         promised,
-        replacesSickPrimary);
+        replacesSickPrimary,
+        analyzes);
   }
 
   public Policy withBudget(Budget terms) {
@@ -276,7 +280,8 @@ public record Policy(
         isolationLimit,
         remoteApply,
         otherZone,
-        replacesSickPrimary);
+        replacesSickPrimary,
+        analyzes);
   }
 
   public Policy withLease(LeaseTerms terms) {
@@ -290,10 +295,11 @@ public record Policy(
         isolationLimit,
         remoteApply,
         otherZone,
-        replacesSickPrimary);
+        replacesSickPrimary,
+        analyzes);
   }
 
-  /** A policy that replaces a sick primary. */
+  /** A policy that replaces a sick primary, and analyzes on a new one. */
   public Policy(
       int required,
       AsyncFallbackPolicy asyncFallback,
@@ -314,6 +320,7 @@ public record Policy(
         isolationLimit,
         remoteApply,
         otherZone,
+        true,
         true);
   }
 

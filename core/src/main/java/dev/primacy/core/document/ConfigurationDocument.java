@@ -1,5 +1,6 @@
 package dev.primacy.core.document;
 
+import static dev.primacy.core.document.ConfigurationKeys.ANALYZE;
 import static dev.primacy.core.document.ConfigurationKeys.CLONE_COMMAND;
 import static dev.primacy.core.document.ConfigurationKeys.CLONE_FROM;
 import static dev.primacy.core.document.ConfigurationKeys.CLONE_MAX_RATE;
@@ -78,6 +79,7 @@ public final class ConfigurationDocument {
     put(MAX_DATA_LOSS, policy.loss().maxDataLoss().map(Units::formatSize).orElse("auto"));
     put(MAX_IN_A_ROW, String.valueOf(policy.budget().failovers()));
     put(WHEN_SICK, String.valueOf(policy.replacesSickPrimary()));
+    put(ANALYZE, String.valueOf(policy.analyzes()));
     put(ISOLATION_LIMIT, policy.isolationLimit().map(Units::formatTime).orElse("never"));
     put(FENCE, policy.loss().fence().name().toLowerCase(Locale.ROOT));
     put(STANDBYS, String.valueOf(policy.required()));
@@ -166,7 +168,8 @@ public final class ConfigurationDocument {
         Units.parseTime(getText(ISOLATION_LIMIT)),
         Boolean.parseBoolean(getText(REMOTE_APPLY)),
         Boolean.parseBoolean(getText(OTHER_ZONE)),
-        Boolean.parseBoolean(getText(WHEN_SICK)));
+        Boolean.parseBoolean(getText(WHEN_SICK)),
+        Boolean.parseBoolean(getText(ANALYZE)));
   }
 
   private AsyncFallbackPolicy toFallbackPolicy() {

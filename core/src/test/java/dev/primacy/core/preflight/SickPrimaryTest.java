@@ -66,7 +66,8 @@ final class SickPrimaryTest {
             p.isolationLimit(),
             false,
             false,
-            false));
+            false,
+            true));
     assertThat(findObstacle()).contains(Obstacle.SWITCHED_OFF);
   }
 

@@ -2,13 +2,17 @@ package dev.primacy.core.upkeep;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.given.FactsBuilder;
 import dev.primacy.core.given.PrimaryBuilder;
 import dev.primacy.core.given.StandbyBuilder;
+import dev.primacy.core.id.Epoch;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.wal.Timeline;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -128,6 +132,24 @@ class UpkeepPlansTest {
         .isEmpty();
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "true,primary,be primary,'table 3, table 1, table 2'",
+    "false,primary,be primary,''",
+    "true,silent,be primary,''",
+    "true,standby,be primary,''",
+    "true,primary,paused,''"
+  })
+  void analyzesLargeTablesFirstAndVacuumsLast(
+      boolean enabled, String server, String goal, String changes) {
+    var tables =
+        List.of(
+            new AnalyzePlan.Table(1, 10, false),
+            new AnalyzePlan.Table(2, 900, true),
+            new AnalyzePlan.Table(3, 20, false));
+    assertThat(run(new AnalyzePlan(enabled), tables, server, goal)).isEqualTo(changes);
+  }
+
   /** Returns the changes that the schedule and the gate let through. */
   private static <F> String run(Plan<F, ?> plan, F facts, String server, String goal) {
     Turn turn =
@@ -160,6 +182,16 @@ class UpkeepPlansTest {
   private static Goal parseGoal(String name) {
     return switch (name) {
       case "managed" -> new Goal.Detached();
+      case "be primary" ->
+          new Goal.BePrimary(
+              new Epoch(1),
+              PrimaryEpoch.Origin.PROMOTED,
+              Timeline.FIRST,
+              PrimaryBuilder.aPrimary().build().walEnd(),
+              1,
+              DurabilityRule.NONE_REQUIRED,
+              1,
+              false);
       case "catch up" -> new Goal.CatchUp(Optional.empty());
       case "paused" -> new Goal.Paused(Goal.Paused.Serving.WRITES);
       case "paused standby" -> new Goal.Paused(Goal.Paused.Serving.READS);
@@ -180,6 +212,7 @@ class UpkeepPlansTest {
       case SettingsChange.DropProof _ -> "drop proof";
       case SettingsChange.Write write -> "write " + write.settings();
       case SettingsChange.Reload _ -> "reload";
+      case AnalyzePlan.Recount recount -> "table " + recount.table().oid();
       case ReplayPlan.Step step -> step.name();
       default -> change.getClass().getSimpleName();
     };

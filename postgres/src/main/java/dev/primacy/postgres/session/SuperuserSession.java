@@ -188,7 +188,8 @@ public final class SuperuserSession implements AutoCloseable {
     return !isProvisional && isOpen();
   }
 
-  boolean isWalsender() {
+  /** Returns whether the session takes a place that a standby may need. */
+  public boolean isWalsender() {
     return isWalsender;
   }
 

@@ -1,0 +1,130 @@
+package dev.primacy.agent.server.autovacuum;
+
+import dev.primacy.core.upkeep.AnalyzePlan;
+import dev.primacy.core.upkeep.ChangeKind;
+import dev.primacy.core.upkeep.Schedule;
+import dev.primacy.core.upkeep.Turn;
+import dev.primacy.core.upkeep.UpkeepRunner;
+import dev.primacy.core.upkeep.Worker;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.gate.TaskWorker;
+import dev.primacy.postgres.session.SuperuserSession;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the {@link AnalyzePlan} in each database, until all are done. It saves nothing: PostgreSQL
+ * knows when each table was analyzed, so a restarted agent finds the remaining ones.
+ */
+public final class AutovacuumCounters implements AutoCloseable {
+  private static final String DATABASES =
+      """
+      select datname from pg_database
+      where datallowconn and not datistemplate and datconnlimit <> -2
+        and current_setting('autovacuum')::bool and current_setting('track_counts')::bool
+      order by oid
+      """;
+
+  private final LocalInstance instance;
+  private final Worker worker;
+  private volatile Schedule newest = Schedule.NEVER;
+
+  // Only the worker uses these.
+  private @Nullable Object situation;
+  private final Set<String> doneDatabases = new TreeSet<>();
+  private boolean isDone;
+
+  public AutovacuumCounters(LocalInstance instance) {
+    this(instance, new TaskWorker("analyze"));
+  }
+
+  AutovacuumCounters(LocalInstance instance, Worker worker) {
+    this.instance = instance;
+    this.worker = worker;
+  }
+
+  /** The runner must not rest during effects, because its turns also stop the work. */
+  public void addTo(UpkeepRunner runner) {
+    runner.addCheck(turn -> newest = buildPlan().schedule(turn));
+    runner.addCheck(_ -> newest, turn -> runRounds(runner, turn), worker);
+  }
+
+  private AnalyzePlan buildPlan() {
+    return new AnalyzePlan(instance.config().cluster().policy().analyzes());
+  }
+
+  private void runRounds(UpkeepRunner runner, Turn turn) throws IOException, SQLException {
+    Object current = buildPlan().schedule(turn).situation();
+    if (!current.equals(situation)) {
+      situation = current;
+      doneDatabases.clear();
+      isDone = false;
+    }
+    if (isDone) {
+      return;
+    }
+    List<String> databases = listDatabases();
+    SQLException failure = null;
+    for (String database : databases) {
+      try {
+        if (!doneDatabases.contains(database) && isWanted() && runRound(runner, database, turn)) {
+          doneDatabases.add(database);
+        }
+      } catch (SQLException e) {
+        failure = e; // it must not hold up the other databases
+      }
+    }
+    isDone = doneDatabases.containsAll(databases);
+    if (failure != null) {
+      throw failure;
+    }
+  }
+
+  private List<String> listDatabases() throws SQLException {
+    try (var session =
+        SuperuserSession.open(instance.config(), instance.config().times().patience())) {
+      return session.query(DATABASES, row -> row.getString(1));
+    }
+  }
+
+  /** Returns whether the database is done. */
+  private boolean runRound(UpkeepRunner runner, String database, Turn turn)
+      throws IOException, SQLException {
+    try (var session = new YieldingSession(instance, database)) {
+      var analyzer = new DatabaseAnalyzer(session, readPromotionTime(turn), this::isWanted);
+      runner.runRound(buildPlan(), analyzer, turn);
+      return analyzer.finish();
+    }
+  }
+
+  private boolean isWanted() {
+    Schedule schedule = newest;
+    return schedule.wanted()
+        && schedule.situation().equals(situation)
+        && instance.gate().allows(ChangeKind.ANALYZE);
+  }
+
+  /**
+   * A former primary keeps its outdated counts as a standby, so missing ones are not the only sign.
+   */
+  private Instant readPromotionTime(Turn turn) throws IOException {
+    Path history =
+        instance
+            .directory()
+            .historyFiles()
+            .file(turn.server().newestTimeline().orElseThrow().number());
+    return Files.exists(history) ? Files.getLastModifiedTime(history).toInstant() : Instant.EPOCH;
+  }
+
+  @Override
+  public void close() {
+    newest = Schedule.NEVER;
+  }
+}

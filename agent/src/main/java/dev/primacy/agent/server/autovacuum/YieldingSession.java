@@ -1,0 +1,166 @@
+package dev.primacy.agent.server.autovacuum;
+
+import dev.primacy.core.upkeep.ChangeKind;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.TaskSupervisor;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.session.SuperuserSession;
+import java.io.IOException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs slow maintenance in one database, and ends it when somebody waits for it. PostgreSQL does
+ * that only for its autovacuum workers, so a second session watches the locks.
+ */
+final class YieldingSession implements AutoCloseable {
+  /** How a statement has ended. */
+  sealed interface Result {
+    record Done() implements Result {}
+
+    /** It may succeed at another time. */
+    record Interrupted() implements Result {}
+
+    record Failed(SQLException cause) implements Result {}
+  }
+
+  // PostgreSQL counts the cost anew for each statement, so it would not slow down small tables.
+  private static final Duration SHORTEST_STATEMENT = Duration.ofMillis(50);
+  private static final Duration LOCK_CHECK_INTERVAL = Duration.ofMillis(250);
+  private static final String LOCK_NOT_AVAILABLE = "55P03";
+
+  // The costs allow 1,000 reads in a second. SKIP_LOCKED does not cover indexes and children.
+  // The statement ends with its connection, and so also with an agent that is killed.
+  private static final String SETTINGS =
+      """
+      set vacuum_cost_delay = '10ms'; set vacuum_cost_limit = 100;
+      set vacuum_cost_page_hit = 1; set vacuum_cost_page_miss = 10; set vacuum_cost_page_dirty = 20;
+      set lock_timeout = '100ms'; set client_connection_check_interval = '100ms'
+      """;
+
+  private final LocalInstance instance;
+  private final String database;
+  private @Nullable SuperuserSession worker;
+  private @Nullable SuperuserSession watcher;
+  private String lockQuery = "";
+  private Deadline lockCheck = Deadline.after(Duration.ZERO);
+
+  YieldingSession(LocalInstance instance, String database) {
+    this.instance = instance;
+    this.database = database;
+  }
+
+  String database() {
+    return database;
+  }
+
+  /** Returns a connection for short queries. */
+  Connection connect() throws SQLException {
+    if (worker != null && checkLocksIfDue()) {
+      close();
+    }
+    return openWatcher().connection();
+  }
+
+  /** Runs the statement while it is wanted, and nobody waits for it. */
+  Result execute(String sql, BooleanSupplier wanted) throws IOException, SQLException {
+    SuperuserSession session = openWorker();
+    Deadline earliestEnd = Deadline.after(SHORTEST_STATEMENT);
+    CompletableFuture<Result> result =
+        TaskSupervisor.supplyAsync("analyze-table", () -> runIfAllowed(session, sql));
+    while (wanted.getAsBoolean() && !checkLocksIfDue()) {
+      if (lockCheck.await(SHORTEST_STATEMENT, () -> result.isDone() && earliestEnd.hasPassed())) {
+        return result.join();
+      }
+    }
+    close();
+    return new Result.Interrupted();
+  }
+
+  private Result runIfAllowed(SuperuserSession session, String sql) {
+    return instance
+        .gate()
+        .callUnchecked(ChangeKind.ANALYZE, () -> run(session, sql))
+        .orElse(new Result.Interrupted());
+  }
+
+  private static Result run(SuperuserSession session, String sql) {
+    try {
+      session.execute(sql);
+      return new Result.Done();
+    } catch (SQLException e) {
+      return SuperuserSession.isLost(e) || LOCK_NOT_AVAILABLE.equals(e.getSQLState())
+          ? new Result.Interrupted()
+          : new Result.Failed(e);
+    }
+  }
+
+  /** Returns whether somebody waits. Reading all locks is too expensive to do it for each table. */
+  private boolean checkLocksIfDue() throws SQLException {
+    if (!lockCheck.hasPassed()) {
+      return false;
+    }
+    boolean found = openWatcher().queryOne(lockQuery, row -> row.getBoolean(1));
+    lockCheck = Deadline.after(LOCK_CHECK_INTERVAL);
+    return found;
+  }
+
+  private SuperuserSession openWatcher() throws SQLException {
+    if (watcher == null) {
+      watcher = open();
+    }
+    return watcher;
+  }
+
+  private SuperuserSession openWorker() throws SQLException {
+    if (worker == null || !worker.isOpen()) {
+      worker = open();
+      worker.execute(SETTINGS);
+      lockQuery =
+          worker.queryOne(
+              "select oid, pg_backend_pid() from pg_database where datname = current_database()",
+              row -> buildLockQuery(row.getLong(1), row.getInt(2)));
+      worker.disableTimeout();
+    }
+    return worker;
+  }
+
+  /**
+   * A statement that drops, renames or copies a database locks it, and then waits for its sessions.
+   */
+  private static String buildLockQuery(long databaseOid, int pid) {
+    return """
+    select exists (select from pg_locks where case
+      when granted then classid = 'pg_database'::regclass and objid = '%d' and mode in ('ShareLock', 'AccessExclusiveLock')
+      when locktype in ('relation', 'virtualxid') then %d = any (pg_blocking_pids(pid)) end)
+    """
+        .formatted(databaseOid, pid);
+  }
+
+  private SuperuserSession open() throws SQLException {
+    SuperuserSession session =
+        SuperuserSession.open(instance.config(), database, instance.config().times().patience());
+    if (session.isWalsender()) {
+      session.close();
+      throw new SQLException("all connections of max_connections are taken");
+    }
+    return session;
+  }
+
+  /** Leaves the database. The next statement logs in again. */
+  @Override
+  public void close() {
+    if (worker != null) {
+      worker.close();
+      worker = null;
+    }
+    if (watcher != null) {
+      watcher.close();
+      watcher = null;
+    }
+  }
+}
