@@ -384,6 +384,12 @@ public final class ClusterBuilder {
     return this;
   }
 
+  /** The node's agent still reports, but its volume has completed no write for a minute. */
+  public ClusterBuilder hungVolume(String name) {
+    observationsByNode.hungVolume(name);
+    return this;
+  }
+
   /** This manager has never heard of the node's agent. */
   public ClusterBuilder unheard(String name) {
     observationsByNode.unheard(name);

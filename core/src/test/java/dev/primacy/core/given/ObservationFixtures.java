@@ -1,16 +1,21 @@
 package dev.primacy.core.given;
 
 import dev.primacy.core.cluster.NodeSettings;
+import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.node.VolumeSample;
 import dev.primacy.core.observation.NodeObservations;
 import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.core.observation.ProbeResult.Answer;
 import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.time.MonoTime;
+import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -31,6 +36,7 @@ public final class ObservationFixtures {
     boolean setBack;
     boolean reconnected;
     boolean unheard;
+    boolean hungVolume;
     long unenrolledMillis;
     final SortedMap<NodeId, Answer> asked = new TreeMap<>();
 
@@ -77,6 +83,10 @@ public final class ObservationFixtures {
     draft(name).reconnected = true;
   }
 
+  void hungVolume(String name) {
+    draft(name).hungVolume = true;
+  }
+
   void unheard(String name) {
     draft(name).unheard = true;
   }
@@ -121,6 +131,12 @@ public final class ObservationFixtures {
         observations = observations.withReport(report, now.minusMillis(draft.unenrolledMillis));
       }
       observations = observations.withReport(report, now.minusMillis(draft.silentMillis));
+      if (draft.hungVolume) {
+        Duration waited = Duration.ofMinutes(1);
+        var volume =
+            new VolumeSample("data", "/pg", waited, waited, Optional.empty(), Optional.empty());
+        observations = observations.withVolumes(List.of(volume), now, Policy.Times.DEFAULT);
+      }
       for (Map.Entry<NodeId, Answer> asked : draft.asked.entrySet()) {
         observations =
             observations.withPeerAnswer(

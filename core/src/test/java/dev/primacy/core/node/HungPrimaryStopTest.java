@@ -8,10 +8,28 @@ import dev.primacy.core.order.Goal;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 final class HungPrimaryStopTest {
+  @Test
+  void killsAReplacedPrimaryWhoseVolumeIsOnlySlow() {
+    var stop =
+        new HungPrimaryStop(aMemory().accepted(5, 1, 1).goal(new Goal.PromiseOnly()).build(), true);
+    var slow =
+        List.of(
+            new VolumeSample(
+                "data",
+                "/data",
+                Duration.ofMillis(100),
+                Duration.ZERO,
+                Optional.empty(),
+                Optional.empty()));
+    assertThat(stop.isDueAfterReplacement(new Epoch(6), slow)).isTrue();
+    assertThat(stop.isDueAtAgentFailure(slow)).isFalse();
+  }
+
   @ParameterizedTest(name = "{0}")
   @CsvSource(
       delimiter = '|',

@@ -1,6 +1,7 @@
 package dev.primacy.core.preflight;
 
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
+import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.Policy;
@@ -94,6 +95,21 @@ final class SickPrimaryTest {
                         List.of("the slot old")))
                 .volume(900, 30));
     assertThat(findObstacle()).contains(Obstacle.WOULD_LOSE_DATA);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"256,", "257, NO_WELL_SUCCESSOR"})
+  void promotesNoStandbyThatWouldReplayForLong(long megabytes, Obstacle expected) {
+    for (String node : List.of("b", "c")) {
+      cluster.sees(
+          node,
+          aStandby()
+              .streamingFrom(ClusterBuilder.address("a"), cluster.grant(node).applicationName())
+              .at("1:" + (100 + (megabytes << 20)))
+              .replayed(100)
+              .build());
+    }
+    assertThat(findObstacle()).isEqualTo(Optional.ofNullable(expected));
   }
 
   @Test

@@ -53,6 +53,15 @@ final class FitnessTest {
   }
 
   @Test
+  void aSlowTargetDoesNotPreventASwitchoverWhileAllNodesAreSlow() {
+    List.of("b", "c").forEach(n -> cluster.facts(n, f -> f.volume(900, 30)));
+    assertThat(cluster.view().fitness().listNewMajorDefects(node("b"))).hasSize(1);
+
+    cluster.facts("a", f -> f.volume(900, 30));
+    assertThat(cluster.view().fitness().listNewMajorDefects(node("b"))).isEmpty();
+  }
+
+  @Test
   void aHostThatWasNotInspectedYetIsNoFitterThanThePrimary() {
     List.of("a", "b").forEach(n -> cluster.facts(n, f -> f.defects("collation_mismatch=shop")));
 

@@ -145,6 +145,13 @@ final class LastResortTest {
   }
 
   @Test
+  void aStandbyOnAHungVolumeIsNamedBeforeAFailoverLosesItsCommits() {
+    cluster.withNode("d", aStandby().build()).hungVolume("d");
+    loseAllButB();
+    assertThat(String.join("\n", check())).contains("bring back a, c and d", "--to b --dry-run");
+  }
+
+  @Test
   void aPausedStandbyIsNamedBeforeAFailoverLosesItsCommits() {
     cluster.withNode("d", aStandby().build()).paused("d");
     loseAllButB();

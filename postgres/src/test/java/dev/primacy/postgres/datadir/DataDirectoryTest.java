@@ -25,6 +25,14 @@ class DataDirectoryTest {
   }
 
   @Test
+  void whatNfsAndFuseKeepOfADeletedFileIsNothing() throws IOException {
+    Files.createFile(root.resolve(".nfs000000000012d68700000001"));
+    Files.createFile(root.resolve(".fuse_hidden0000000200000001"));
+    assertThat(new DataDirectory(root).inspectContents())
+        .isEqualTo(new DataDirectory.Contents.Nothing());
+  }
+
+  @Test
   void anythingElseIsForeign() throws IOException {
     Files.createFile(root.resolve("holiday.jpg"));
     assertThat(new DataDirectory(root).inspectContents())
