@@ -579,6 +579,10 @@ public final class Agent implements AutoCloseable {
           .runUnchecked(ChangeKind.TEST_COMMITS, () -> verifier.start(message.getVerify()));
       wakeLoop();
     }
+    if (message.hasPrewarm()) {
+      server.requestPrewarm(message.getPrewarm());
+      wakeLoop();
+    }
     if (message.hasCancelVerification()) {
       verifier.cancel(message.getCancelVerification());
     }

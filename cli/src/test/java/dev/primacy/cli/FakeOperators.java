@@ -4,6 +4,7 @@ import static dev.primacy.api.v1.NodeState.NODE_STATE_STREAMING;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.BACKUP_RUNNING;
 
 import dev.primacy.api.Refusal;
+import dev.primacy.api.v1.CacheStatus;
 import dev.primacy.api.v1.Choice;
 import dev.primacy.api.v1.CreateClusterRequest;
 import dev.primacy.api.v1.CreateClusterResponse;
@@ -80,6 +81,7 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
   private volatile long delayMillis;
   private volatile StatusResponse status = Answers.status();
   private volatile boolean losesNothing;
+  private volatile boolean hasCache;
   private volatile boolean isUnseen;
   private volatile boolean needsOperator;
   private volatile String obstacle = "";
@@ -142,6 +144,14 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
 
   public void hinder(String found) {
     obstacle = found;
+  }
+
+  /** From now on n1 prewarms, and has come so far. */
+  public void reportCache(CacheStatus.Builder cache) {
+    StatusResponse.Builder next = status.toBuilder();
+    next.getClustersBuilder(0).getNodesBuilder(0).getDetailsBuilder().setCache(cache);
+    status = next.build();
+    hasCache = true;
   }
 
   /** From now on a switchover costs something. */
@@ -213,7 +223,8 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
   @Override
   public void switchover(SwitchoverRequest request, StreamObserver<SwitchoverResponse> observer) {
     String to = request.getTo().isEmpty() ? "n1" : request.getTo();
-    boolean accepts = !request.getDryRun() && obstacle.isEmpty();
+    boolean prewarms = request.getPrewarm() && hasCache;
+    boolean accepts = !request.getDryRun() && obstacle.isEmpty() && !prewarms;
     if (accepts) {
       acceptedRequests.incrementAndGet();
       startAgain("n2");
@@ -224,6 +235,7 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
         SwitchoverResponse.newBuilder()
             .setFrom("n2")
             .setTo(to)
+            .setPrewarmRequest(prewarms ? 1 : 0)
             .setOperation(accepts ? SWITCHOVER : 0)
             .addFindings(
                 SwitchoverFinding.newBuilder()

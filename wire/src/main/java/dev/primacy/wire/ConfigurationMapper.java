@@ -43,6 +43,9 @@ public final class ConfigurationMapper {
           .setSlot(source.slot())
           .setMaxDataLoss(source.maxDataLoss());
     }
+    if (postgres.prewarmRate() != PostgresConfiguration.DEFAULT_PREWARM_RATE) {
+      builder.setPrewarmBytesPerSecond(postgres.prewarmRate());
+    }
     return builder
         .addAllParameters(write(postgres.parameters()))
         .addAllHba(postgres.hba())
@@ -61,7 +64,10 @@ public final class ConfigurationMapper {
         read(postgres.getInitdbList()),
         postgres.hasBackup() ? read(postgres.getBackup()) : BackupSettings.DEFAULT,
         read(postgres.getCloning()),
-        postgres.hasSource() ? read(postgres.getSource()) : SourceSettings.NONE);
+        postgres.hasSource() ? read(postgres.getSource()) : SourceSettings.NONE,
+        postgres.hasPrewarmBytesPerSecond()
+            ? postgres.getPrewarmBytesPerSecond()
+            : PostgresConfiguration.DEFAULT_PREWARM_RATE);
   }
 
   private static SourceSettings read(dev.primacy.api.v1.SourceSettings source) {

@@ -3,6 +3,7 @@ package dev.primacy.agent.local;
 import dev.primacy.agent.adoption.AdoptionWriteGap;
 import dev.primacy.agent.adoption.ServerAdoption;
 import dev.primacy.agent.rebuild.CommitSearch;
+import dev.primacy.agent.replication.prewarm.Prewarmer;
 import dev.primacy.agent.replication.source.SourceWatch;
 import dev.primacy.agent.server.lifecycle.ServerLogRotation;
 import dev.primacy.agent.server.lifecycle.ServerStopper;
@@ -294,6 +295,11 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
 
   void checkCertificatesSoon() {
     managed.tls().checkSoon();
+  }
+
+  /** See {@link Prewarmer#request}. */
+  public void requestPrewarm(long number) {
+    managed.prewarmer().request(number);
   }
 
   /** Says which of the nodes this one is. */

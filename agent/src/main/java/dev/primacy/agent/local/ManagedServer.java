@@ -10,6 +10,7 @@ import dev.primacy.agent.rebuild.StandbyRebuilder;
 import dev.primacy.agent.replication.copy.CloneSlots;
 import dev.primacy.agent.replication.copy.CopyProgress;
 import dev.primacy.agent.replication.logical.LogicalSlotWatch;
+import dev.primacy.agent.replication.prewarm.Prewarmer;
 import dev.primacy.agent.replication.slots.SlotKeeper;
 import dev.primacy.agent.server.autovacuum.AutovacuumCounters;
 import dev.primacy.agent.server.lifecycle.ReplayUnblocker;
@@ -80,6 +81,7 @@ final class ManagedServer implements AutoCloseable {
   private final CatalogReconciler catalog;
   private final UpstreamLogin login;
   private final TlsWatch tls;
+  private final Prewarmer prewarmer;
   private final ArchiverWatch archiver;
   private final AutovacuumCounters counters;
   private final BacklogKeeper backlog;
@@ -127,6 +129,7 @@ final class ManagedServer implements AutoCloseable {
     catalog = new CatalogReconciler(instance, marker);
     login = new UpstreamLogin(instance);
     tls = new TlsWatch(instance);
+    prewarmer = new Prewarmer(instance, observeSoon);
     archiver = new ArchiverWatch(instance);
     counters = new AutovacuumCounters(instance);
     backlog = new BacklogKeeper(instance, archive);
@@ -175,6 +178,7 @@ final class ManagedServer implements AutoCloseable {
 
     watches = new UpkeepRunner(instance.gate());
     watches.addCheck(catalog::clearOldFindings);
+    prewarmer.addTo(watches);
     tls.addTo(watches);
     archiver.addTo(watches);
     counters.addTo(watches);
@@ -262,6 +266,7 @@ final class ManagedServer implements AutoCloseable {
     ServerDetails.Builder found = collectBasicDetails(facts);
     found.addAllFindings(tls.findings()).addAllFindings(instance.findings().all());
     archiver.figures().ifPresent(found::setArchiver);
+    prewarmer.status().ifPresent(found::setCache);
     found.addAllSlots(slots.keptWal());
     copying.getProgressAt(System.nanoTime()).ifPresent(found::setCopying);
     configuration.describeRefusal().ifPresent(found::addFindings);
@@ -324,6 +329,10 @@ final class ManagedServer implements AutoCloseable {
     return shutdown;
   }
 
+  Prewarmer prewarmer() {
+    return prewarmer;
+  }
+
   TlsWatch tls() {
     return tls;
   }
@@ -331,6 +340,7 @@ final class ManagedServer implements AutoCloseable {
   /** Ends all tasks and sessions. */
   @Override
   public void close() {
+    prewarmer.close();
     tls.close();
     logicalSlots.close();
     slots.close();

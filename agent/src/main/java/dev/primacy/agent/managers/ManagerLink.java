@@ -366,6 +366,7 @@ public final class ManagerLink implements AutoCloseable {
           || message.hasReload()
           || message.hasPlan()
           || message.hasVerify()
+          || message.hasPrewarm()
           || message.hasCancelVerification()
           || message.hasOrder()) {
         questions.accept(message);

@@ -232,7 +232,8 @@ record NodeRestart(
 
   private void movePrimaryAway(String primary) {
     SwitchoverResponse response =
-        new SwitchoverRequests(managers, cluster, primary, "").send(Duration.ofSeconds(seconds));
+        new SwitchoverRequests(managers, cluster, primary, "")
+            .prewarmAndSend(Duration.ofSeconds(seconds), progress);
     if (response.getOperation() == 0) {
       throw new CommandFailure(
           Exit.FAILED,

@@ -143,7 +143,7 @@ public final class PauseCommand extends FormattedCommand {
     context.printMessage(primary + " is the primary, so a switchover comes first");
     SwitchoverResponse begun =
         new SwitchoverRequests(status.managers(), status.cluster(), primary, "")
-            .send(status.limit());
+            .prewarmAndSend(status.limit(), context::printMessage);
     if (begun.getOperation() != 0) {
       var _ =
           new RequestedOperation(status.managers(), status.cluster(), begun.getOperation())

@@ -61,6 +61,11 @@ public final class SwitchoverCommand extends FormattedCommand {
       description = "Go on even if the target has no usable copy of a logical failover slot.")
   private boolean loseSlots;
 
+  @Option(
+      names = "--no-prewarm",
+      description = "Do not wait until the target has read the primary's cached pages.")
+  private boolean skipsPrewarm;
+
   @Option(names = "--yes", description = "Do not ask for confirmation.")
   private boolean yes;
 
@@ -71,7 +76,7 @@ public final class SwitchoverCommand extends FormattedCommand {
       defaultValue = "120s",
       description =
           "How long to wait until the target is ready (at most 60 s), and then for the result."
-              + " A switchover that has begun continues anyway. Default:"
+              + " Prewarming does not count. A switchover that has begun continues anyway. Default:"
               + " ${DEFAULT-VALUE}.")
   private int wait;
 
@@ -110,7 +115,12 @@ public final class SwitchoverCommand extends FormattedCommand {
     if (dryRun) {
       reportDryRun(clear ? plan : requests.sendDryRun(limit));
     } else {
-      awaitAndPrintResult(managers, name, requests.send(limit));
+      awaitAndPrintResult(
+          managers,
+          name,
+          skipsPrewarm
+              ? requests.send(limit)
+              : requests.prewarmAndSend(limit, context::printMessage));
     }
   }
 

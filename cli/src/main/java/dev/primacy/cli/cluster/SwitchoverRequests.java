@@ -11,12 +11,13 @@ import dev.primacy.operatorclient.ManagerClient;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * Requests a switchover, and waits while its obstacles may end by themselves. Soon after another
  * switchover, or on slow hosts, a standby often needs some seconds to stream and to catch up.
  */
-final class SwitchoverRequests {
+public final class SwitchoverRequests {
 
   private static final Duration INTERVAL = Duration.ofMillis(250);
 
@@ -29,7 +30,7 @@ final class SwitchoverRequests {
    * @param from the primary to move. Because the request names it, a repetition moves no other one
    * @param to the target; empty for the best standby
    */
-  SwitchoverRequests(ManagerClient managers, String cluster, String from, String to) {
+  public SwitchoverRequests(ManagerClient managers, String cluster, String from, String to) {
     this(managers, cluster, from, to, false);
   }
 
@@ -70,18 +71,36 @@ final class SwitchoverRequests {
         .orElseGet(this::sendDryRun);
   }
 
+  /** Like {@link #send}, but the target prewarms first. That time does not count for the limit. */
+  public SwitchoverResponse prewarmAndSend(Duration limit, Consumer<String> progress) {
+    SwitchoverResponse first = send(request.toBuilder().setPrewarm(true).build(), limit);
+    if (first.getPrewarmRequest() == 0) {
+      return first;
+    }
+    new PrewarmFollower(managers, request.getCluster(), first, progress).await();
+    // Without a name, the managers might now choose another standby.
+    return send(request.toBuilder().setTo(first.getTo()).build(), limit);
+  }
+
   /** Returns the last answer. Its operation is 0 if no switchover was begun within the limit. */
   SwitchoverResponse send(Duration limit) {
-    var _ = new Poller(limit, INTERVAL).pollUntil(() -> sendOnce().filter(a -> !isWorthWaiting(a)));
-    if (last.getOperation() == 0 && unanswered.isPresent()) {
+    return send(request, limit);
+  }
+
+  private SwitchoverResponse send(SwitchoverRequest wanted, Duration limit) {
+    last = SwitchoverResponse.getDefaultInstance();
+    var _ =
+        new Poller(limit, INTERVAL)
+            .pollUntil(() -> sendOnce(wanted).filter(a -> !isWorthWaiting(a)));
+    if (last.getOperation() == 0 && last.getPrewarmRequest() == 0 && unanswered.isPresent()) {
       throw unanswered.get(); // that request may have begun one
     }
     return last;
   }
 
-  private Optional<SwitchoverResponse> sendOnce() {
+  private Optional<SwitchoverResponse> sendOnce(SwitchoverRequest wanted) {
     try {
-      last = managers.sendChange(o -> o.switchover(request));
+      last = managers.sendChange(o -> o.switchover(wanted));
       return Optional.of(last);
     } catch (CommandFailure e) {
       if (e.exit() != Exit.STILL_RUNNING) {

@@ -20,6 +20,7 @@ import static dev.primacy.manager.diagnostics.DiagnosticCode.NO_PRIMARY;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.OBSERVED_NODE_NOT_READY;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLERS_READY;
 
+import dev.primacy.api.v1.CacheStatus;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Copying;
 import dev.primacy.api.v1.Diagnostic;
@@ -49,6 +50,7 @@ import dev.primacy.wire.ValueMapper;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -377,10 +379,29 @@ public final class StatusText {
                   describeCopyProgress(node)));
     }
     if (node.getState() != NODE_STATE_SILENT) {
+      describeCache(node.getName(), node.getDetails().getCache())
+          .ifPresent(line -> lines.add("  " + line));
       for (String address : node.getDetails().getVirtualIpsList()) {
         lines.add("  %s holds the virtual IP address %s".formatted(node.getName(), address));
       }
     }
+  }
+
+  /** Says how far a standby has prewarmed; empty if it is warm, or has not begun to read. */
+  public static Optional<String> describeCache(String node, CacheStatus cache) {
+    if (!cache.getProblem().isEmpty()) {
+      return Optional.of(
+          "%s is not fully prewarmed, so as primary it may be slow at first: %s"
+              .formatted(node, cache.getProblem()));
+    }
+    return cache.getWarming() && cache.getTotalBytes() > 0
+        ? Optional.of(
+            "%s prewarms its cache: %s of %s"
+                .formatted(
+                    node,
+                    Amounts.formatBytes(cache.getDoneBytes()),
+                    Amounts.formatBytes(cache.getTotalBytes())))
+        : Optional.empty();
   }
 
   /** Returns the progress of a clone or a rewind as the end of a sentence; empty if none runs. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.Refusal;
+import dev.primacy.api.v1.CacheStatus;
 import dev.primacy.api.v1.Outcome;
 import dev.primacy.cli.command.CommandFixture;
 import java.util.concurrent.CompletableFuture;
@@ -121,5 +122,30 @@ final class SwitchoverCommandTest extends CommandFixture {
     assertThat(exit.get()).isZero();
     assertThat(err()).contains("waiting for up to 60 s: n1 does not stream");
     assertThat(manager.acceptedRequests()).isEqualTo(begun);
+  }
+
+  @Test
+  void waitsWhileTheTargetPrewarmsAndGoesOnIfThatFails() throws Exception {
+    var cache =
+        CacheStatus.newBuilder().setRequest(1).setDoneBytes(1L << 30).setTotalBytes(4L << 30);
+    manager.reportCache(cache.setWarming(true));
+    CompletableFuture<Integer> exit =
+        CompletableFuture.supplyAsync(
+            () -> run("switchover", "--yes", "--wait", "0"), Thread::startVirtualThread);
+    await().until(() -> err().contains("n1 prewarms its cache: 1.0 GB of 4.0 GB"));
+    assertThat(manager.acceptedRequests()).isZero();
+    manager.reportCache(cache.setWarming(false).setProblem("no answer"));
+    assertThat(exit.get()).isZero();
+    assertThat(err()).contains("may be slow at first: no answer");
+    assertThat(manager.acceptedRequests()).isEqualTo(1);
+  }
+
+  @Test
+  void skipsThePrewarmingThatStatusShows() {
+    manager.reportCache(CacheStatus.newBuilder().setWarming(true).setTotalBytes(1L << 30));
+    assertThat(run("switchover", "--yes", "--no-prewarm")).isZero();
+    assertThat(err()).doesNotContain("prewarm");
+    run("status");
+    assertThat(out()).contains("n1 prewarms its cache");
   }
 }

@@ -19,6 +19,7 @@ import static dev.primacy.core.document.ConfigurationKeys.MAX_LAG_LAST_SEEN;
 import static dev.primacy.core.document.ConfigurationKeys.MAX_VERIFY_AGE;
 import static dev.primacy.core.document.ConfigurationKeys.OTHER_ZONE;
 import static dev.primacy.core.document.ConfigurationKeys.PARAMETERS;
+import static dev.primacy.core.document.ConfigurationKeys.PREWARM_MAX_RATE;
 import static dev.primacy.core.document.ConfigurationKeys.REMOTE_APPLY;
 import static dev.primacy.core.document.ConfigurationKeys.RESTORE_COMMAND;
 import static dev.primacy.core.document.ConfigurationKeys.SOURCE_ARCHIVE;
@@ -65,6 +66,9 @@ public final class ConfigurationDocument {
     PostgresConfiguration postgres = configuration.postgres();
     putBackup(postgres.backup());
     putCloning(postgres.cloning());
+    put(
+        PREWARM_MAX_RATE,
+        postgres.prewarmRate() == 0 ? "off" : Units.formatSize(postgres.prewarmRate()));
     putSource(postgres.source());
     postgres.parameters().forEach((name, value) -> put(PARAMETERS + name, value));
     values.put(HBA, postgres.hba());
@@ -192,7 +196,8 @@ public final class ConfigurationDocument {
         initdb,
         toBackupSettings(),
         toCloneSettings(),
-        toSourceSettings());
+        toSourceSettings(),
+        Units.parseSize(getText(PREWARM_MAX_RATE)).orElse(0L));
   }
 
   private SortedMap<String, String> getSection(String prefix) {

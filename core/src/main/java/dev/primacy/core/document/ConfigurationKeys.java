@@ -33,6 +33,7 @@ public final class ConfigurationKeys {
   public static final String CLONE_COMMAND = "clone.command";
   public static final String CLONE_FROM = "clone.from";
   public static final String CLONE_MAX_RATE = "clone.max_rate";
+  public static final String PREWARM_MAX_RATE = "prewarm.max_rate";
   public static final String SOURCE_HOSTS = "source.hosts";
   public static final String SOURCE_ARCHIVE = "source.archive";
   public static final String SOURCE_SLOT = "source.slot";
@@ -47,7 +48,15 @@ public final class ConfigurationKeys {
   public static final String INITDB = "initdb.";
 
   public static final List<String> SECTIONS =
-      List.of("failover", "synchronous", "backup", "clone", "source", "parameters", "initdb");
+      List.of(
+          "failover",
+          "synchronous",
+          "backup",
+          "clone",
+          "prewarm",
+          "source",
+          "parameters",
+          "initdb");
 
   private static final int SPARE_WAL_SENDERS = 5;
   private static final Duration DAY = Duration.ofDays(1);
@@ -102,6 +111,7 @@ public final class ConfigurationKeys {
     types.put(CLONE_COMMAND, ValueType.TEXT);
     types.put(CLONE_FROM, ValueType.ofWords("primary", "standby"));
     types.put(CLONE_MAX_RATE, ValueType.ofWords("unlimited").or(ValueType.RATE));
+    types.put(PREWARM_MAX_RATE, ValueType.ofWords("off").or(ValueType.RATE));
     types.put(SOURCE_HOSTS, ValueType.SERVERS);
     types.put(SOURCE_ARCHIVE, ValueType.SWITCH);
     types.put(SOURCE_SLOT, ValueType.SLOT);

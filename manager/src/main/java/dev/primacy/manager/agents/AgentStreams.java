@@ -240,6 +240,11 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
     send(new Key(cluster, standby), ManagerMessage.newBuilder().setRestart(restart).build());
   }
 
+  /** Asks the agent of a standby, if it has a stream here, to read the primary's cached pages. */
+  public void requestPrewarm(ClusterId cluster, NodeId standby, long number) {
+    send(new Key(cluster, standby), ManagerMessage.newBuilder().setPrewarm(number).build());
+  }
+
   /** Asks an agent, if it has a stream here, to begin a verification of the newest backup. */
   public void requestVerification(ClusterId cluster, Verification run) {
     send(

@@ -90,6 +90,7 @@ public record RequestRoutes(
             new ServerInspections(clusters, agents),
             agents::details,
             agents::requestPeerProbe,
+            agents::requestPrewarm,
             poolers::listSwitchoverWarnings);
     var deletion = new DeleteClusterHandler(settings.id(), clusters, agents, peers);
     var handover = new HandoverHandler(request -> router.call(getSwitchoverMethod(), request));

@@ -20,6 +20,7 @@ import dev.primacy.core.node.Defect.Weight;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.preflight.ExpectedTakeover;
+import dev.primacy.core.preflight.SickPrimary;
 import dev.primacy.core.preflight.SwitchoverPreflight;
 import dev.primacy.core.preflight.SwitchoverPreflight.Check;
 import dev.primacy.core.view.ClusterView;
@@ -59,10 +60,16 @@ final class SwitchoverHandler {
     List<Optional<ServerActivity>> queryActivity(ClusterId cluster, List<NodeId> nodes);
   }
 
+  /** Asks the agent of a standby to read the primary's cached pages. */
+  interface Prewarming {
+    void request(ClusterId cluster, NodeId standby, long number);
+  }
+
   private final ReplicatedClusters clusters;
   private final Inquiry inquiry;
   private final Function<ClusterId, Map<NodeId, ServerDetails>> details;
   private final ConnectionTrials trials;
+  private final Prewarming prewarming;
   private final Function<ClusterId, List<Diagnostic>> poolerWarnings;
 
   SwitchoverHandler(
@@ -70,10 +77,12 @@ final class SwitchoverHandler {
       Inquiry inquiry,
       Function<ClusterId, Map<NodeId, ServerDetails>> details,
       ConnectionTrials.Agents agents,
+      Prewarming prewarming,
       Function<ClusterId, List<Diagnostic>> poolerWarnings) {
     this.clusters = clusters;
     this.inquiry = inquiry;
     this.details = details;
+    this.prewarming = prewarming;
     this.trials = new ConnectionTrials(clusters, agents);
     this.poolerWarnings = poolerWarnings;
   }
@@ -126,6 +135,14 @@ final class SwitchoverHandler {
                   .filter(w -> !preventsHoldingClients(w))
                   .toList())
           .build();
+    }
+    ServerDetails target =
+        details.apply(cluster).getOrDefault(to, ServerDetails.getDefaultInstance());
+    // A sick primary costs more than a cold cache.
+    if (clear && request.getPrewarm() && target.hasCache() && SickPrimary.find(view).isEmpty()) {
+      long number = target.getCache().getRequest() + 1;
+      prewarming.request(cluster, to, number);
+      return buildResponse(from, to, findings, 0).setPrewarmRequest(number).build();
     }
     return buildResponse(from, to, findings, clear ? clusters.applyCommand(state, command) : 0)
         .build();

@@ -6,6 +6,7 @@ import static dev.primacy.manager.diagnostics.DiagnosticCode.NOT_INSPECTED;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLER_CANNOT_PAUSE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.api.v1.CacheStatus;
 import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.ServerActivity;
 import dev.primacy.api.v1.ServerDetails;
@@ -41,6 +42,7 @@ final class SwitchoverHandlerTest {
   private List<Optional<ServerActivity>> found =
       List.of(Optional.of(BACKUP), Optional.of(ServerActivity.getDefaultInstance()));
 
+  private final List<String> prewarmed = new ArrayList<>();
   private List<Diagnostic> poolers = List.of();
   private Answer connection = Answer.ANSWERED;
   private Map<NodeId, ServerDetails> details = Map.of();
@@ -55,6 +57,7 @@ final class SwitchoverHandlerTest {
           _ -> details,
           (_, standby, node, _) ->
               cluster.given(v -> v.asked(node.name(), standby.name(), connection)),
+          (_, standby, number) -> prewarmed.add(standby + " " + number),
           _ -> poolers);
 
   private SwitchoverResponse request(boolean dryRun) {
@@ -188,6 +191,25 @@ final class SwitchoverHandlerTest {
             new Switchover(new NodeId("a"), new NodeId("c"), "bob")));
     assertThat(obstacle().getCheck())
         .isEqualTo(SwitchoverCheck.SWITCHOVER_CHECK_NOTHING_ELSE_UNDER_WAY);
+  }
+
+  @Test
+  void prewarmingBeginsNoOperationSoAShutdownDoesNotWaitForIt() {
+    var cache = CacheStatus.newBuilder().setRequest(4).setWarming(true);
+    details = Map.of(new NodeId("b"), ServerDetails.newBuilder().setCache(cache).build());
+    var toB = SwitchoverRequest.newBuilder().setCluster("orders").setTo("b");
+    SwitchoverResponse answer = desk.handle(toB.clone().setPrewarm(true).build());
+    assertThat(answer.getOperation()).isZero();
+    assertThat(answer.getPrewarmRequest()).isEqualTo(5);
+    assertThat(desk.handle(toB.setRequestedBy(Switchover.BY_SHUTDOWN + "a").build()).getOperation())
+        .isPositive();
+    assertThat(prewarmed).containsExactly("b 5");
+  }
+
+  @Test
+  void aTargetThatDoesNotPrewarmIsNotWaitedFor() {
+    var any = SwitchoverRequest.newBuilder().setCluster("orders").setPrewarm(true);
+    assertThat(desk.handle(any.build()).getOperation()).isPositive();
   }
 
   @Test

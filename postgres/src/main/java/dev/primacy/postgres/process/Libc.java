@@ -17,7 +17,8 @@ import java.util.OptionalInt;
 
 /**
  * Calls the few system functions that the JDK does not offer: signals, process descriptors, the
- * sync of a whole file system, datagrams to a Unix socket, and requests to a device.
+ * sync of a whole file system, datagrams to a Unix socket, reads into the page cache, and requests
+ * to a device.
  */
 @SuppressWarnings("restricted") // only this class needs --enable-native-access
 public final class Libc {
@@ -92,6 +93,13 @@ public final class Libc {
             "ioctl",
             FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_LONG, ADDRESS),
             Linker.Option.firstVariadicArg(2));
+  }
+
+  /** Linked at first use, because only a standby with much data needs it. */
+  private static final class Memory {
+    static final int WILL_NEED = 3;
+    static final MethodHandle MADVISE =
+        lookUpFunction("madvise", FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT));
   }
 
   private Libc() {}
@@ -176,6 +184,11 @@ public final class Libc {
           ? OptionalInt.of(argument.get(JAVA_INT, 0))
           : OptionalInt.empty();
     }
+  }
+
+  /** Asks the kernel to read exactly this part of a mapped file, and does not wait for it. */
+  public static void prefetch(MemorySegment mapped) {
+    call(Memory.MADVISE, mapped, mapped.byteSize(), Memory.WILL_NEED);
   }
 
   public static void close(int descriptor) {

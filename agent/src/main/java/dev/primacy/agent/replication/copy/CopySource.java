@@ -97,6 +97,7 @@ public final class CopySource {
     return List.of(
         "grant execute on function primacy.checkpoint() to " + role,
         "grant usage on schema primacy to " + role,
+        "grant execute on function primacy.cached_pages() to " + role,
         // For the verification of backups.
         "grant execute on function pg_catalog.pg_create_restore_point(text), pg_catalog.pg_switch_wal() to "
             + role,

@@ -1,6 +1,7 @@
 package dev.primacy.agent.server.settings;
 
 import dev.primacy.agent.replication.copy.CopySource;
+import dev.primacy.agent.replication.prewarm.PrimaryPages;
 import dev.primacy.postgres.EpochMarkerTable;
 import dev.primacy.postgres.session.OwnDatabase;
 import dev.primacy.postgres.session.SqlText;
@@ -58,6 +59,8 @@ public record CatalogObjects(SuperuserSession session) {
         security definer set search_path = pg_catalog as 'checkpoint'
         """);
     statements.add("revoke execute on function primacy.checkpoint() from public");
+    statements.add(PrimaryPages.FUNCTION);
+    statements.add("revoke execute on function primacy.cached_pages() from public");
     copier
         .map(SqlText::quoteIdentifier)
         .map(CopySource::buildGrantStatements)

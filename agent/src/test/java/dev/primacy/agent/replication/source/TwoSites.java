@@ -77,7 +77,8 @@ abstract class TwoSites {
                 restoreCommand, Duration.ofMinutes(5), Optional.empty(), Optional.empty()),
             new CloneSettings(cloneCommand, false, Optional.empty()),
             new SourceSettings(
-                Stream.of(source).map(TestServer::address).toList(), fromArchive, "site")));
+                Stream.of(source).map(TestServer::address).toList(), fromArchive, "site"),
+            PostgresConfiguration.DEFAULT_PREWARM_RATE));
   }
 
   /** Starts the agents of one site anew. At both sites, the nodes are n1, n2 and so on. */

@@ -16,8 +16,8 @@ import java.util.stream.Stream;
 public final class LoadReport {
   private static final String HEADER =
       """
-      | scenario | tool | lost seconds | lost in the 5 s before | new primary at | first reported at | whole at | write gaps | counted: without commits, unobserved | rows acknowledged | missing | result |
-      | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- |
+      | scenario | tool | lost seconds | lost in the 5 s before | new primary at | % served in its first 5 s | first reported at | whole at | write gaps | counted: without commits, unobserved | rows acknowledged | missing | result |
+      | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- |
       """;
 
   private final Path page;
@@ -72,6 +72,7 @@ public final class LoadReport {
             format(result.computeLostSeconds()),
             format(log.computeLostSeconds(Math.max(0, began - 5), began)),
             formatAll(log.listMoves().stream().map(time -> time - began)),
+            formatAll(log.listMoves().stream().map(log::computeServedPercent)),
             formatAll(course.sightings().stream().limit(1).map(first -> first.time() - began)),
             format(course.whole() - began),
             format(log.sumWriteGaps(began, course.whole())),

@@ -1,7 +1,6 @@
 package dev.primacy.chaos.load;
 
 import dev.primacy.chaos.ClusterUnderTest.Repair;
-import dev.primacy.chaos.FaultScenario;
 import dev.primacy.chaos.LoopDisk;
 import java.util.List;
 import java.util.Locale;
@@ -87,7 +86,7 @@ public enum LoadScenario {
               onFailure);
       case SLOW_STANDBY -> hosts.getLast().slowDown();
       case ALL_DISKS_SLOW -> Repair.ofAll(hosts.stream().map(BenchHost::slowDown).toList());
-      case COLD_CACHE, SWITCHOVER -> cluster.failoverCluster().inject(FaultScenario.SWITCHOVER);
+      case COLD_CACHE, SWITCHOVER -> cluster.switchOver();
       case HUNG_VOLUME -> cluster.disks().hang(primary.node())::close;
       case SLOW_DISK -> primary.slowDown();
       case LOSSY_CABLE -> cluster.networks().losePackets(primary.number(), 20)::close;

@@ -87,6 +87,8 @@ public final class LoadTrials {
 
   private LoadResult measure(LoadScenario scenario) throws IOException, SQLException {
     long epoch = nodes.epoch();
+    List<BenchHost> primaryFirst = listPrimaryFirst();
+    MachineUse atFirst = MachineUse.read(primaryFirst);
     FixedRateClients clients = new FixedRateClients(nodes.connectionString(), profile, nextRow);
     LoadResult.Course course;
     Optional<PooledCluster.Availability> counted;
@@ -98,6 +100,9 @@ public final class LoadTrials {
       double countedAt = clients.now();
       course = causeAndRepair(scenario, clients);
       clients.awaitTime(course.whole() + 1);
+      for (double move : clients.log.listMoves()) {
+        clients.awaitTime(move + RequestLog.FIRST_SECONDS + 1);
+      }
       if (counted.isPresent()) {
         counted = Optional.of(awaitCounters(counted.get(), course.whole() - countedAt));
       }
@@ -105,7 +110,12 @@ public final class LoadTrials {
     int missing = countMissingRows(clients);
     require(missing == 0, "acknowledged rows are missing");
     require(scenario.allowsMoves(nodes.epoch() - epoch), "a harmless load has moved the primary");
-    require(scenario.isShownBy(course.use(), profile), "the load was not reached");
+    // A rebooted standby may read its data before the command.
+    MachineUse use =
+        scenario == LoadScenario.COLD_CACHE
+            ? MachineUse.read(primaryFirst).minus(atFirst)
+            : course.use();
+    require(scenario.isShownBy(use, profile), "the load was not reached");
     return new LoadResult(
         tool,
         scenario,

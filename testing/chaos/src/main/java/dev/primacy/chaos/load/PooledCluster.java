@@ -3,6 +3,7 @@ package dev.primacy.chaos.load;
 import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.chaos.ClusterUnderTest.Repair;
 import dev.primacy.chaos.FailoverCluster;
+import dev.primacy.chaos.FaultScenario;
 import dev.primacy.chaos.HostNetworkNamespaces;
 import dev.primacy.chaos.LoopDisks;
 import java.io.IOException;
@@ -38,6 +39,11 @@ public interface PooledCluster extends AutoCloseable {
   LoopDisks disks();
 
   HostNetworkNamespaces networks();
+
+  /** Begins a switchover as the tool's command does. */
+  default Repair switchOver() {
+    return failoverCluster().inject(FaultScenario.SWITCHOVER);
+  }
 
   Repair cutPower(int host);
 

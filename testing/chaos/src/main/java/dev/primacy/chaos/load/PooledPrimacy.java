@@ -1,5 +1,6 @@
 package dev.primacy.chaos.load;
 
+import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.Severity;
 import dev.primacy.api.v1.StatusResponse;
@@ -11,8 +12,12 @@ import dev.primacy.chaos.HostNetworkNamespaces;
 import dev.primacy.chaos.LoopDisks;
 import dev.primacy.chaos.ManagerMetricPages;
 import dev.primacy.chaos.PoolerProcesses;
+import dev.primacy.cli.cluster.SwitchoverRequests;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
+import dev.primacy.operatorclient.CommandFailure;
+import dev.primacy.operatorclient.Exit;
+import dev.primacy.operatorclient.ManagerClient;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -68,6 +73,30 @@ public final class PooledPrimacy implements PooledCluster {
   @Override
   public HostNetworkNamespaces networks() {
     return testbed.networks().orElseThrow();
+  }
+
+  @Override
+  public Repair switchOver() {
+    ClusterStatus status =
+        cluster
+            .await("a status", LoadTrials.LIMIT, all -> all.getClustersCount() > 0)
+            .getClusters(0);
+    if (status.getNodesList().stream().noneMatch(node -> node.getDetails().hasCache())) {
+      return PooledCluster.super.switchOver(); // another tree's managers may not know prewarming
+    }
+    try (var managers =
+        new ManagerClient(
+            cluster.plan().managerAddresses(),
+            Duration.ofSeconds(30),
+            cluster.plan().openOperatorCertificate())) {
+      var answer =
+          new SwitchoverRequests(managers, status.getName(), status.getPrimary(), "")
+              .prewarmAndSend(Duration.ofMinutes(1), _ -> {});
+      if (answer.getOperation() == 0) {
+        throw new CommandFailure(Exit.FAILED, "no switchover: " + answer.getFindingsList());
+      }
+    }
+    return () -> {};
   }
 
   @Override

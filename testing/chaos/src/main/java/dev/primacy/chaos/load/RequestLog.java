@@ -12,6 +12,8 @@ import java.util.stream.Stream;
  * seconds since the first was due.
  */
 final class RequestLog {
+  static final int FIRST_SECONDS = 5;
+
   private static final double LONGEST_LATENCY = 0.1;
   private static final double SHORTEST_GAP = 1;
 
@@ -49,6 +51,14 @@ final class RequestLog {
     int first = (int) Math.ceil(from * rate);
     int end = (int) Math.ceil(to * rate);
     return (double) (end - first - inTime.get(first, end).cardinality()) / rate;
+  }
+
+  /**
+   * Returns the percentage of requests that were answered in time, of those due in the first
+   * seconds after a move.
+   */
+  double computeServedPercent(double move) {
+    return 100 - 100 * computeLostSeconds(move, move + FIRST_SECONDS) / FIRST_SECONDS;
   }
 
   /** Counts all answers that arrived in this time, also late ones, and divides by the rate. */

@@ -16,6 +16,7 @@ class RequestLogTest {
 
     assertThat(log.computeAnsweredSeconds(0, 1)).isEqualTo(1);
     assertThat(log.computeLostSeconds(0, 1)).isEqualTo(0.5);
+    assertThat(log.computeServedPercent(0)).isEqualTo(10);
     assertThat(log.computeLostSeconds(1, 3)).as("never sent").isEqualTo(2);
   }
 

@@ -1,0 +1,214 @@
+package dev.primacy.agent.replication.prewarm;
+
+import dev.primacy.agent.replication.copy.CopySource;
+import dev.primacy.api.v1.CacheStatus;
+import dev.primacy.core.id.Address;
+import dev.primacy.core.units.Amounts;
+import dev.primacy.core.upkeep.PrewarmPass;
+import dev.primacy.core.upkeep.Schedule;
+import dev.primacy.core.upkeep.Turn;
+import dev.primacy.core.upkeep.UpkeepRunner;
+import dev.primacy.os.Deadline;
+import dev.primacy.os.FailureText;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.gate.TaskWorker;
+import dev.primacy.postgres.session.OwnDatabase;
+import dev.primacy.postgres.session.SuperuserSession;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.foreign.Arena;
+import java.nio.file.FileVisitOption;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs a standby's {@link PrewarmPass} in the background. Nothing in the agent ever waits for it.
+ */
+public final class Prewarmer implements AutoCloseable {
+
+  private static final Logger LOGGER = LoggerFactory.getLogger(Prewarmer.class);
+  private static final String UNDEFINED_FILE = "58P01";
+
+  /**
+   * What a pass has reached.
+   *
+   * @param status empty if there is nothing to prewarm
+   */
+  private record Result(PrewarmPass pass, Optional<CacheStatus> status, boolean retries) {}
+
+  private final LocalInstance instance;
+  private final Runnable observeSoon;
+  private final AtomicLong request = new AtomicLong();
+  private volatile Optional<PrewarmPass> wanted = Optional.empty();
+  private volatile Optional<Result> last = Optional.empty();
+  private volatile long doneBytes;
+  private volatile long totalBytes;
+
+  public Prewarmer(LocalInstance instance, Runnable observeSoon) {
+    this.instance = instance;
+    this.observeSoon = observeSoon;
+  }
+
+  /** The runner must also run during effects, so that a pass ends when its goal does. */
+  public void addTo(UpkeepRunner upkeep) {
+    upkeep.addCheck(turn ->
+        wanted =
+            PrewarmPass.find(
+                turn, instance.config().cluster().postgres().prewarmRate(), request.get()));
+    upkeep.addCheck(this::schedule, _ -> wanted.ifPresent(this::run), new TaskWorker("prewarm"));
+  }
+
+  private Schedule schedule(Turn turn) {
+    long answered = last.map(result -> result.pass().request()).orElse(0L);
+    return wanted
+        .map(pass -> pass.schedule(turn, answered, last.filter(Result::retries).isPresent()))
+        .orElse(Schedule.NEVER);
+  }
+
+  /** Begins a new pass in the next turn, once for each number. May be called from any thread. */
+  public void request(long number) {
+    request.accumulateAndGet(number, Math::max);
+  }
+
+  /**
+   * Returns empty if the node does not prewarm. The repetition of a pass does not count as warming.
+   */
+  public Optional<CacheStatus> status() {
+    return wanted.flatMap(pass ->
+        last.filter(result -> result.pass().equals(pass))
+            .map(Result::status)
+            .orElseGet(() -> Optional.of(buildStatus(pass).setWarming(true).build())));
+  }
+
+  private CacheStatus.Builder buildStatus(PrewarmPass pass) {
+    return CacheStatus.newBuilder()
+        .setRequest(pass.request())
+        .setDoneBytes(doneBytes)
+        .setTotalBytes(totalBytes);
+  }
+
+  private void run(PrewarmPass pass) {
+    Deadline deadline =
+        Deadline.after(PrewarmPass.TIME_LIMIT, () -> !wanted.equals(Optional.of(pass)));
+    Result result =
+        buildResult(pass, "its agent has failed; see: journalctl -u primacy-agent", true);
+    try {
+      result = hasLittleData() ? new Result(pass, Optional.empty(), true) : prewarm(pass, deadline);
+    } catch (SQLException | IOException e) {
+      result =
+          e instanceof SQLException refusal && UNDEFINED_FILE.equals(refusal.getSQLState())
+              ? buildResult(
+                  pass,
+                  "the primary's host lacks pg_buffercache; install PostgreSQL's contrib package there",
+                  false)
+              : buildResult(
+                  pass, FailureText.describe(e).lines().findFirst().orElse("no answer"), true);
+    } finally {
+      if (!deadline.isCancelled()) {
+        if (status().filter(CacheStatus::getWarming).isPresent()) {
+          result.status().ifPresent(Prewarmer::log);
+        }
+        last = Optional.of(result);
+      }
+      doneBytes = 0;
+      totalBytes = 0;
+      observeSoon.run();
+    }
+  }
+
+  private static void log(CacheStatus ended) {
+    if (ended.getProblem().isEmpty()) {
+      LOGGER.info("this standby has prewarmed {}", Amounts.formatBytes(ended.getDoneBytes()));
+    } else {
+      LOGGER.info("this standby is not fully prewarmed: {}", ended.getProblem());
+    }
+  }
+
+  private Result buildResult(PrewarmPass pass, String problem, boolean retries) {
+    return new Result(pass, Optional.of(buildStatus(pass).setProblem(problem).build()), retries);
+  }
+
+  private Result prewarm(PrewarmPass pass, Deadline deadline) throws SQLException, IOException {
+    try (Arena arena = Arena.ofConfined()) {
+      Optional<PrimaryPages> pages = fetchPages(pass, arena);
+      if (pages.isEmpty()) {
+        return new Result(pass, Optional.empty(), true);
+      }
+      totalBytes = pages.get().totalBytes();
+      var reader =
+          new PageReader(
+              instance.config().dataDir(),
+              pass,
+              PrewarmPass.computeByteLimit(readAvailableMemory()),
+              deadline);
+      return buildResult(
+          pass, reader.read(pages.get(), done -> doneBytes = done).orElse(""), false);
+    }
+  }
+
+  /** Returns empty if no server is a primary under Primacy. */
+  private Optional<PrimaryPages> fetchPages(PrewarmPass pass, Arena arena)
+      throws SQLException, IOException {
+    // A copy of a source without Primacy has nobody to ask.
+    try (SuperuserSession own =
+        SuperuserSession.open(instance.config(), instance.config().times().patience())) {
+      if (!OwnDatabase.exists(own)) {
+        return Optional.empty();
+      }
+    }
+    SQLException failure = null;
+    for (Address server :
+        pass.servers().stream().flatMap(each -> Address.parse(each).stream()).toList()) {
+      try (Connection connection = new CopySource(instance.config(), server).connect()) {
+        if (CopySource.isPrimary(connection) && OwnDatabase.isDatabaseOf(connection)) {
+          return Optional.of(PrimaryPages.fetch(connection, arena));
+        }
+      } catch (SQLException e) {
+        failure = e;
+      }
+    }
+    if (failure != null) {
+      throw failure;
+    }
+    return Optional.empty();
+  }
+
+  private boolean hasLittleData() throws IOException {
+    long left = PrewarmPass.SMALLEST_DATA_BYTES;
+    for (String directory : List.of("base", "pg_tblspc")) {
+      try (Stream<Path> files =
+          Files.walk(
+              instance.config().dataDir().resolve(directory), FileVisitOption.FOLLOW_LINKS)) {
+        for (Iterator<Path> each = files.iterator(); left > 0 && each.hasNext(); ) {
+          left -= each.next().toFile().length();
+        }
+      } catch (UncheckedIOException e) {
+        return false; // a file was deleted meanwhile, or a tablespace has a lost+found
+      }
+    }
+    return left > 0;
+  }
+
+  private static long readAvailableMemory() throws IOException {
+    return Files.readAllLines(Path.of("/proc/meminfo")).stream()
+        .filter(line -> line.startsWith("MemAvailable:"))
+        .map(line -> Long.parseLong(line.replaceAll("\\D", "")) << 10)
+        .findFirst()
+        .orElse(Long.MAX_VALUE);
+  }
+
+  /** Lets a pass end, and does not wait for it. */
+  @Override
+  public void close() {
+    wanted = Optional.empty();
+  }
+}
