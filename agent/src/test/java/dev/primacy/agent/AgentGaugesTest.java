@@ -3,7 +3,6 @@ package dev.primacy.agent;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
 import dev.primacy.agent.clients.health.AgentPages;
 import dev.primacy.agent.managers.ManagerLink;
 import dev.primacy.api.v1.Hello;
@@ -23,6 +22,7 @@ import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.Page;
+import dev.primacy.ports.HttpListener;
 import io.grpc.InsecureChannelCredentials;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -149,7 +149,7 @@ final class AgentGaugesTest {
   }
 
   private Page scrape() throws Exception {
-    HttpServer http =
+    HttpListener http =
         AgentPages.serve(
             new Address("127.0.0.1", 0),
             Optional.empty(),
@@ -157,11 +157,11 @@ final class AgentGaugesTest {
             HttpExchange::close,
             metrics);
     try (HttpClient client = HttpClient.newHttpClient()) {
-      URI uri = URI.create("http://127.0.0.1:" + http.getAddress().getPort() + "/metrics");
+      URI uri = URI.create("http://127.0.0.1:" + http.address().getPort() + "/metrics");
       return Page.read(
           client.send(HttpRequest.newBuilder(uri).build(), BodyHandlers.ofString()).body());
     } finally {
-      http.stop(0);
+      http.close();
     }
   }
 }

@@ -1,6 +1,5 @@
 package dev.primacy.manager;
 
-import com.sun.net.httpserver.HttpServer;
 import dev.primacy.api.v1.AuditServiceGrpc;
 import dev.primacy.consensus.ReplicatedLog;
 import dev.primacy.core.cluster.AllClusters;
@@ -47,6 +46,7 @@ import dev.primacy.metrics.Metrics;
 import dev.primacy.monitor.Prober;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.WallClock;
+import dev.primacy.ports.HttpListener;
 import dev.primacy.tls.CertificateLimits;
 import dev.primacy.tls.RevokedCertificates;
 import dev.primacy.tls.TlsFiles;
@@ -73,7 +73,7 @@ public final class Manager implements AutoCloseable {
   private final AvailabilityCounts availability;
   private final AuditQueue history;
   private final ApiServer server;
-  private final HttpServer http;
+  private final HttpListener http;
   private final LeadershipMover placement;
   private final PauseExpiry pauseExpiry;
   private final MembershipWatch membership;
@@ -299,7 +299,7 @@ public final class Manager implements AutoCloseable {
     server.close();
     history.close();
     topology.close();
-    http.stop(0);
+    http.close();
     loop.stop();
     fences.close();
     log.close();

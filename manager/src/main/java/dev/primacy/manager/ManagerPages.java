@@ -5,13 +5,13 @@ import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
 import com.google.gson.JsonObject;
 import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.manager.rpc.PortOpener;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.MetricsPage;
+import dev.primacy.ports.HttpListener;
 import dev.primacy.ports.HttpPort;
 import dev.primacy.tls.CertificateLimits;
 import dev.primacy.tls.TlsFiles;
@@ -19,9 +19,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Executors;
 import java.util.function.Supplier;
 
 /**
@@ -40,31 +38,33 @@ final class ManagerPages {
 
   private ManagerPages() {}
 
-  static HttpServer serve(
+  static HttpListener serve(
       Address address,
       Optional<TlsFiles> tls,
       Supplier<LogStatus> status,
       Metrics metrics,
       HttpPort.Page statusPage)
       throws IOException {
-    HttpServer http =
-        PortOpener.open(
-            address,
-            "http",
-            () -> HttpPort.open(new InetSocketAddress(address.host(), address.port()), tls));
-    http.setExecutor(Executors.newVirtualThreadPerTaskExecutor());
-    Map<String, HttpPort.Page> pages =
-        Map.of(
-            "/",
-            statusPage,
-            "/health",
-            (exchange, _) -> answerHealthCheck(exchange, status.get()),
-            MetricsPage.PATH,
-            (exchange, limits) -> createMetricsPage(metrics, limits).handle(exchange));
-    pages.forEach(
-        (path, page) -> http.createContext(path, HttpPort.guardAgainstRevoked(tls, page)));
-    http.start();
-    return http;
+    HttpPort.Page pages =
+        (exchange, limits) -> {
+          String path = exchange.getRequestURI().getPath();
+          if (path.startsWith("/health")) {
+            answerHealthCheck(exchange, status.get());
+          } else if (path.startsWith(MetricsPage.PATH)) {
+            createMetricsPage(metrics, limits).handle(exchange);
+          } else {
+            statusPage.serve(exchange, limits);
+          }
+        };
+    return PortOpener.open(
+        address,
+        "http",
+        () ->
+            HttpPort.open(
+                new InetSocketAddress(address.host(), address.port()),
+                tls,
+                Thread::startVirtualThread,
+                HttpPort.guardAgainstRevoked(tls, pages)));
   }
 
   private static MetricsPage createMetricsPage(Metrics metrics, CertificateLimits limits) {

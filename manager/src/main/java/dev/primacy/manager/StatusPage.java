@@ -55,9 +55,9 @@ public record StatusPage(
   @Override
   public void handle(HttpExchange exchange) throws IOException {
     try (exchange) {
-      String root = exchange.getHttpContext().getPath();
-      String path = exchange.getRequestURI().getPath().substring(root.length());
-      switch (exchange.getRequestMethod() + " /" + path) {
+      // `primacy page` serves these below a secret directory.
+      String path = exchange.getRequestURI().getPath();
+      switch (exchange.getRequestMethod() + " /" + path.substring(path.lastIndexOf('/') + 1)) {
         case "GET /" -> send(exchange, "text/html", readResource("page.html"));
         case "GET /page.css" -> send(exchange, "text/css", readResource("page.css"));
         case "GET /page.js" -> send(exchange, "text/javascript", readResource("page.js"));

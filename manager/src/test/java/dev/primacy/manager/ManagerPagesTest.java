@@ -2,7 +2,6 @@ package dev.primacy.manager;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.sun.net.httpserver.HttpServer;
 import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.Entry;
 import dev.primacy.core.id.Address;
@@ -12,6 +11,7 @@ import dev.primacy.manager.metrics.InstrumentedReplicatedLog;
 import dev.primacy.manager.metrics.ManagerGauges;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.Page;
+import dev.primacy.ports.HttpListener;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -29,7 +29,7 @@ final class ManagerPagesTest {
   private final Metrics metrics = Metrics.ofManager("m1");
   private final InstrumentedReplicatedLog<Entry, AllClusters, AllClusters.Outcome> log =
       new InstrumentedReplicatedLog<>(new FakeLog(), metrics);
-  private HttpServer http;
+  private HttpListener http;
 
   @BeforeEach
   void serve() throws Exception {
@@ -47,7 +47,7 @@ final class ManagerPagesTest {
 
   @AfterEach
   void stop() {
-    http.stop(0);
+    http.close();
   }
 
   @Test
@@ -71,7 +71,7 @@ final class ManagerPagesTest {
   }
 
   private HttpResponse<String> get(String path) throws Exception {
-    URI uri = URI.create("http://127.0.0.1:" + http.getAddress().getPort() + path);
+    URI uri = URI.create("http://127.0.0.1:" + http.address().getPort() + path);
     try (HttpClient client = HttpClient.newHttpClient()) {
       return client.send(HttpRequest.newBuilder(uri).build(), BodyHandlers.ofString());
     }

@@ -2,11 +2,7 @@ package dev.primacy.ports;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
-import com.sun.net.httpserver.HttpServer;
-import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsExchange;
-import com.sun.net.httpserver.HttpsParameters;
-import com.sun.net.httpserver.HttpsServer;
 import dev.primacy.tls.CertificateLimits;
 import dev.primacy.tls.CertificateRole;
 import dev.primacy.tls.RevokedCertificates;
@@ -17,13 +13,12 @@ import java.nio.charset.StandardCharsets;
 import java.security.cert.CertificateException;
 import java.util.EnumSet;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLParameters;
 
 /** Opens a port for health and metrics: HTTPS for callers with a certificate, or plain HTTP. */
 public final class HttpPort {
 
-  private static final int BACKLOG = 16;
   private static final int FORBIDDEN = 403;
 
   /** A page that shows each caller only what the limits of its certificate allow. */
@@ -76,33 +71,19 @@ public final class HttpPort {
     }
   }
 
-  public static HttpServer open(InetSocketAddress address, Optional<TlsFiles> tls)
+  /** Serves pages on a port. With TLS, it asks each caller for a certificate. */
+  public static HttpListener open(
+      InetSocketAddress address, Optional<TlsFiles> tls, Executor threads, HttpHandler pages)
       throws IOException {
-    if (tls.isEmpty()) {
-      return HttpServer.create(address, BACKLOG);
-    }
-    SSLContext context = tls.get().createSslContext(EnumSet.allOf(CertificateRole.class));
-    HttpsServer server = HttpsServer.create(address, BACKLOG);
-    server.setHttpsConfigurator(
-        new HttpsConfigurator(PlainHttpNotice.addTo(context)) {
-          @Override
-          public void configure(HttpsParameters connection) {
-            SSLParameters parameters = context.getDefaultSSLParameters();
-            parameters.setNeedClientAuth(true);
-            connection.setSSLParameters(parameters);
-          }
-        });
-    return server;
+    Optional<SSLContext> context =
+        tls.map(own -> own.createSslContext(EnumSet.allOf(CertificateRole.class)));
+    return new HttpListener(address, context, true, threads, pages);
   }
 
-  /** Opens a port that asks no caller for a certificate. */
-  public static HttpServer openToAll(InetSocketAddress address, Optional<SSLContext> tls)
+  /** Serves pages on a port that asks no caller for a certificate. */
+  public static HttpListener openToAll(
+      InetSocketAddress address, Optional<SSLContext> tls, Executor threads, HttpHandler pages)
       throws IOException {
-    if (tls.isEmpty()) {
-      return HttpServer.create(address, BACKLOG);
-    }
-    HttpsServer server = HttpsServer.create(address, BACKLOG);
-    server.setHttpsConfigurator(new HttpsConfigurator(tls.get()));
-    return server;
+    return new HttpListener(address, tls, false, threads, pages);
   }
 }

@@ -1,19 +1,18 @@
 package dev.primacy.agent.clients.health;
 
 import com.sun.net.httpserver.HttpHandler;
-import com.sun.net.httpserver.HttpServer;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.MetricsPage;
 import dev.primacy.os.TaskSupervisor;
+import dev.primacy.ports.HttpListener;
 import dev.primacy.ports.HttpPort;
 import dev.primacy.tls.TlsFiles;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Optional;
-import java.util.function.UnaryOperator;
 import javax.net.ssl.SSLContext;
 
 /** Serves the agent's HTTP pages: its metrics, and the {@link PatroniApi}. */
@@ -22,37 +21,46 @@ public final class AgentPages {
   private AgentPages() {}
 
   /** Serves the metrics and Patroni's pages. */
-  public static HttpServer serve(
+  public static HttpListener serve(
       Address address, Optional<TlsFiles> tls, ClusterId cluster, HttpHandler api, Metrics metrics)
       throws IOException {
+    HttpHandler metricsPage = new MetricsPage(metrics);
+    return serve(
+        address,
+        tls,
+        cluster,
+        exchange ->
+            (exchange.getRequestURI().getPath().startsWith(MetricsPage.PATH) ? metricsPage : api)
+                .handle(exchange));
+  }
+
+  /** Serves pages to the callers that may see this cluster. */
+  static HttpListener serve(
+      Address address, Optional<TlsFiles> tls, ClusterId cluster, HttpHandler pages)
+      throws IOException {
     try {
-      HttpServer http = HttpPort.open(new InetSocketAddress(address.host(), address.port()), tls);
-      UnaryOperator<HttpHandler> guarded =
-          page ->
-              HttpPort.guardAgainstRevoked(tls, HttpPort.restrictToCluster(cluster.name(), page));
-      http.createContext(MetricsPage.PATH, guarded.apply(new MetricsPage(metrics)));
-      return start(http, guarded.apply(api));
+      return HttpPort.open(
+          new InetSocketAddress(address.host(), address.port()),
+          tls,
+          TaskSupervisor.current().executor(),
+          HttpPort.guardAgainstRevoked(tls, HttpPort.restrictToCluster(cluster.name(), pages)));
     } catch (IOException e) {
       throw buildListenFailure(address, "agent.http", e);
     }
   }
 
   /** Serves only Patroni's pages, to callers without a certificate. */
-  static HttpServer serveHealth(Address address, Optional<SSLContext> tls, HttpHandler api)
+  static HttpListener serveHealth(Address address, Optional<SSLContext> tls, HttpHandler api)
       throws IOException {
     try {
-      return start(
-          HttpPort.openToAll(new InetSocketAddress(address.host(), address.port()), tls), api);
+      return HttpPort.openToAll(
+          new InetSocketAddress(address.host(), address.port()),
+          tls,
+          TaskSupervisor.current().executor(),
+          api);
     } catch (IOException e) {
       throw buildListenFailure(address, "agent.health", e);
     }
-  }
-
-  private static HttpServer start(HttpServer http, HttpHandler checks) {
-    http.setExecutor(TaskSupervisor.current().executor());
-    http.createContext("/", checks);
-    http.start();
-    return http;
   }
 
   private static IOException buildListenFailure(Address address, String key, IOException cause) {

@@ -1,7 +1,6 @@
 package dev.primacy.agent.clients.health;
 
 import com.sun.net.httpserver.HttpHandler;
-import com.sun.net.httpserver.HttpServer;
 import dev.primacy.agent.adoption.othertools.LocalPatroni;
 import dev.primacy.agent.config.HealthAddress;
 import dev.primacy.api.v1.ServerFinding;
@@ -10,6 +9,7 @@ import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.os.BackgroundTask;
+import dev.primacy.ports.HttpListener;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.datadir.PostgresTls;
 import dev.primacy.tls.CredentialFiles;
@@ -43,7 +43,7 @@ public final class AgentPorts implements AutoCloseable {
   private static final int USUAL_PORT = 8008;
 
   private interface Opener {
-    HttpServer open() throws IOException;
+    HttpListener open() throws IOException;
   }
 
   private record Port(Address address, boolean isRequired, Opener opener) {}
@@ -57,7 +57,7 @@ public final class AgentPorts implements AutoCloseable {
   private final int sharedPort; // 0 without a Patroni
 
   // Guarded by this.
-  private final Map<Port, HttpServer> open = new LinkedHashMap<>();
+  private final Map<Port, HttpListener> open = new LinkedHashMap<>();
   private final List<Port> shared = new ArrayList<>();
   private boolean expectsPatroni;
   private int roundsFree;
@@ -171,17 +171,11 @@ public final class AgentPorts implements AutoCloseable {
   }
 
   private static boolean isFree(Address address) {
-    try {
-      tryToBind(address);
+    try (ServerSocket trial = new ServerSocket()) {
+      trial.bind(new InetSocketAddress(address.host(), address.port()));
       return true;
     } catch (IOException e) {
       return false;
-    }
-  }
-
-  private static void tryToBind(Address address) throws IOException {
-    try (ServerSocket trial = new ServerSocket()) {
-      trial.bind(new InetSocketAddress(address.host(), address.port()));
     }
   }
 
@@ -196,8 +190,6 @@ public final class AgentPorts implements AutoCloseable {
   private boolean tryToOpen(Port port) {
     Address address = port.address();
     try {
-      // An HttpServer that fails to bind leaves its socket open.
-      tryToBind(address);
       open.put(port, port.opener().open());
       LOGGER.info("this agent now answers the health checks on {}", address);
       publishFindings(List.of());
@@ -223,9 +215,9 @@ public final class AgentPorts implements AutoCloseable {
   private void closeSharedPorts() {
     publishFindings(List.of());
     for (Port port : shared) {
-      HttpServer server = open.remove(port);
+      HttpListener server = open.remove(port);
       if (server != null) {
-        server.stop(0);
+        server.close();
         LOGGER.info("Patroni starts again, so this agent stops listening on {}", port.address());
       }
     }
@@ -242,6 +234,6 @@ public final class AgentPorts implements AutoCloseable {
   @Override
   public synchronized void close() {
     task.cancel();
-    open.values().forEach(server -> server.stop(0));
+    open.values().forEach(HttpListener::close);
   }
 }

@@ -9,7 +9,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonParser;
-import com.sun.net.httpserver.HttpServer;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.FailoverBudget;
 import dev.primacy.api.v1.NodeStanding;
@@ -25,6 +24,7 @@ import dev.primacy.core.given.StandbyBuilder;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.ports.HttpListener;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -60,7 +60,7 @@ final class PatroniApiTest {
   private volatile CompletableFuture<Boolean> managersAnswer =
       CompletableFuture.completedFuture(true);
   private volatile Optional<ClusterStatus> status = Optional.empty();
-  private final HttpServer http;
+  private final HttpListener http;
 
   PatroniApiTest() throws IOException {
     PatroniNode node = new PatroniNode(new ClusterId("orders"), new NodeId("b"), () -> WITH_SECRET);
@@ -73,7 +73,7 @@ final class PatroniApiTest {
 
   @AfterEach
   void stop() {
-    http.stop(0);
+    http.close();
   }
 
   @ParameterizedTest
@@ -254,7 +254,7 @@ final class PatroniApiTest {
   }
 
   private HttpResponse<String> send(String method, String path) throws Exception {
-    URI page = URI.create("http://127.0.0.1:" + http.getAddress().getPort() + path);
+    URI page = URI.create("http://127.0.0.1:" + http.address().getPort() + path);
     try (HttpClient client = HttpClient.newHttpClient()) {
       return client.send(
           HttpRequest.newBuilder(page).method(method, HttpRequest.BodyPublishers.noBody()).build(),
