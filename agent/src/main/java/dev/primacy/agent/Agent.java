@@ -6,6 +6,7 @@ import dev.primacy.agent.clients.health.AgentPorts;
 import dev.primacy.agent.clients.health.HealthChecks;
 import dev.primacy.agent.clients.health.PatroniApi;
 import dev.primacy.agent.clients.health.PatroniNode;
+import dev.primacy.agent.clients.health.StandInProcess;
 import dev.primacy.agent.clients.role.RoleWatch;
 import dev.primacy.agent.clients.virtualip.VirtualIpNotes;
 import dev.primacy.agent.config.AgentSettings;
@@ -120,6 +121,7 @@ public final class Agent implements AutoCloseable {
   private final TaskReport taskReport = new TaskReport(tasks);
   private final HealthChecks checks = new HealthChecks(this::requestCommit);
   private final AcknowledgedCommitProbe commits;
+  private final StandInProcess standIn;
   private final AgentPorts ports;
   private final OtherToolsWatch otherTools;
   private final RefusalsByManagers refusals;
@@ -242,6 +244,7 @@ public final class Agent implements AutoCloseable {
         new AgentGauges(() -> lastReport, measured::running, loop::hasGivenUpClone, links::all)
             .andThen(this::setCertificateGauge)
             .andThen(taskReport::setGauges));
+    standIn = new StandInProcess(settings.cluster(), postgres);
     ports =
         new AgentPorts(
             settings.http(),
@@ -249,6 +252,7 @@ public final class Agent implements AutoCloseable {
             settings.cluster(),
             settings.health(),
             postgres.dataDir(),
+            standIn,
             checks,
             createPatroniApi(),
             metrics);
@@ -404,6 +408,7 @@ public final class Agent implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
+    standIn.awaitReady();
     disarmWatchdog(FOR_RESTARTING_MANAGERS);
     awaitRenewal();
     loop.stop();
@@ -526,6 +531,7 @@ public final class Agent implements AutoCloseable {
 
   private void onReportsReceived(ReportsReceived confirmation) {
     loop.post(new AgentEvent.ManagerHeard());
+    standIn.onConfirmation(confirmation);
     checks.onConfirmation(confirmation.getStanding());
     volumeReporter.onConfirmation(confirmation.getStanding());
     role.onConfirmation(confirmation.getStanding());
@@ -619,7 +625,10 @@ public final class Agent implements AutoCloseable {
             refusal.reason() == Refusal.Reason.FOREIGN_DATA
                 ? reason + DebianCluster.describeHowToDelete(settings.postgres().dataDir())
                 : reason)
-        .ifPresent(reason -> ended.complete(new End(reason, false)));
+        .ifPresent(reason -> {
+          standIn.dismiss();
+          ended.complete(new End(reason, false));
+        });
   }
 
   private void publish(AgentReport made) {
@@ -653,6 +662,7 @@ public final class Agent implements AutoCloseable {
       report = report.with(condition.addCondition(report.facts(), details, speeds.speed()));
     }
     speeds.onReport(report, details);
+    standIn.onReport(report);
     checks.onReport(report);
     promiseResponder.onReport(report, primary);
     lastReport = Optional.of(new AgentGauges.TimedReport(report, details, System.nanoTime()));

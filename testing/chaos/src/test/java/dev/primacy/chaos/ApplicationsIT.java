@@ -20,6 +20,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -195,7 +196,9 @@ class ApplicationsIT {
       awaitSwitch(adapter);
       awaitProxyLeadsTo(primary.id());
       try (Connection client = connect(PROXY)) {
+        ProcessHandle standIn = awaitStandIn(primary);
         cluster.killAgent(primary.id());
+        standIn.destroyForcibly();
         proxy.awaitOutput("no-adapter/agent is DOWN");
         assertThat(client.isValid(0)).as(proxy.output()).isTrue();
 
@@ -210,6 +213,50 @@ class ApplicationsIT {
         cluster.startAgent(primary.id());
       }
     }
+  }
+
+  @Test
+  void checksAloneKeepClientsWhileAnAgentRestarts() throws Exception {
+    PlannedNode primary = cluster.plan().node(cluster.findPrimary());
+    // Only the agent passes this check, and it fails for longer than the other may.
+    String witness =
+        """
+        backend witness
+          option httpchk GET /liveness
+          server agent %s check inter 1s fall 4 rise 2
+        """
+            .formatted(primary.http());
+    try (OtherProgram proxy = haProxy("1s", witness)) {
+      awaitProxyLeadsTo(primary.id());
+      var _ = awaitStandIn(primary);
+      try (Connection client = connect(PROXY)) {
+        cluster.killAgent(primary.id());
+        try {
+          proxy.awaitOutput("witness/agent is DOWN");
+        } finally {
+          cluster.startAgent(primary.id());
+        }
+        proxy.awaitOutput("witness/agent is UP");
+        assertThat(client.isValid(0)).as(proxy.output()).isTrue();
+      }
+    }
+  }
+
+  private ProcessHandle awaitStandIn(PlannedNode node) {
+    return await()
+        .atMost(RealCluster.SOON)
+        .until(
+            () -> {
+              String log = Files.readString(node.directory().resolve("log"));
+              return cluster
+                  .agent(node.id())
+                  .orElseThrow()
+                  .children()
+                  .filter(child -> log.contains("a stand-in (process %d)".formatted(child.pid())))
+                  .findAny();
+            },
+            Optional::isPresent)
+        .orElseThrow();
   }
 
   private Run.Started startAdapter() {

@@ -1,5 +1,6 @@
 package dev.primacy.agent.clients.health;
 
+import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
 import dev.primacy.agent.adoption.othertools.LocalPatroni;
 import dev.primacy.agent.config.HealthAddress;
@@ -9,6 +10,7 @@ import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.os.BackgroundTask;
+import dev.primacy.os.Deadline;
 import dev.primacy.ports.HttpListener;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.datadir.PostgresTls;
@@ -17,13 +19,17 @@ import dev.primacy.tls.TlsFiles;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.URI;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,23 +41,31 @@ import org.slf4j.LoggerFactory;
  * <p>Patroni ends at its start if its port is taken. So while the node is only observed, the agent
  * takes that port only from a paused Patroni, and closes it as soon as a new Patroni process
  * appears. Python needs some hundred milliseconds before it listens. A managed node keeps the port.
+ *
+ * <p>Between two agents, a {@link StandIn} has the ports. It keeps them until this agent can
+ * answer.
  */
 public final class AgentPorts implements AutoCloseable {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(AgentPorts.class);
   private static final int INTERVAL_MILLIS = 25;
   private static final int USUAL_PORT = 8008;
+  private static final Duration POLL = Duration.ofMillis(2);
+  private static final Duration FOR_FIRST_REPORT = Duration.ofSeconds(30);
+  private static final Duration PATIENCE = Duration.ofSeconds(2);
+  private static final Duration PATIENCE_WITH_STAND_IN = Duration.ofSeconds(15);
 
   private interface Opener {
     HttpListener open() throws IOException;
   }
 
-  private record Port(Address address, boolean isRequired, Opener opener) {}
+  private record Port(Address address, boolean isRequired, List<Path> tlsFiles, Opener opener) {}
 
   private final BackgroundTask task = BackgroundTask.create("health-port");
   private final Findings findings = new Findings();
   private final HealthChecks checks;
   private final HttpHandler api;
+  private final StandInProcess standIn;
   private final LocalPatroni patroni;
   private final HealthAddress forChecks;
   private final int sharedPort; // 0 without a Patroni
@@ -59,8 +73,11 @@ public final class AgentPorts implements AutoCloseable {
   // Guarded by this.
   private final Map<Port, HttpListener> open = new LinkedHashMap<>();
   private final List<Port> shared = new ArrayList<>();
+  private final List<Port> deferred = new ArrayList<>();
+  private boolean waitsForTakeOver;
   private boolean expectsPatroni;
   private int roundsFree;
+  private Deadline optionalUntil = Deadline.after(Duration.ZERO);
 
   /** Opens the ports that Patroni does not need. */
   public AgentPorts(
@@ -69,12 +86,15 @@ public final class AgentPorts implements AutoCloseable {
       ClusterId cluster,
       Optional<HealthAddress> health,
       Path dataDir,
+      StandInProcess standIn,
       HealthChecks checks,
       HttpHandler api,
       Metrics metrics)
       throws IOException {
     this.checks = checks;
     this.api = api;
+    this.standIn = standIn;
+    waitsForTakeOver = standIn.isPreviousRunning();
     forChecks = health.orElse(new HealthAddress(http, Optional.empty()));
     patroni = new LocalPatroni(dataDir);
     expectsPatroni = patroni.isRunning() || patroni.startsAtBoot();
@@ -82,7 +102,12 @@ public final class AgentPorts implements AutoCloseable {
         expectsPatroni || patroni.hasLeftTrace()
             ? patroni.port().orElse(health.isPresent() ? forChecks.address().port() : USUAL_PORT)
             : 0;
-    add(new Port(http, true, () -> AgentPages.serve(http, tls, cluster, api, metrics)));
+    add(
+        new Port(
+            http,
+            true,
+            tls.map(TlsFiles::file).stream().toList(),
+            () -> AgentPages.serve(http, tls, cluster, this::answer, metrics)));
     if (health.isPresent()) {
       add(createHealthPort(forChecks.address(), true));
     }
@@ -94,9 +119,69 @@ public final class AgentPorts implements AutoCloseable {
   }
 
   public synchronized void start() {
-    if (!shared.isEmpty()) {
-      task.repeat(Duration.ZERO, Duration.ofMillis(INTERVAL_MILLIS), this::updateSharedPorts);
+    standIn.start(this::listOpenPorts);
+    if (waitsForTakeOver || !shared.isEmpty()) {
+      task.repeat(Duration.ZERO, Duration.ofMillis(INTERVAL_MILLIS), this::update);
     }
+  }
+
+  /** A check waits for a new agent, because a 503 would say that the server has lost its role. */
+  private void answer(HttpExchange exchange) throws IOException {
+    if (PatroniChecks.isRoleCheck(exchange.getRequestURI())) {
+      standIn.onRoleCheck();
+      await(FOR_FIRST_REPORT, () -> checks.isInformed(PATIENCE));
+    }
+    api.handle(exchange);
+  }
+
+  private static void await(Duration limit, BooleanSupplier condition) throws IOException {
+    try {
+      boolean _ = Deadline.after(limit).await(POLL, condition::getAsBoolean);
+    } catch (SQLException e) {
+      throw new IOException(e);
+    }
+  }
+
+  private synchronized void update() throws IOException {
+    if (task.isShutDown() || (waitsForTakeOver && !tryToTakeOver())) {
+      return;
+    }
+    deferred.removeIf(port -> tryToOpen(port) || (!port.isRequired() && optionalUntil.hasPassed()));
+    if (!shared.isEmpty()) {
+      updateSharedPorts();
+    } else if (deferred.isEmpty()) {
+      task.shutDown();
+    }
+  }
+
+  private boolean tryToTakeOver() throws IOException {
+    if (standIn.isPreviousRunning()) {
+      if (!checks.isInformed(PATIENCE_WITH_STAND_IN)) {
+        return false;
+      }
+      // The first commit and the first port are slow, so both come while the stand-in still
+      // answers.
+      boolean _ = checks.passes(URI.create("/primary"));
+      AgentPages.serveHealth(new Address("127.0.0.1", 0), Optional.empty(), HttpExchange::close)
+          .close();
+      standIn.terminatePrevious();
+      await(
+          PATIENCE,
+          () ->
+              Stream.concat(deferred.stream(), shared.stream())
+                  .allMatch(port -> !port.isRequired() || isFree(port.address())));
+    }
+    waitsForTakeOver = false;
+    optionalUntil = Deadline.after(PATIENCE);
+    return true;
+  }
+
+  private synchronized List<StandInState.Port> listOpenPorts() {
+    return open.keySet().stream()
+        .map(port ->
+            new StandInState.Port(
+                port.address(), port.tlsFiles().stream().map(Path::toString).toList()))
+        .toList();
   }
 
   /** Reads the certificate now, so that a bad one is noticed long before Patroni stops. */
@@ -104,7 +189,11 @@ public final class AgentPorts implements AutoCloseable {
     Optional<PostgresTls.KeyFiles> files = forChecks.tls();
     Optional<SSLContext> tls =
         files.isPresent() ? Optional.of(createSslContext(files.get())) : Optional.empty();
-    return new Port(address, isRequired, () -> AgentPages.serveHealth(address, tls, api));
+    return new Port(
+        address,
+        isRequired,
+        files.map(own -> List.of(own.certificate(), own.key())).orElse(List.of()),
+        () -> AgentPages.serveHealth(address, tls, this::answer));
   }
 
   private static SSLContext createSslContext(PostgresTls.KeyFiles files) throws IOException {
@@ -130,6 +219,8 @@ public final class AgentPorts implements AutoCloseable {
   private synchronized void add(Port port) throws IOException {
     if (sharedPort != 0 && port.address().port() == sharedPort) {
       shared.add(port);
+    } else if (waitsForTakeOver) {
+      deferred.add(port);
     } else {
       open.put(port, port.opener().open());
     }
@@ -232,8 +323,11 @@ public final class AgentPorts implements AutoCloseable {
   }
 
   @Override
-  public synchronized void close() {
+  public void close() {
     task.cancel();
-    open.values().forEach(HttpListener::close);
+    standIn.handOver();
+    synchronized (this) {
+      open.values().forEach(HttpListener::close);
+    }
   }
 }

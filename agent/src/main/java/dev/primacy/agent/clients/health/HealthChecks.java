@@ -32,6 +32,7 @@ public final class HealthChecks {
   private volatile NodeStanding lastHeard = NodeStanding.getDefaultInstance();
   private volatile boolean hadStandbys;
   private volatile long handoverAt;
+  private volatile long firstReportAt;
   private volatile long managersHeardAtSeconds;
 
   /**
@@ -59,6 +60,9 @@ public final class HealthChecks {
     if (!(report.server() instanceof ObservedServer.Unresponsive)) {
       lastAnswering = Optional.of(report);
     }
+    if (latest.isEmpty()) {
+      firstReportAt = now;
+    }
     latest = Optional.of(new Timed<>(report, now));
     Optional.of(buildChecks(report))
         .filter(PatroniChecks::isStreaming)
@@ -85,6 +89,20 @@ public final class HealthChecks {
         .map(AgentMemory::goal)
         .filter(goal -> !(goal instanceof Goal.Observe || goal instanceof Goal.Enrol))
         .isPresent();
+  }
+
+  /**
+   * Whether a new agent knows enough for its answers. A standby needs its lag from a manager.
+   *
+   * @param patience how long after the first report a silent server or manager is waited for
+   */
+  boolean isInformed(Duration patience) {
+    return latest.isPresent()
+        && (!isWithin(patience, firstReportAt)
+            || lastStreaming.isPresent()
+            || lastAnswering
+                .filter(last -> !(last.server() instanceof ObservedServer.Standby))
+                .isPresent());
   }
 
   boolean isServerRunning() {

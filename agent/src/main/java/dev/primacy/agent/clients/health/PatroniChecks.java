@@ -43,6 +43,11 @@ record PatroniChecks(
     return findCheck(request) != null;
   }
 
+  /** Whether the request asks about the server, and not about the agent. */
+  static boolean isRoleCheck(URI request) {
+    return isCheck(request) && !readPath(request).equals("liveness");
+  }
+
   /** Returns whether the answer is 200. An unreadable filter gets 503. */
   boolean passes(URI request) {
     Map<String, String> query = new TreeMap<>();

@@ -5,8 +5,8 @@ import static dev.primacy.agent.clients.health.HealthChecksTest.ALONE;
 import static dev.primacy.agent.clients.health.HealthChecksTest.OBSERVE;
 import static dev.primacy.agent.clients.health.HealthChecksTest.report;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.sun.net.httpserver.HttpExchange;
 import dev.primacy.agent.adoption.othertools.IdleProgram;
 import dev.primacy.agent.config.HealthAddress;
 import dev.primacy.core.id.Address;
@@ -18,8 +18,11 @@ import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -31,7 +34,7 @@ final class AgentPortsTest {
   private static final String HOST = "127.0.80.8";
 
   @TempDir private Path data;
-  private final HealthChecks checks = new HealthChecks(() -> {});
+  private HealthChecks checks = new HealthChecks(() -> {});
   private int port;
 
   @BeforeEach
@@ -87,6 +90,23 @@ final class AgentPortsTest {
     }
   }
 
+  @Test
+  void aCheckWaitsForTheFirstReport() throws IOException {
+    Files.delete(data.resolve("patroni.dynamic.json"));
+    checks = new HealthChecks(() -> {});
+    try (var _ = ports();
+        Socket caller = new Socket(InetAddress.ofLiteral(HOST), port)) {
+      caller.getOutputStream().write("GET /primary HTTP/1.0\n\n".getBytes(StandardCharsets.UTF_8));
+      caller.setSoTimeout(500);
+      assertThatThrownBy(caller.getInputStream()::read).isInstanceOf(SocketTimeoutException.class);
+      caller.setSoTimeout(0);
+      checks.onReport(report(OBSERVE, ALONE));
+      assertThat(caller.getInputStream())
+          .asString(StandardCharsets.UTF_8)
+          .startsWith("HTTP/1.1 200");
+    }
+  }
+
   private AgentPorts startedBesidePatroni() throws IOException {
     try (var _ = patroni();
         var _ = listen()) {
@@ -101,8 +121,14 @@ final class AgentPortsTest {
         new ClusterId("c"),
         Optional.of(new HealthAddress(new Address(HOST, port), Optional.empty())),
         data,
+        new StandInProcess(
+            new ClusterId("c"),
+            new StandInState.Host(
+                    new ClusterId("c"), List.of(), "", "", new Address(HOST, 1), "", "", "")
+                .toSessionSettings()),
         checks,
-        HttpExchange::close,
+        exchange ->
+            exchange.sendResponseHeaders(checks.passes(exchange.getRequestURI()) ? 200 : 503, -1),
         Metrics.ofAgent("c", "b"));
   }
 
