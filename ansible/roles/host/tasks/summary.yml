@@ -1,7 +1,7 @@
 ---
 - name: Look for what is left to do, such as a restart of PostgreSQL
   ansible.builtin.command:
-    cmd: "{{ primacy_command }} check --quiet {{ primacy_cluster }}"
+    cmd: "{{ primacy_command }} check {{ primacy_cluster }}"
   environment: "{{ primacy_environment }}"
   register: primacy_problems
   changed_when: false

@@ -250,7 +250,7 @@ final class LauncherTest {
     sandbox.installation().java("runtime", "25.0.1", fakeCacheMaker());
     sandbox.file("lib/" + role + "-25.0.2.aot", "of another Java");
     Outcome without = sandbox.run("primacy", role);
-    assertThat(without.out().strip()).isEqualTo("ran " + role);
+    assertThat(without.out().strip()).isEqualTo("ran " + role + " with a warning");
     String cache = "lib/" + role + "-25.0.1.aot";
     assertThat(without.err().strip())
         .isEqualTo(
@@ -267,7 +267,7 @@ final class LauncherTest {
     sandbox.age(cache, 5);
     assertThat(sandbox.run("primacy", role).out().strip())
         .as("the jars are newer")
-        .isEqualTo("ran " + role);
+        .isEqualTo("ran " + role + " with a warning");
     assertThat(sandbox.with("PRIMACY_CACHE", "off").run("primacy", role).err()).isEmpty();
   }
 
@@ -278,6 +278,7 @@ final class LauncherTest {
       case $1 in
         -XX:AOTCacheOutput=*) : > "${1#*=}" ;;
         -XX:AOTCache=*) cached=' from the cache' ;;
+        -Dprimacy.cache.missing=true) cached=' with a warning' ;;
       esac
       shift
     done

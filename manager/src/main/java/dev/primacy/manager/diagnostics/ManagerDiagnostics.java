@@ -1,5 +1,6 @@
 package dev.primacy.manager.diagnostics;
 
+import static dev.primacy.manager.diagnostics.DiagnosticCode.CACHE_MISSING;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.EVEN_MANAGERS;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.MANAGERS_READY;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.MANAGER_OUTSIDE_GROUP;
@@ -64,7 +65,17 @@ final class ManagerDiagnostics {
     status.getManagersList().stream()
         .filter(ManagerStatus::getNotRestarted)
         .forEach(manager -> found.add(explainNotRestarted(manager.getId())));
+    status.getManagersList().stream()
+        .filter(ManagerStatus::getLacksStartupCache)
+        .forEach(manager -> found.add(explainMissingCache(manager.getId())));
     return found;
+  }
+
+  private static Diagnostic explainMissingCache(String id) {
+    return CACHE_MISSING.createFor(
+        id,
+        "manager %s runs without its start-up cache, so its first failover is slower".formatted(id),
+        "on its host, with 3 GB of free memory: primacy rehearse && systemctl restart primacy-manager");
   }
 
   private static Diagnostic explainNotRestarted(String id) {

@@ -86,6 +86,7 @@ public final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase
             .setApplied(log.applied())
             .setVersion(BuildVersion.TEXT)
             .setNotRestarted(InstalledProgram.isReplaced())
+            .setLacksStartupCache(InstalledProgram.lacksStartupCache())
             .setFeatureLevel(AllClusters.NEWEST_LEVEL)
             .setGroup(membership.group().toString())
             .addAllFounders(membership.founders())

@@ -66,6 +66,15 @@ final class DiagnosticsTest {
     return diagnose().stream().map(Diagnostic::getCode).toList();
   }
 
+  /** The playbook's summary looks for these words. */
+  @Test
+  void aMissingStartupCacheIsOnlyAWarning() {
+    status.getManagersBuilder(0).setLacksStartupCache(true);
+    assertThat(diagnose())
+        .noneMatch(Diagnostics::isProblem)
+        .anyMatch(each -> each.getMessage().contains("m1 runs without its start-up cache"));
+  }
+
   @Test
   void anAlertCanTellAPausedReplayFromAnIntendedDelay() {
     cluster.getNodesBuilder(2).getDetailsBuilder().getReplayPaceBuilder().setDelayMillis(60_000);
