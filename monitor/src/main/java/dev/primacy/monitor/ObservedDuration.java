@@ -9,7 +9,7 @@ import java.time.Duration;
  *
  * <p>Not thread-safe.
  */
-final class ObservedDuration {
+public final class ObservedDuration {
 
   static final Duration MAX_OBSERVATION_GAP = Duration.ofMillis(500);
 
@@ -35,7 +35,7 @@ final class ObservedDuration {
   }
 
   /** Returns how much of the time between two observations counts as observed. */
-  static Duration countObservedTime(long earlierNanos, long laterNanos) {
+  public static Duration countObservedTime(long earlierNanos, long laterNanos) {
     return Duration.ofNanos(Math.min(laterNanos - earlierNanos, MAX_OBSERVATION_GAP.toNanos()));
   }
 }

@@ -1,4 +1,4 @@
-package dev.primacy.monitor;
+package dev.primacy.monitor.speed;
 
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;

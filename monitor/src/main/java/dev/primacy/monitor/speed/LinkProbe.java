@@ -1,4 +1,4 @@
-package dev.primacy.monitor;
+package dev.primacy.monitor.speed;
 
 import dev.primacy.os.Deadline;
 import dev.primacy.os.TaskSupervisor;

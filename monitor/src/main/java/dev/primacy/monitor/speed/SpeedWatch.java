@@ -1,4 +1,4 @@
-package dev.primacy.monitor;
+package dev.primacy.monitor.speed;
 
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.core.durability.DurabilityRule;
@@ -11,6 +11,7 @@ import dev.primacy.core.speed.NodeSpeed;
 import dev.primacy.core.speed.SpeedMeter;
 import dev.primacy.core.speed.Throughput;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.monitor.HostNames;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import java.net.InetSocketAddress;

@@ -1,6 +1,7 @@
-package dev.primacy.monitor;
+package dev.primacy.monitor.speed;
 
 import dev.primacy.core.node.VolumeSample;
+import dev.primacy.monitor.ObservedDuration;
 import java.time.Duration;
 import java.util.Optional;
 

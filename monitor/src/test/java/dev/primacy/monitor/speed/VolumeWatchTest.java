@@ -1,4 +1,4 @@
-package dev.primacy.monitor;
+package dev.primacy.monitor.speed;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchIOException;

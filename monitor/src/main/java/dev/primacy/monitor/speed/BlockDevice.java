@@ -1,4 +1,4 @@
-package dev.primacy.monitor;
+package dev.primacy.monitor.speed;
 
 import dev.primacy.core.node.VolumeSample;
 import dev.primacy.core.time.MonoTime;

@@ -1,4 +1,4 @@
-package dev.primacy.monitor;
+package dev.primacy.monitor.speed;
 
 import dev.primacy.api.v1.Disk;
 import dev.primacy.core.node.VolumeSample;
