@@ -439,6 +439,7 @@ public final class Agent implements AutoCloseable {
     LOGGER.info(
         "the host of {} shuts down, so its agent hands over any primary role and stops PostgreSQL",
         settings.node());
+    server.hurryHandover();
     HostShutdown.handOverPrimaryRole(
         () -> lastReport.map(AgentGauges.TimedReport::report),
         () -> ManagerLink.requestSwitchover(links.all(), settings.cluster(), settings.node()));

@@ -31,7 +31,7 @@ public final class ActivityInspector {
         (select count(*) from pg_prepared_xacts) as prepared,
         (select count(*) from pg_stat_progress_basebackup) as backups
       from pg_stat_activity
-      where backend_type = 'client backend' and application_name <> 'primacy'
+      where backend_type = 'client backend' and application_name !~ '^primacy($| )'
         and clock_timestamp() - xact_start > interval '1 s' * ${LONG}
       """;
 

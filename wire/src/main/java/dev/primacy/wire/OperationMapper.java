@@ -354,6 +354,7 @@ public final class OperationMapper {
   public static dev.primacy.api.v1.Switchover write(Switchover request) {
     var builder = dev.primacy.api.v1.Switchover.newBuilder();
     request.successor().ifPresent(builder::setSuccessor);
+    builder.setKeepsSlots(request.keepsSlots());
     return builder
         .setFrom(request.from().name())
         .setTo(request.to().name())
@@ -366,7 +367,8 @@ public final class OperationMapper {
         new NodeId(request.getFrom()),
         new NodeId(request.getTo()),
         request.getRequestedBy(),
-        request.hasSuccessor() ? OptionalLong.of(request.getSuccessor()) : OptionalLong.empty());
+        request.hasSuccessor() ? OptionalLong.of(request.getSuccessor()) : OptionalLong.empty(),
+        request.getKeepsSlots());
   }
 
   public static dev.primacy.api.v1.ForcedFailover write(ForcedFailover request) {

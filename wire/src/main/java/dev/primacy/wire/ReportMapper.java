@@ -1,5 +1,6 @@
 package dev.primacy.wire;
 
+import dev.primacy.api.v1.CheckpointStage;
 import dev.primacy.api.v1.HighWaterMark;
 import dev.primacy.api.v1.Loaded;
 import dev.primacy.api.v1.ReportUpdate;
@@ -124,6 +125,12 @@ public final class ReportMapper {
     facts.token().ifPresent(builder::setToken);
     facts.storedTimeline().map(ValueMapper::write).ifPresent(builder::setStoredTimeline);
     builder.setArchivedTimeline(facts.archivedTimeline());
+    builder.setCheckpoint(
+        switch (facts.checkpoint()) {
+          case NONE -> CheckpointStage.CHECKPOINT_STAGE_UNSPECIFIED;
+          case PACED -> CheckpointStage.CHECKPOINT_STAGE_PACED;
+          case WRITTEN -> CheckpointStage.CHECKPOINT_STAGE_WRITTEN;
+        });
     facts.noCommitAfter().map(Lsn::value).ifPresent(builder::setNoCommitAfter);
     facts.trouble().ifPresent(builder::setTrouble);
     if (!facts.condition().equals(HostCondition.UNKNOWN)) {
@@ -179,7 +186,13 @@ public final class ReportMapper {
                 facts.hasSource()
                     ? Optional.of(SiteMapper.read(facts.getSource()))
                     : Optional.empty(),
-                FitnessMapper.read(facts.getCondition())));
+                FitnessMapper.read(facts.getCondition()),
+                switch (facts.getCheckpoint()) {
+                  case CHECKPOINT_STAGE_PACED -> LocalFacts.CheckpointStage.PACED;
+                  case CHECKPOINT_STAGE_WRITTEN -> LocalFacts.CheckpointStage.WRITTEN;
+                  case CHECKPOINT_STAGE_UNSPECIFIED, UNRECOGNIZED ->
+                      LocalFacts.CheckpointStage.NONE;
+                }));
   }
 
   private static LocalFacts.Shutdown readShutdown(Shutdown shutdown) {

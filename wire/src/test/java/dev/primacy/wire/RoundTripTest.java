@@ -286,7 +286,8 @@ class RoundTripTest {
                             Optional.of(new Throughput(4, 5)))),
                     Optional.of(Duration.ofMillis(6)),
                     Optional.of(Duration.ZERO)),
-                List.of("the slot cdc")));
+                List.of("the slot cdc")),
+            LocalFacts.CheckpointStage.PACED);
     return new AgentReport(N1, settings, new Incarnation(1, 8), memory, facts, new MonoTime(-7));
   }
 }

@@ -248,6 +248,11 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     hostShutsDown = true;
   }
 
+  /** Leaves the checkpoints of a handover only the time that the shutdown of the host allows. */
+  public void hurryHandover() {
+    managed.pacer().recordHostShutdown();
+  }
+
   /**
    * Reports a planned stop of this start of the server for some seconds. May be called from any
    * thread.

@@ -13,6 +13,7 @@ import dev.primacy.agent.replication.logical.LogicalSlotWatch;
 import dev.primacy.agent.replication.prewarm.Prewarmer;
 import dev.primacy.agent.replication.slots.SlotKeeper;
 import dev.primacy.agent.server.autovacuum.AutovacuumCounters;
+import dev.primacy.agent.server.checkpoint.CheckpointPacer;
 import dev.primacy.agent.server.lifecycle.ReplayUnblocker;
 import dev.primacy.agent.server.lifecycle.ShutdownSupervisor;
 import dev.primacy.agent.server.lifecycle.SourceArchive;
@@ -73,6 +74,7 @@ final class ManagedServer implements AutoCloseable {
   private final CopyProgress copying = new CopyProgress();
   private final EpochMarkerTable marker;
   private final Checkpoints checkpoints;
+  private final CheckpointPacer pacer;
   private final LocalFactsCollector collector;
   private final SlotKeeper slots;
   private final LogicalSlotWatch logicalSlots;
@@ -117,6 +119,7 @@ final class ManagedServer implements AutoCloseable {
     WalArchive archive = WalArchive.of(instance);
     marker = new EpochMarkerTable(instance);
     checkpoints = new Checkpoints(instance.config(), observeSoon);
+    pacer = new CheckpointPacer(instance);
     collector =
         new LocalFactsCollector(
             instance, observations, marker, checkpoints, observeSoon, committed);
@@ -146,6 +149,7 @@ final class ManagedServer implements AutoCloseable {
             adoption,
             marker,
             checkpoints,
+            pacer,
             tls,
             ipAddress,
             unlogged,
@@ -175,6 +179,7 @@ final class ManagedServer implements AutoCloseable {
     hostSettings.addTo(repairs);
     slots.addTo(repairs);
     unlogged.addTo(repairs);
+    pacer.addTo(repairs);
 
     watches = new UpkeepRunner(instance.gate());
     watches.addCheck(catalog::clearOldFindings);
@@ -232,7 +237,7 @@ final class ManagedServer implements AutoCloseable {
     }
     facts = watches.run(turn).map(facts::withTrouble).orElse(facts);
     return hostSettings
-        .addLimits(logicalSlots.addSlots(facts))
+        .addLimits(logicalSlots.addSlots(pacer.addStage(facts)))
         .withAddedFailoverSlots(
             facts.server() instanceof ObservedServer.Standby ? slots.usableCopies() : List.of())
         .withRefusedServers(tls.listRefusedServers())
@@ -296,6 +301,7 @@ final class ManagedServer implements AutoCloseable {
 
   void recordGoal(Goal goal) {
     handover.recordGoal(goal);
+    pacer.recordGoal(goal);
     rebuilder.recordGoal(goal);
   }
 
@@ -331,6 +337,10 @@ final class ManagedServer implements AutoCloseable {
 
   Prewarmer prewarmer() {
     return prewarmer;
+  }
+
+  CheckpointPacer pacer() {
+    return pacer;
   }
 
   TlsWatch tls() {

@@ -297,6 +297,7 @@ final class DataDirectoryCloner {
     HostOwnedFiles files = new HostOwnedFiles(config);
     files.refresh();
     files.refreshPassFile();
+
     ProgramRunner backup =
         new ProgramRunner(buildBaseBackupCommand(from, draft, tablespaces))
             .withEnvironment(SessionOptions.buildEnvironment(config, from))
@@ -307,7 +308,10 @@ final class DataDirectoryCloner {
             List.copyOf(disks),
             SeparateWalDisk.chooseWalLocation(config),
             config.deleteOldDataSignalFile());
-    EffectOutcome copied = EffectOutcome.of(backup.runUntil(space::isTooSmall, transfer));
+    EffectOutcome copied =
+        new CopySource(config, from)
+            .prepareBaseBackup(transfer)
+            .then(() -> EffectOutcome.of(backup.runUntil(space::isTooSmall, transfer)));
     if (copied instanceof EffectOutcome.Failed failed && failed.reason().contains(NO_SPACE)) {
       return EffectOutcome.failed(
           space.describeFullDisk(DiskSpace.measure(config), failed.reason()));

@@ -73,7 +73,6 @@ final class DataDirectoryRewinder {
 
   private static final String NO_HINTS =
       "the server ran with neither data checksums nor wal_log_hints = on, so pg_rewind cannot find all changed pages, and the node is cloned";
-  private static final int FIRST_THAT_FINDS_ITS_TIMELINE = 16;
 
   private final LocalInstance instance;
   private final LocalServerSettings config;
@@ -315,7 +314,7 @@ final class DataDirectoryRewinder {
    * the timeline that later versions use. The rewind replaces the control file at its end.
    */
   private void updateControlFileTimeline(DataDirectory data, Deadline deadline) throws IOException {
-    if (data.readMajorVersion() < FIRST_THAT_FINDS_ITS_TIMELINE) {
+    if (data.readMajorVersion() < CopySource.FIRST_THAT_FINDS_ITS_TIMELINE) {
       data.setCheckpointTimeline(ControlData.of(config, data, deadline).timeline());
     }
   }

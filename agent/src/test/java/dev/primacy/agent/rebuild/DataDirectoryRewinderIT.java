@@ -77,10 +77,11 @@ class DataDirectoryRewinderIT extends RejoinFixture {
    * to do.
    */
   @Test
-  void aSourceThatHasNotMadeACheckpointSinceItsPromotionMakesOne() throws Exception {
+  void onlyASourceOfVersion15MakesACheckpointAfterItsPromotion() throws Exception {
     assertThat(b.sql("select timeline_id from pg_control_checkpoint()")).isEqualTo("1");
     a.does(new Rewind(b.address(), 41));
-    assertThat(b.sql("select timeline_id from pg_control_checkpoint()")).isEqualTo("2");
+    assertThat(b.log().contains("checkpoint starting: immediate"))
+        .isEqualTo(b.config.directory().readMajorVersion() == 15);
     parted.follows();
   }
 

@@ -42,11 +42,16 @@ class EffectCancellationIT extends RejoinFixture {
   private static final long SOON_SECONDS = 5;
 
   @Test
-  void aRewindDoesNotWaitForTheCheckpointOfItsSource() throws Exception {
+  void aCopyDoesNotWaitForTheCheckpointOfItsSource() throws Exception {
+    // Later versions are rewound without a checkpoint.
+    LocalEffect copy =
+        b.config.directory().readMajorVersion() == 15
+            ? new Rewind(b.address(), 41)
+            : new Clone(b.address(), 41);
     int checkpointer = checkpointer();
     assertThat(Libc.kill(checkpointer, Libc.SIGSTOP)).isTrue();
     try {
-      Future<Boolean> rewound = begin(new Rewind(b.address(), 41));
+      Future<Boolean> rewound = begin(copy);
       TestCluster.await()
           .until(() ->
               b.sql("select count(*) from pg_stat_activity where wait_event = 'CheckpointStart'")

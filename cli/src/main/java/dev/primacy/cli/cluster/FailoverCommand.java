@@ -169,7 +169,8 @@ public final class FailoverCommand extends FormattedCommand {
         "operation %d has started: failover %s -> %s"
             .formatted(response.getOperation(), response.getFrom(), response.getTo()));
     OperationRecord ended =
-        new RequestedOperation(managers, name, response.getOperation()).awaitOutcome(wait);
+        new RequestedOperation(managers, name, response.getOperation())
+            .awaitOutcome(wait, context::printMessage);
     print(ended, () -> List.of(ForcedFailoverText.describeOutcome(ended)));
     if (ended.getOutcome() != Outcome.OUTCOME_CONFIRMED
         || !ended.getChoice().getCandidate().equals(response.getTo())) {

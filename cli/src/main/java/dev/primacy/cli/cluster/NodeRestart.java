@@ -158,7 +158,7 @@ record NodeRestart(
     long operation = beginRestart(before);
     if (operation != 0) {
       OperationRecord ended =
-          new RequestedOperation(managers, cluster, operation).awaitOutcome(seconds);
+          new RequestedOperation(managers, cluster, operation).awaitOutcome(seconds, progress);
       if (ended.getOutcome() == Outcome.OUTCOME_ABORTED) {
         throw new CommandFailure(
             Exit.FAILED,
@@ -242,7 +242,7 @@ record NodeRestart(
     }
     Outcome outcome =
         new RequestedOperation(managers, cluster, response.getOperation())
-            .awaitOutcome(seconds)
+            .awaitOutcome(seconds, progress)
             .getOutcome();
     if (outcome != Outcome.OUTCOME_CONFIRMED) {
       throw new CommandFailure(

@@ -147,7 +147,7 @@ public final class PauseCommand extends FormattedCommand {
     if (begun.getOperation() != 0) {
       var _ =
           new RequestedOperation(status.managers(), status.cluster(), begun.getOperation())
-              .awaitOutcome(Math.max(wait, SECONDS_FOR_SWITCHOVER));
+              .awaitOutcome(Math.max(wait, SECONDS_FOR_SWITCHOVER), context::printMessage);
     }
     String next = status.fetch().getPrimary();
     if (next.equals(primary)) {

@@ -1,6 +1,8 @@
 package dev.primacy.cli.cluster;
 
 import dev.primacy.api.v1.ExplainRequest;
+import dev.primacy.api.v1.ExplainResponse;
+import dev.primacy.api.v1.NoActionReason;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.Outcome;
 import dev.primacy.cli.command.Poller;
@@ -9,25 +11,52 @@ import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /** A failover or switchover that an operator requested, identified by its number in the log. */
 record RequestedOperation(ManagerClient managers, String cluster, long operation) {
+  private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(20);
 
-  /** Waits until the operation has ended. This works across changes of the leader. */
-  OperationRecord awaitOutcome(int seconds) {
+  /**
+   * Waits until the operation has ended. This works across changes of the leader. The time of paced
+   * checkpoints does not count.
+   */
+  OperationRecord awaitOutcome(int seconds, Consumer<String> onProgress) {
+    long began = System.nanoTime();
+    while (true) {
+      ExplainResponse answer =
+          poll(
+                  Duration.ofSeconds(seconds),
+                  found -> hasEnded(found) || (seconds > 0 && isPaced(found)))
+              .orElseThrow(() ->
+                  new CommandFailure(
+                      Exit.STILL_RUNNING,
+                      "operation %d is still in progress; to see the result later: primacy history"
+                          .formatted(operation)));
+      if (hasEnded(answer)) {
+        return answer.getOperation();
+      }
+      onProgress.accept(
+          "the primary writes its changed pages slowly, so that clients do not notice (%d s so far)"
+              .formatted(Duration.ofNanos(System.nanoTime() - began).toSeconds()));
+      var _ = poll(PROGRESS_INTERVAL, found -> !isPaced(found));
+    }
+  }
+
+  private Optional<ExplainResponse> poll(Duration limit, Predicate<ExplainResponse> isWanted) {
     ExplainRequest request =
         ExplainRequest.newBuilder().setCluster(cluster).setOperation(operation).build();
-    return new Poller(Duration.ofSeconds(seconds))
-        .pollUntil(() -> {
-          OperationRecord record = managers.query(o -> o.explain(request)).getOperation();
-          boolean ended =
-              record.getId() == operation && record.getOutcome() != Outcome.OUTCOME_UNDER_WAY;
-          return ended ? Optional.of(record) : Optional.empty();
-        })
-        .orElseThrow(() ->
-            new CommandFailure(
-                Exit.STILL_RUNNING,
-                "operation %d is still in progress; to see the result later: primacy history"
-                    .formatted(operation)));
+    return new Poller(limit)
+        .pollUntil(() -> Optional.of(managers.query(o -> o.explain(request))).filter(isWanted));
+  }
+
+  private boolean hasEnded(ExplainResponse answer) {
+    return answer.getOperation().getId() == operation
+        && answer.getOperation().getOutcome() != Outcome.OUTCOME_UNDER_WAY;
+  }
+
+  private static boolean isPaced(ExplainResponse answer) {
+    return answer.getWaiting() == NoActionReason.NO_ACTION_REASON_PACING_CHECKPOINT;
   }
 }

@@ -6,6 +6,7 @@ import static dev.primacy.api.v1.NodeState.NODE_STATE_STREAMING;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.GetSiteRequest;
 import dev.primacy.api.v1.GetSiteResponse;
+import dev.primacy.api.v1.NoActionReason;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.OperatorServiceGrpc.OperatorServiceBlockingStub;
 import dev.primacy.api.v1.Phase;
@@ -136,9 +137,14 @@ final class SiteClient {
     Deadline deadline = Deadline.after(limit);
     Deadline quiet = Deadline.after(Duration.ofSeconds(3));
     while (true) {
-      Optional<String> why = refresh().or(() -> obstacle.apply(last));
+      Optional<String> silence = refresh();
+      Optional<String> why = silence.or(() -> obstacle.apply(last));
       if (why.isEmpty()) {
         return;
+      }
+      if (silence.isEmpty()
+          && status().getWaiting() == NoActionReason.NO_ACTION_REASON_PACING_CHECKPOINT) {
+        deadline = Deadline.after(limit); // clients go on, and the agent limits this time
       }
       if (deadline.hasPassed()) {
         throw new CommandFailure(

@@ -203,7 +203,8 @@ public final class SwitchoverCommand extends FormattedCommand {
         "operation %d has started: switchover %s -> %s"
             .formatted(response.getOperation(), response.getFrom(), response.getTo()));
     OperationRecord ended =
-        new RequestedOperation(managers, name, response.getOperation()).awaitOutcome(wait);
+        new RequestedOperation(managers, name, response.getOperation())
+            .awaitOutcome(wait, context::printMessage);
     print(ended, () -> List.of(describeOutcome(ended)));
     if (ended.getOutcome() != Outcome.OUTCOME_CONFIRMED) {
       throw new CommandFailure(Exit.FAILED, "the switchover failed; to see why: primacy explain");

@@ -46,6 +46,9 @@ public final class OperationProblemText {
       case OPERATION_PROBLEM_KIND_PAUSED -> "an operator paused the cluster or " + target;
       case OPERATION_PROBLEM_KIND_PROMOTED_BY_HAND ->
           String.join(" ", problem.getNodesList()) + " was promoted by hand during a pause";
+      case OPERATION_PROBLEM_KIND_TARGET_LACKS_SLOTS ->
+          target
+              + " had no usable copy of a logical slot; to see which: primacy switchover --dry-run";
       case OPERATION_PROBLEM_KIND_RULE_CHANGING -> "the durability rule was being changed";
       case OPERATION_PROBLEM_KIND_POOLER_NOT_PAUSED ->
           "a pooler was not ready; run primacy check, and if it finds no problem with a pooler, terminate the long transactions on %s"

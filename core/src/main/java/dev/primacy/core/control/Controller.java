@@ -41,6 +41,7 @@ import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.NoActionReason;
+import dev.primacy.core.view.SwitchoverTarget;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -72,6 +73,7 @@ public final class Controller {
   private Optional<NoActionReason> waiting = Optional.empty();
   private Optional<Verdict> lastVerdict = Optional.empty();
   private Optional<MonoTime> probedAt = Optional.empty();
+  private Optional<MonoTime> targetProbedAt = Optional.empty();
   private Optional<MonoTime> connectionsAskedAt = Optional.empty();
 
   private final Safeguards safeguards;
@@ -218,6 +220,7 @@ public final class Controller {
       }
     }
     probeOnSuspicion(view, now, outputs); // last: a decision must not wait for probes
+    probeSwitchoverTarget(view, now, outputs);
     return outputs;
   }
 
@@ -245,6 +248,17 @@ public final class Controller {
       view.state().nodes().ids().stream()
           .filter(id -> !id.equals(suspected.get()) && view.findFreshReport(id).isPresent())
           .forEach(id -> outputs.add(new Ask(id, suspected.get())));
+    }
+  }
+
+  private void probeSwitchoverTarget(
+      ClusterView view, MonoTime now, List<ControllerOutput> outputs) {
+    Optional<SwitchoverTarget> target =
+        SwitchoverTarget.find(view).filter(SwitchoverTarget::isSuspected);
+    if (target.isPresent()
+        && targetProbedAt.filter(at -> now.since(at).compareTo(BETWEEN_PROBES) < 0).isEmpty()) {
+      targetProbedAt = Optional.of(now);
+      outputs.add(new ProbeNow(target.get().node()));
     }
   }
 

@@ -11,6 +11,7 @@ import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.VolumeSample;
 import dev.primacy.core.observation.FailureDetector;
@@ -72,6 +73,7 @@ final class ManagerObservations {
   private Optional<MonoTime> shortSince = Optional.empty();
   private Optional<UnacknowledgedWal> unacknowledged = Optional.empty();
   private Optional<MonoTime> suspectedSince = Optional.empty();
+  private Optional<MonoTime> pacedAt = Optional.empty();
   private Optional<MonoTime> operationSince = Optional.empty();
 
   private Optional<PrimaryWalSample> sample = Optional.empty();
@@ -121,6 +123,9 @@ final class ManagerObservations {
         (safeguards.isOn(DETECT_RESTORED_HOST) ? observations : observations.withoutHighWaterMark())
             .withReport(report, now));
     uncheckedReports.put(report.node(), report);
+    if (report.facts().checkpoint() == LocalFacts.CheckpointStage.PACED) {
+      pacedAt = Optional.of(now);
+    }
     state
         .primaryEpoch()
         .filter(r -> r.primary().equals(report.node()))
@@ -273,6 +278,7 @@ final class ManagerObservations {
         suspectedSince,
         now,
         operationSince.get(),
+        pacedAt,
         missingSince,
         shortSince,
         unacknowledged,

@@ -39,6 +39,7 @@ import dev.primacy.core.preflight.SickPrimary;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.NoActionReason;
 import dev.primacy.core.view.OtherSite;
+import dev.primacy.core.view.SwitchoverTarget;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -380,7 +381,7 @@ public final class Failover {
     return begun
             .preferred()
             .or(() -> PrimaryChoiceResult.findPrimaryStoppedInPause(view))
-            .filter(p -> !p.equals(choice.candidate()))
+            .filter(p -> !p.equals(choice.candidate()) && !SwitchoverTarget.isLostIn(view))
             .flatMap(view::findReportEvenIfLate)
             .filter(
                 r -> view.findFreshReport(r.node()).isEmpty() || mayBecomeCandidate(view, begun, r))

@@ -12,9 +12,11 @@ import dev.primacy.core.operation.Operation.PreparingSwitchover;
 import dev.primacy.core.operation.Operation.StoppingPrimary;
 import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.operation.OperationProblem.Kind;
+import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.preflight.SwitchoverPreflight;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.NoActionReason;
+import dev.primacy.core.view.SwitchoverTarget;
 import dev.primacy.core.wal.Position;
 import java.time.Duration;
 import java.util.Optional;
@@ -38,16 +40,20 @@ public final class SwitchoverSteps {
    */
   static Decision prepare(ClusterView view, PreparingSwitchover switchover) {
     NodeId target = switchover.request().to();
+    boolean runs =
+        view.findReportEvenIfLate(target)
+            .filter(r -> ClusterView.isRunning(r.server()))
+            .isPresent();
+    if (runs && isPacing(view, switchover.request().from())) {
+      return new Hold(NoActionReason.PACING_CHECKPOINT);
+    }
     Optional<OperationProblem> firstProblem =
         SwitchoverPreflight.findFirstProblem(view, target)
-            .or(() -> findProblemOfSuccessor(view, switchover));
+            .or(() -> findProblemOfSuccessor(view, switchover))
+            .or(() -> findProblemOfSlots(view, switchover.request()));
     if (firstProblem.isPresent()) {
       // Clients notice nothing of this wait, so a target that runs gets as long as the checkpoint.
-      boolean runs =
-          view.findReportEvenIfLate(target)
-              .filter(r -> ClusterView.isRunning(r.server()))
-              .isPresent();
-      return view.hasOperationLasted(runs ? preparationTimeout(view) : view.times().stuck())
+      return (runs ? isLateBy(view, Duration.ZERO) : view.hasOperationLasted(view.times().stuck()))
           ? new Commit(new ReplicatedCommand.CancelSwitchover(firstProblem.get()))
           : new Hold(NoActionReason.WAITING_FOR_TARGET);
     }
@@ -56,10 +62,24 @@ public final class SwitchoverSteps {
     if (written) {
       return awaitPoolers(view, switchover);
     }
-    return view.hasOperationLasted(preparationTimeout(view))
+    return isLateBy(view, Duration.ZERO)
         ? new Commit(
             new ReplicatedCommand.CancelSwitchover(OperationProblem.of(Kind.CHECKPOINT_TOO_SLOW)))
         : new Hold(NoActionReason.WAITING_FOR_CHECKPOINT);
+  }
+
+  private static boolean isPacing(ClusterView view, NodeId primary) {
+    return view.findReportEvenIfLate(primary)
+        .filter(r -> r.facts().checkpoint() == LocalFacts.CheckpointStage.PACED)
+        .isPresent();
+  }
+
+  /** A slot may have been created since the request, or its copy may have been lost. */
+  private static Optional<OperationProblem> findProblemOfSlots(
+      ClusterView view, Switchover request) {
+    return SwitchoverPreflight.checkLogicalSlots(view, request.to())
+        .filter(_ -> request.keepsSlots() && !request.isForShutdown())
+        .map(_ -> OperationProblem.of(Kind.TARGET_LACKS_SLOTS));
   }
 
   /** A checkpoint may take long. After a handover to a site that is gone, nobody takes writes. */
@@ -71,8 +91,11 @@ public final class SwitchoverSteps {
         : Optional.of(OperationProblem.of(Kind.TARGET_NOT_STREAMING));
   }
 
-  private static Duration preparationTimeout(ClusterView view) {
-    return view.times().patience().multipliedBy(2);
+  /** The time limit of the preparation begins after the paced checkpoints. */
+  private static boolean isLateBy(ClusterView view, Duration more) {
+    Duration limit = view.times().patience().multipliedBy(2).plus(more);
+    return view.hasOperationLasted(limit)
+        && view.pacedAt().filter(at -> view.now().since(at).compareTo(limit) < 0).isEmpty();
   }
 
   /** The poolers pause last, so that their clients do not wait for the checkpoint. */
@@ -82,7 +105,7 @@ public final class SwitchoverSteps {
         || (failed && switchover.request().isForShutdown())) {
       return new Commit(new ReplicatedCommand.StopPrimary(view.nextEpoch()));
     }
-    return failed || view.hasOperationLasted(preparationTimeout(view).plus(view.times().stuck()))
+    return failed || isLateBy(view, view.times().stuck())
         ? new Commit(
             new ReplicatedCommand.CancelSwitchover(OperationProblem.of(Kind.POOLER_NOT_PAUSED)))
         : new Hold(NoActionReason.WAITING_FOR_POOLERS);
@@ -96,6 +119,11 @@ public final class SwitchoverSteps {
     // The last report counts even if it is not fresh: the agent of a slow host is often late.
     Optional<LocalFacts> facts = view.observations(from).report().map(h -> h.report().facts());
     Duration limit = view.times().stuck();
+    // The shutdown would wait for the lost target's reply.
+    if (SwitchoverTarget.isLostIn(view)
+        && facts.filter(f -> f.checkpoint() == LocalFacts.CheckpointStage.WRITTEN).isPresent()) {
+      return beginEpochPreferring(from, Kind.TARGET_AGENT_SILENT, "");
+    }
     if (facts.filter(LocalFacts::isStopping).isPresent() && !isGone(view, from)) {
       return new Hold(NoActionReason.WAITING_FOR_PRIMARY_TO_STOP); // its agent ends a hanging stop
     }
@@ -139,7 +167,7 @@ public final class SwitchoverSteps {
     // A target that has crashed may need minutes to start, and writes have stopped already.
     boolean hasCrashed =
         view.findFreshReport(to).filter(r -> !ClusterView.isRunning(r.server())).isPresent();
-    return late || hasCrashed || isGone(view, to)
+    return late || hasCrashed || SwitchoverTarget.isLostIn(view) || isGone(view, to)
         ? beginEpochPreferring(switchover.request().from(), Kind.TARGET_LACKS_WAL, heldUpBy)
         : new Hold(NoActionReason.WAITING_FOR_TARGET);
   }

@@ -58,7 +58,20 @@ public record LocalFacts(
     List<String> refusedServers,
     Optional<Duration> watchdog,
     Optional<ObservedSource> source,
-    HostCondition condition) {
+    HostCondition condition,
+    CheckpointStage checkpoint) {
+
+  /** How far a primary has come with writing its changed pages for a clean stop. */
+  public enum CheckpointStage {
+    NONE,
+    /**
+     * The agent paces checkpoints for a switchover, while clients go on. It limits that time
+     * itself.
+     */
+    PACED,
+    /** The shutdown checkpoint is written, so even an immediate stop leaves clean data. */
+    WRITTEN
+  }
 
   /**
    * A shutdown of the server, also one begun by hand. The agent ends one that makes no progress.
@@ -115,7 +128,8 @@ public record LocalFacts(
         List.of(),
         Optional.empty(),
         Optional.empty(),
-        HostCondition.UNKNOWN);
+        HostCondition.UNKNOWN,
+        CheckpointStage.NONE);
   }
 
   public LocalFacts withServer(ObservedServer found) {
@@ -163,6 +177,10 @@ public record LocalFacts(
     return copyWith(copy -> copy.condition = found);
   }
 
+  public LocalFacts withCheckpoint(CheckpointStage stage) {
+    return copyWith(copy -> copy.checkpoint = stage);
+  }
+
   public LocalFacts withTrouble(String words) {
     return copyWith(copy -> copy.trouble = Optional.of(words));
   }
@@ -195,7 +213,8 @@ public record LocalFacts(
         copy.refusedServers,
         copy.watchdog,
         copy.source,
-        copy.condition);
+        copy.condition,
+        copy.checkpoint);
   }
 
   /** The components that a copy may change. */
@@ -213,6 +232,7 @@ public record LocalFacts(
     Optional<Duration> watchdog = watchdog();
     Optional<ObservedSource> source = source();
     HostCondition condition = condition();
+    CheckpointStage checkpoint = checkpoint();
   }
 
   public LocalFacts withPlannedStop() {

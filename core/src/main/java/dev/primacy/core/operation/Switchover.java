@@ -11,14 +11,20 @@ import java.util.OptionalLong;
  * @param requestedBy the name of the operator, for the audit record
  * @param successor present if the writes move to another site: see {@link Handover#successor}.
  *     Until the primary has stopped, such a request is a restart
+ * @param keepsSlots whether the primary may stop only while the target has all failover slots
  */
-public record Switchover(NodeId from, NodeId to, String requestedBy, OptionalLong successor) {
+public record Switchover(
+    NodeId from, NodeId to, String requestedBy, OptionalLong successor, boolean keepsSlots) {
 
   /** How {@code requestedBy} begins if the primary's own agent asks. The node's name follows. */
   public static final String BY_SHUTDOWN = "the shutdown of ";
 
   public Switchover(NodeId from, NodeId to, String requestedBy) {
     this(from, to, requestedBy, OptionalLong.empty());
+  }
+
+  public Switchover(NodeId from, NodeId to, String requestedBy, OptionalLong successor) {
+    this(from, to, requestedBy, successor, false);
   }
 
   /**

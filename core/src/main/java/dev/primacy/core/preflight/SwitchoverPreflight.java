@@ -48,7 +48,10 @@ public final class SwitchoverPreflight {
     RULE_SETTLED,
     /** Is made only for a request, from the reports of the adapters. */
     POOLERS_CAN_PAUSE,
-    /** Is made only for a request, by {@link SwitchoverPreflight#checkLogicalSlots}. */
+    /**
+     * Is made by {@link SwitchoverPreflight#checkLogicalSlots}, unless the operator gives the slots
+     * up.
+     */
     TARGET_HAS_SLOTS,
     /** Is made only for a request that names no target. */
     TARGET_FIT,

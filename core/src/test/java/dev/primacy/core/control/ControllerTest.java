@@ -18,16 +18,21 @@ import dev.primacy.core.given.Texts;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.observation.ProbeResult;
+import dev.primacy.core.operation.OperationProblem;
+import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.view.NoActionReason;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Nested;
@@ -121,6 +126,51 @@ final class ControllerTest {
     assertThat(of(Waiting.class, reportAll())).contains(new Waiting(NoActionReason.SUPERSEDED));
     crash();
     assertThat(reportAll()).doesNotHaveAnyElementsOfTypes(Propose.class, Send.class);
+  }
+
+  @Test
+  void aSwitchoverOutlastsPacedCheckpointsWhileItsTargetRuns() {
+    cluster.apply(
+        new ReplicatedCommand.PrepareSwitchover(
+            new Switchover(new NodeId("a"), new NodeId("b"), "an operator")));
+    cluster.facts("a", f -> f.checkpoint(LocalFacts.CheckpointStage.PACED));
+    controller = new Controller(cluster.state(), 3, new TreeMap<>());
+    reportAll();
+    proven(lead(7));
+    assertThat(collectProposals(300)).isEmpty();
+    cluster.facts("a", f -> f.checkpoint(LocalFacts.CheckpointStage.NONE));
+    assertThat(collectProposals(50)).as("during the immediate checkpoint").isEmpty();
+    cluster.facts("a", f -> f.checkpoint(LocalFacts.CheckpointStage.PACED));
+
+    cluster.sees("b", new ObservedServer.Down(false));
+    assertThat(collectProposals(11))
+        .hasAtLeastOneElementOfType(ReplicatedCommand.CancelSwitchover.class);
+  }
+
+  @Test
+  void aSlotThatAppearsDuringThePreparationCancelsTheSwitchover() {
+    cluster.apply(
+        new ReplicatedCommand.PrepareSwitchover(
+            new Switchover(
+                new NodeId("a"), new NodeId("b"), "an operator", OptionalLong.empty(), true)));
+    cluster.facts("a", f -> f.failoverSlots("cdc"));
+    controller = new Controller(cluster.state(), 3, new TreeMap<>());
+    reportAll();
+    proven(lead(7));
+    assertThat(collectProposals(61))
+        .contains(
+            new ReplicatedCommand.CancelSwitchover(
+                OperationProblem.of(OperationProblem.Kind.TARGET_LACKS_SLOTS)));
+  }
+
+  private List<ReplicatedCommand> collectProposals(int seconds) {
+    List<ControllerOutput> outputs = new ArrayList<>();
+    for (int i = 0; i < 2 * seconds; i++) {
+      outputs.addAll(tick(500));
+      outputs.addAll(reportAll());
+      outputs.addAll(on(new ControllerInput.ProposalEnded()));
+    }
+    return of(Propose.class, outputs).stream().map(Propose::command).toList();
   }
 
   @Test

@@ -8,9 +8,11 @@ import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.StandbyBuilder;
 import dev.primacy.core.given.Texts;
+import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.observation.FailureDetector;
 import dev.primacy.core.observation.PrimaryAppointment;
+import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.core.observation.VerdictWithEvidence;
 import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.operation.OperationProblem.Kind;
@@ -54,6 +56,21 @@ final class SlowShutdownTest {
                 new ReplicatedCommand.BeginSwitchoverEpoch(
                     Texts.node("a"),
                     Optional.of(OperationProblem.ofStop(Kind.TARGET_LACKS_WAL, "archiver")))));
+  }
+
+  @Test
+  void aLostTargetEndsTheStopButNotItsCheckpoint() {
+    switchOver();
+    cluster.silent("b", 1500).given(v -> v.probed("b", ProbeResult.Answer.TIMED_OUT));
+    assertThat(decision()).isEqualTo(WAITS);
+    cluster.facts("a", f -> f.checkpoint(LocalFacts.CheckpointStage.WRITTEN));
+    assertThat(decision())
+        .isEqualTo(
+            new Decision.Commit(
+                new ReplicatedCommand.BeginSwitchoverEpoch(
+                    Texts.node("a"), Optional.of(OperationProblem.of(Kind.TARGET_AGENT_SILENT)))));
+    cluster.given(v -> v.probed("b", ProbeResult.Answer.MUTE));
+    assertThat(decision()).as("with a target that is only slow").isEqualTo(WAITS);
   }
 
   @Test

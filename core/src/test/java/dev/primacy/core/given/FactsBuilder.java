@@ -30,6 +30,7 @@ public final class FactsBuilder {
   private List<String> failoverSlots = List.of();
   private List<String> refusedServers = List.of();
   private Optional<Duration> watchdog = Optional.empty();
+  private LocalFacts.CheckpointStage checkpoint = LocalFacts.CheckpointStage.NONE;
   private boolean fsync = true;
   private ObservedServer server = StandbyBuilder.aStandby().build();
   private Optional<String> trouble = Optional.empty();
@@ -111,6 +112,11 @@ public final class FactsBuilder {
     return this;
   }
 
+  public FactsBuilder checkpoint(LocalFacts.CheckpointStage stage) {
+    checkpoint = stage;
+    return this;
+  }
+
   public FactsBuilder plannedStop() {
     shutdown = Optional.of(new LocalFacts.Shutdown(true, 0, "", true));
     return this;
@@ -177,6 +183,7 @@ public final class FactsBuilder {
   public LocalFacts build() {
     LocalFacts facts =
         new LocalFacts(systemId, token, incarnation, fsync, server, trouble)
+            .withCheckpoint(checkpoint)
             .withWatchdog(watchdog)
             .withSource(source)
             .withCondition(condition)

@@ -2,6 +2,7 @@ package dev.primacy.core.given;
 
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
@@ -38,6 +39,7 @@ public final class ObservationFixtures {
     boolean unheard;
     boolean hungVolume;
     long unenrolledMillis;
+    Optional<Answer> probed = Optional.empty();
     final SortedMap<NodeId, Answer> asked = new TreeMap<>();
 
     Draft(NodeSettings settings, FactsBuilder facts) {
@@ -96,6 +98,10 @@ public final class ObservationFixtures {
     draft(name).unenrolledMillis = millis;
   }
 
+  void probed(String name, Answer answer) {
+    draft(name).probed = Optional.of(answer);
+  }
+
   void asked(String name, String by, Answer answer) {
     draft(name).asked.put(Texts.node(by), answer);
   }
@@ -136,6 +142,10 @@ public final class ObservationFixtures {
         var volume =
             new VolumeSample("data", "/pg", waited, waited, Optional.empty(), Optional.empty());
         observations = observations.withVolumes(List.of(volume), now, Policy.Times.DEFAULT);
+      }
+      if (draft.probed.isPresent()) {
+        observations =
+            observations.withProbe(new ProbeResult(new ManagerId("m1"), draft.probed.get(), now));
       }
       for (Map.Entry<NodeId, Answer> asked : draft.asked.entrySet()) {
         observations =

@@ -162,6 +162,7 @@ public final class ViewBuilder {
         suspectedSince,
         NOW,
         NOW.minusMillis(operationMillis),
+        Optional.empty(),
         missingSince,
         shortSince,
         unacknowledged,
@@ -176,6 +177,11 @@ public final class ViewBuilder {
         List.of(),
         poolers,
         Safeguards.ALL);
+  }
+
+  public ViewBuilder probed(String node, Answer answer) {
+    reports.add(observationsByNode -> observationsByNode.probed(node, answer));
+    return this;
   }
 
   public ViewBuilder poolers(PoolerHold pause) {

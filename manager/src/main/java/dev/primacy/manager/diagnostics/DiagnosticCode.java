@@ -49,6 +49,8 @@ public enum DiagnosticCode {
   COMMITS_WAIT(SEVERITY_PROBLEM),
   /** The primary serves, but the managers wait for something. */
   MANAGERS_WAIT(SEVERITY_PROBLEM),
+  /** The primary serves, and paces its checkpoints for a switchover or restart. */
+  SWITCHOVER_PENDING(SEVERITY_WARNING),
   /** Commits wait for fewer standbys than configured. */
   DURABILITY_REDUCED(SEVERITY_WARNING),
   /** The primary has not confirmed a changed policy yet. */

@@ -46,6 +46,8 @@ final class PrimaryDiagnostics {
               .create(
                   waiting.isEmpty() ? describeOutage(cluster, isInDoubt) : waiting,
                   cluster.hasCommitWait() ? remedy : addLastResort(remedy, cluster)));
+    } else if (cluster.getWaiting() == NoActionReason.NO_ACTION_REASON_PACING_CHECKPOINT) {
+      found.add(DiagnosticCode.SWITCHOVER_PENDING.create(waiting, ""));
     } else if (cluster.getPhase() != Phase.PHASE_STEADY) {
       found.add(
           MANAGERS_WAIT.create(

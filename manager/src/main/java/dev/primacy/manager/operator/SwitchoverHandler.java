@@ -35,6 +35,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -109,7 +110,9 @@ final class SwitchoverHandler {
       return buildResponse(from, to, List.of(), 0).build();
     }
     trials.run(cluster, to);
-    Switchover wanted = new Switchover(from, to, request.getRequestedBy());
+    Switchover wanted =
+        new Switchover(
+            from, to, request.getRequestedBy(), OptionalLong.empty(), !request.getLoseSlots());
     ReplicatedCommand command = new ReplicatedCommand.PrepareSwitchover(wanted);
     List<SwitchoverFinding> findings =
         runChecks(clusters.view(request.getCluster()), wanted, request);

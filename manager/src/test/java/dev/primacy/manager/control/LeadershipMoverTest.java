@@ -149,6 +149,7 @@ final class LeadershipMoverTest {
             Optional.empty(),
             now(),
             new MonoTime(0),
+            Optional.empty(),
             new TreeMap<>(),
             Optional.empty(),
             Optional.empty(),

@@ -4,6 +4,7 @@ import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.process.EffectOutcome;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,8 +40,13 @@ public final class Checkpoints implements AutoCloseable {
     return newest.incarnation() == incarnation ? newest.number() : 0;
   }
 
-  /** Begins a checkpoint, which counts as completed when {@code afterwards} has run too. */
-  public EffectOutcome begin(long number, long incarnation, BackgroundSession.Work afterwards)
+  /**
+   * Begins a checkpoint, which counts as completed when {@code afterwards} has run too.
+   *
+   * @param pacing writes most pages beforehand, and returns whether the checkpoint is still wanted
+   */
+  public EffectOutcome begin(
+      long number, long incarnation, BooleanSupplier pacing, BackgroundSession.Work afterwards)
       throws SQLException {
     Done wanted = new Done(incarnation, number);
     BackgroundSession before = session;
@@ -56,6 +62,9 @@ public final class Checkpoints implements AutoCloseable {
             config.times(),
             answer -> SuperuserSession.open(config, answer),
             opened -> {
+              if (!pacing.getAsBoolean()) {
+                return;
+              }
               runUntilShort(opened);
               afterwards.run(opened);
               done = wanted;

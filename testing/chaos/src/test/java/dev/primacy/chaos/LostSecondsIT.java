@@ -39,7 +39,7 @@ class LostSecondsIT {
     assertThat(rows).filteredOn(row -> row.endsWith("| 0 | passed |")).hasSize(11);
     assertThat(rows)
         .filteredOn(row -> row.matches("\\| (hung_volume|slow_disk|lossy_cable) .*"))
-        .map(row -> row.split(" \\| ", -1)[4])
+        .map(row -> row.split(" \\| ", -1)[5])
         .as("the times of the moves in %s", rows)
         .hasSize(3)
         .allMatch(moves -> moves.matches("[\\d.]+") && Double.parseDouble(moves) < 60);

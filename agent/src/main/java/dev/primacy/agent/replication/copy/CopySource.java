@@ -51,6 +51,9 @@ public final class CopySource {
   /** Tells the base backup of a clone from a real backup. */
   public static final String CLONE_LABEL = "primacy clone";
 
+  /** From this version on, {@code pg_rewind} needs no checkpoint after a promotion. */
+  public static final int FIRST_THAT_FINDS_ITS_TIMELINE = 16;
+
   private static final String UNDEFINED_FILE = "58P01";
   private static final String NOT_PERMITTED = "42501";
   // The database is missing, or pg_hba.conf or a missing right keeps the role out of it.
@@ -61,6 +64,8 @@ public final class CopySource {
         'pg_ls_dir(text, boolean, boolean)', 'pg_stat_file(text, boolean)', 'pg_read_binary_file(text)',
         'pg_read_binary_file(text, bigint, bigint, boolean)']) name
       """;
+  private static final String CURRENT_SEGMENT =
+      "select pg_walfile_name(pg_current_wal_flush_lsn())";
   private static final int PIECE = 256 * 1024;
   private static final int CONNECT_SECONDS = 5;
   private static final int ANSWER_SECONDS = 10;
@@ -95,7 +100,7 @@ public final class CopySource {
   /** Returns the statements that grant these rights, for the database {@link OwnDatabase#NAME}. */
   public static List<String> buildGrantStatements(String role) {
     return List.of(
-        "grant execute on function primacy.checkpoint() to " + role,
+        "grant execute on function primacy.checkpoint(integer) to " + role,
         "grant usage on schema primacy to " + role,
         "grant execute on function primacy.cached_pages() to " + role,
         // For the verification of backups.
@@ -128,9 +133,9 @@ public final class CopySource {
   }
 
   /**
-   * Runs a checkpoint on the source, so that its control file names its current timeline. After a
-   * promotion the file names the old timeline until the first checkpoint. {@code pg_rewind} up to
-   * version 15 then finds nothing to do and reports success. The checkpoint writes all changed
+   * Waits for a checkpoint on the source, so that its control file names its current timeline.
+   * After a promotion the file names the old timeline until the first checkpoint. {@code pg_rewind}
+   * of version 15 then finds nothing to do and reports success. The checkpoint writes all changed
    * pages, so only the deadline limits it.
    */
   public EffectOutcome runCheckpoint(Deadline deadline) throws SQLException, IOException {
@@ -141,13 +146,16 @@ public final class CopySource {
       if (distrust.isPresent()) {
         return EffectOutcome.failed(distrust.get());
       }
-      Statement statement = connection.createStatement(); // ends with the connection
-      try (ResultSet row =
-          statement.executeQuery(
-              "select timeline_id, pg_walfile_name(pg_current_wal_flush_lsn()) from pg_control_checkpoint()")) {
-        if (row.next() && row.getInt(1) == WalFileNames.parseTimeline(row.getString(2))) {
-          return EffectOutcome.DONE; // another one would only remove WAL
-        }
+      if (connection.getMetaData().getDatabaseMajorVersion() >= FIRST_THAT_FINDS_ITS_TIMELINE) {
+        return EffectOutcome.DONE;
+      }
+      int timeline =
+          WalFileNames.parseTimeline(
+              Queries.queryAll(connection, CURRENT_SEGMENT, row -> row.getString(1)).getFirst());
+      if (Queries.queryAll(
+              connection, "select timeline_id from pg_control_checkpoint()", row -> row.getInt(1))
+          .contains(timeline)) {
+        return EffectOutcome.DONE; // another one would only remove WAL
       }
       if (!isOwn
           && Queries.queryAll(
@@ -157,16 +165,39 @@ public final class CopySource {
             "the rewind waits for the first checkpoint of %s since its promotion; to shorten that, run there: checkpoint"
                 .formatted(address));
       }
-      connection.setNetworkTimeout(Runnable::run, 0);
-      if (LongStatement.run(
-          () -> statement.execute(isOwn ? "select primacy.checkpoint()" : "checkpoint"),
-          deadline)) {
-        return EffectOutcome.DONE;
-      }
-      connection.abort(Runnable::run); // the only way to end the wait of the other thread
-      return EffectOutcome.failed(
-          "the checkpoint on " + address + " took too long or was cancelled");
+      return awaitCheckpoint(
+          connection,
+          isOwn ? "select primacy.checkpoint(%d)".formatted(timeline) : "checkpoint",
+          deadline);
     }
+  }
+
+  /**
+   * Lets the source write its changed pages gently, so that the fast checkpoint of a base backup is
+   * short. Not every source can.
+   */
+  public EffectOutcome prepareBaseBackup(Deadline deadline) throws IOException {
+    try (Connection connection = connect()) {
+      if (OwnDatabase.explainIfUntrusted(connection).isEmpty()) {
+        return awaitCheckpoint(connection, "select primacy.checkpoint()", deadline);
+      }
+    } catch (SQLException e) {
+      // The base backup works without it, or reports the same trouble.
+    }
+    return EffectOutcome.DONE;
+  }
+
+  private EffectOutcome awaitCheckpoint(Connection connection, String sql, Deadline deadline)
+      throws SQLException, IOException {
+    Statement statement = connection.createStatement(); // ends with the connection
+    // Otherwise an abandoned request would still end in an immediate checkpoint.
+    statement.execute("set client_connection_check_interval = 500");
+    connection.setNetworkTimeout(Runnable::run, 0);
+    if (LongStatement.run(() -> statement.execute(sql), deadline)) {
+      return EffectOutcome.DONE;
+    }
+    connection.abort(Runnable::run); // the only way to end the wait of the other thread
+    return EffectOutcome.failed("the checkpoint on " + address + " took too long or was cancelled");
   }
 
   /** Returns whether the source's WAL reaches back to this position. */
@@ -235,8 +266,7 @@ public final class CopySource {
 
   /** Returns the name of the segment file that the source is writing. */
   public String readCurrentSegmentName() throws SQLException, IOException {
-    return query("select pg_walfile_name(pg_current_wal_flush_lsn())", row -> row.getString(1))
-        .getFirst();
+    return query(CURRENT_SEGMENT, row -> row.getString(1)).getFirst();
   }
 
   private <T> List<T> query(String sql, SuperuserSession.Reader<T> reader)

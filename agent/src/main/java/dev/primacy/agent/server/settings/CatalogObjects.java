@@ -2,6 +2,7 @@ package dev.primacy.agent.server.settings;
 
 import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.agent.replication.prewarm.PrimaryPages;
+import dev.primacy.agent.server.checkpoint.CheckpointSql;
 import dev.primacy.postgres.EpochMarkerTable;
 import dev.primacy.postgres.session.OwnDatabase;
 import dev.primacy.postgres.session.SqlText;
@@ -52,15 +53,11 @@ public record CatalogObjects(SuperuserSession session) {
     statements.add("revoke all on database " + OwnDatabase.NAME + " from public");
     statements.add("create schema if not exists primacy");
     statements.add(EpochMarkerTable.TABLE);
-    // Before PostgreSQL 15 only a superuser may run a checkpoint.
-    statements.add(
-        """
-        create or replace function primacy.checkpoint() returns void language sql
-        security definer set search_path = pg_catalog as 'checkpoint'
-        """);
-    statements.add("revoke execute on function primacy.checkpoint() from public");
+
     statements.add(PrimaryPages.FUNCTION);
     statements.add("revoke execute on function primacy.cached_pages() from public");
+    statements.add(CheckpointSql.FUNCTION);
+    statements.add("revoke execute on function primacy.checkpoint(integer) from public");
     copier
         .map(SqlText::quoteIdentifier)
         .map(CopySource::buildGrantStatements)

@@ -1,6 +1,7 @@
 package dev.primacy.agent.server.settings;
 
 import dev.primacy.agent.replication.logical.SynchronizedStandbySlots;
+import dev.primacy.agent.server.checkpoint.CheckpointSql;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.monitor.WalEndFinder;
@@ -37,11 +38,15 @@ import java.util.concurrent.atomic.AtomicBoolean;
 public final class DurabilityRuleLoader {
 
   private static final Duration INTERVAL = Duration.ofMillis(1);
+  private static final Duration COMMIT_TIMEOUT = Duration.ofMillis(500);
   private static final Duration RELEASE_INTERVAL = Duration.ofMillis(25);
   private static final Duration RELEASE_TIMEOUT = Duration.ofMillis(200);
 
   private static final String SENDERS =
       "select pid, application_name, sync_priority, flush_lsn is not null from pg_stat_replication";
+  private static final String CHECKPOINTER_WAITS =
+      "exists (select from pg_stat_get_activity(null) where backend_type = 'checkpointer' and wait_event_type in ('Activity', 'Timeout', 'IO'))";
+
   private static final String WAITERS =
       "select count(*) from pg_stat_get_activity(null) where wait_event = 'SyncRep'";
 
@@ -135,7 +140,10 @@ public final class DurabilityRuleLoader {
       senders = awaitNoOthers(session, names, deadline);
     }
     boolean wasEmpty = known.isEmpty() || known.get().isAsync();
-    return senders instanceof EffectOutcome.Done && wasEmpty && !rule.isAsync()
+    return senders instanceof EffectOutcome.Done
+            && wasEmpty
+            && !rule.isAsync()
+            && !isProvenByCommit(session, deadline)
         ? awaitCheckpointer(deadline)
         : senders;
   }
@@ -203,6 +211,29 @@ public final class DurabilityRuleLoader {
                 readWalsenders(session).stream()
                     .allMatch(s -> !changed.contains(s.name()) || s.hasLoaded(names))),
         "a walsender has not loaded the rule");
+  }
+
+  /**
+   * Spares a busy server the checkpoint. A checkpointer that sleeps or writes is not in the middle
+   * of loading an older, empty rule, so it will not clear its flag any more. A later commit that
+   * waits for standbys shows that the flag is set.
+   */
+  private static boolean isProvenByCommit(SuperuserSession session, Deadline deadline)
+      throws SQLException, IOException {
+    Deadline soon = deadline.limitTo(COMMIT_TIMEOUT);
+    if (!holds(session, CheckpointSql.COULD_DISTURB)
+        || !soon.await(INTERVAL, () -> holds(session, CHECKPOINTER_WAITS))) {
+      return false;
+    }
+    String since = session.queryOne("select clock_timestamp()::text", row -> row.getString(1));
+    String commitWaits =
+        "exists (select from pg_stat_get_activity(null) where wait_event_type = 'IPC' and wait_event = 'SyncRep' and query_start > '%s')"
+            .formatted(since);
+    return soon.await(INTERVAL, () -> holds(session, commitWaits));
+  }
+
+  private static boolean holds(SuperuserSession session, String condition) throws SQLException {
+    return session.queryOne("select " + condition, row -> row.getBoolean(1));
   }
 
   /**

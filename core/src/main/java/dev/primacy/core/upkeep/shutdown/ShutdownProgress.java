@@ -93,8 +93,12 @@ public final class ShutdownProgress {
     String description = String.join("; ", heldUpBy.values());
     int seconds = (int) observedAt.since(beganAt).toSeconds();
     LocalFacts updated =
-        facts.withShutdown(
-            new LocalFacts.Shutdown(runs && !hasFailed, seconds, description, false));
+        facts
+            .withShutdown(new LocalFacts.Shutdown(runs && !hasFailed, seconds, description, false))
+            .withCheckpoint(
+                runs && last.stage() == Stage.STANDBYS_AND_ARCHIVER
+                    ? LocalFacts.CheckpointStage.WRITTEN
+                    : LocalFacts.CheckpointStage.NONE);
     return runs && !description.isEmpty()
         ? updated.withTrouble("its shutdown is held up by " + description)
         : updated;

@@ -20,6 +20,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -193,7 +194,12 @@ final class LostSecondsBench implements Callable<Integer> {
                   tool == Contender.PATRONI || StartupCacheTraining.isInUse()
                       ? ""
                       : ", without start-up caches"));
-      new LoadTrials(tool.title, cluster, profile, spec.binDir()).run(scenarios, report);
+      List<LoadScenario> possible = new ArrayList<>(scenarios);
+      if (tool == Contender.PATRONI && possible.removeAll(List.of(LoadScenario.TARGET_LOST))) {
+        report.addNote(
+            "Patroni: target_lost is left out, because the benchmark does not choose its target");
+      }
+      new LoadTrials(tool.title, cluster, profile, spec.binDir()).run(possible, report);
     }
     if (report.hasPassed()) {
       DurableFiles.deleteTree(spec.directory());

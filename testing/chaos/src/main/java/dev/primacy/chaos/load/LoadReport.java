@@ -16,8 +16,8 @@ import java.util.stream.Stream;
 public final class LoadReport {
   private static final String HEADER =
       """
-      | scenario | tool | lost seconds | lost in the 5 s before | new primary at | % served in its first 5 s | first reported at | whole at | write gaps | counted: without commits, unobserved | rows acknowledged | missing | result |
-      | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- |
+      | scenario | tool | lost seconds | of these, after the repair or move | lost in the 5 s before | new primary at | % served in its first 5 s | first reported at | whole at | write gaps | counted: without commits, unobserved | rows acknowledged | missing | result |
+      | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- |
       """;
 
   private final Path page;
@@ -70,6 +70,7 @@ public final class LoadReport {
             result.scenario().toString(),
             result.tool(),
             format(result.computeLostSeconds()),
+            format(log.computeLostSeconds(course.repaired(), course.whole())),
             format(log.computeLostSeconds(Math.max(0, began - 5), began)),
             formatAll(log.listMoves().stream().map(time -> time - began)),
             formatAll(log.listMoves().stream().map(log::computeServedPercent)),

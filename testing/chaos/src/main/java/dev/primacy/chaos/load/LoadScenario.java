@@ -1,6 +1,7 @@
 package dev.primacy.chaos.load;
 
 import dev.primacy.chaos.ClusterUnderTest.Repair;
+import dev.primacy.chaos.FaultScenario;
 import dev.primacy.chaos.LoopDisk;
 import java.util.List;
 import java.util.Locale;
@@ -21,6 +22,8 @@ public enum LoadScenario {
   SLOW_DISK(Kind.FAULT),
   LOSSY_CABLE(Kind.FAULT),
   SWITCHOVER(Kind.MOVE),
+  /** A switchover whose target loses power as the old primary begins to stop. */
+  TARGET_LOST(Kind.MOVE),
   POWER_LOST(Kind.MOVE);
 
   static final int SLOW_IOPS = 5;
@@ -90,6 +93,11 @@ public enum LoadScenario {
       case HUNG_VOLUME -> cluster.disks().hang(primary.node())::close;
       case SLOW_DISK -> primary.slowDown();
       case LOSSY_CABLE -> cluster.networks().losePackets(primary.number(), 20)::close;
+      case TARGET_LOST -> {
+        var _ = cluster.failoverCluster().inject(FaultScenario.SWITCHOVER); // to the first standby
+        primary.awaitStop();
+        yield cluster.cutPower(hosts.get(1).number());
+      }
       case POWER_LOST -> cluster.cutPower(primary.number());
     };
   }
@@ -111,7 +119,7 @@ public enum LoadScenario {
       case SLOW_STANDBY -> isSlow(use.wal().getLast(), use);
       case ALL_DISKS_SLOW -> use.wal().stream().allMatch(volume -> isSlow(volume, use));
       case COLD_CACHE -> use.data().stream().skip(1).anyMatch(volume -> volume.bytesRead() > much);
-      case HUNG_VOLUME, SLOW_DISK, LOSSY_CABLE, SWITCHOVER, POWER_LOST -> true;
+      case HUNG_VOLUME, SLOW_DISK, LOSSY_CABLE, SWITCHOVER, TARGET_LOST, POWER_LOST -> true;
     };
   }
 

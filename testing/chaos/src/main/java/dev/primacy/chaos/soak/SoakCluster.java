@@ -18,7 +18,6 @@ import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -54,10 +53,14 @@ final class SoakCluster implements AutoCloseable {
   void start(Consumer<String> progress) throws IOException {
     disks.build(cluster);
     for (PlannedNode node : layout.nodes()) {
+      // With smaller buffers, no checkpoint would be paced.
       Files.writeString(
           node.configFile(),
-          "  tags: " + plan.formatTags(cluster.host(node.id())) + "\n",
-          StandardOpenOption.APPEND);
+          Files.readString(node.configFile())
+                  .replace("shared_buffers: 32MB", "shared_buffers: 48MB")
+              + "  tags: "
+              + plan.formatTags(cluster.host(node.id()))
+              + "\n");
     }
     runScript("cp -r tls ca");
     renewCertificates();

@@ -1,0 +1,151 @@
+package dev.primacy.agent.local;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.id.Epoch;
+import dev.primacy.core.node.LocalEffect;
+import dev.primacy.core.node.LocalFacts;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.wal.Timeline;
+import dev.primacy.postgres.session.BackgroundSession;
+import dev.primacy.postgres.session.SuperuserSession;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/**
+ * Judges by PostgreSQL's log that no immediate checkpoint writes many pages. By itself, a spread
+ * one would take minutes.
+ */
+@ExtendWith(OrdinaryUser.class)
+class PacedCheckpointIT {
+  private static final int CHANGED_PAGES = 1200;
+  private static final Pattern CHECKPOINT =
+      Pattern.compile(
+          "checkpoint starting:([^\\n]*).*?checkpoint complete: wrote (\\d+) buffers",
+          Pattern.DOTALL);
+
+  private TestCluster cluster;
+  private TestServer a;
+  private TestServer b;
+
+  /** Leaves b as a new primary with many changed pages, and a as a diverged one. */
+  @BeforeEach
+  void promote() throws Exception {
+    cluster = new TestCluster();
+    a = cluster.primary("a");
+    b = cluster.detached("b");
+    b.execute("alter system set shared_buffers = '64MB'");
+    b.does(new LocalEffect.Stop());
+    b.does(new LocalEffect.StartDetached());
+    TestCluster.attach(b, a, cluster.number());
+    a.execute("create table public.t (filler char(1900))");
+    TestCluster.await().until(() -> b.sql("select to_regclass('public.t')").equals("public.t"));
+    b.does(new LocalEffect.Detach());
+    TestCluster.await().until(() -> b.standby().settled());
+    a.execute("insert into public.t values ('lost')");
+    a.kill();
+    b.does(
+        new LocalEffect.Promote(
+            new Timeline(2, 4711), cluster.number(), DurabilityRule.NONE_REQUIRED));
+    b.execute(
+        "insert into public.t select 'x' from generate_series(1, 4 * %d)".formatted(CHANGED_PAGES));
+  }
+
+  @AfterEach
+  void end() throws IOException {
+    cluster.close();
+  }
+
+  @Test
+  void aSwitchoverPacesItsCheckpointAndSaysSo() throws Exception {
+    b.local.setGoal(
+        new Goal.PrepareSwitchover(
+            new Goal.BePrimary(
+                new Epoch(1),
+                PrimaryEpoch.Origin.BOOTSTRAPPED,
+                Timeline.FIRST,
+                b.primary().walEnd(),
+                1,
+                DurabilityRule.NONE_REQUIRED,
+                1,
+                false),
+            7));
+    b.does(new LocalEffect.Checkpoint(7));
+    TestCluster.await().until(() -> b.facts().checkpoint() == LocalFacts.CheckpointStage.PACED);
+    TestCluster.await().until(() -> b.primary().checkpointed() == 7);
+    assertThat(b.facts().checkpoint()).isEqualTo(LocalFacts.CheckpointStage.NONE);
+    assertWrittenGently();
+    assertThat(b.log()).doesNotContain("aborting backup");
+  }
+
+  @Test
+  void aCloneLetsItsSourcePace() throws Exception {
+    rebuild(new LocalEffect.Clone(b.address(), 41));
+    assertWrittenGently();
+  }
+
+  @Test
+  void neitherARewindNorTheFirstSynchronousRuleHurriesACheckpoint() throws Exception {
+    rebuild(new LocalEffect.Rewind(b.address(), 41));
+    assertThat(b.log()).doesNotContain("checkpoint starting: immediate");
+
+    a.does(new LocalEffect.StartDetached());
+    TestCluster.attach(a, b, 42);
+    b.execute("update public.t set filler = 'y'");
+    try (BackgroundSession _ =
+        BackgroundSession.begin(
+            "client", b.config.times(), _ -> b.session(), PacedCheckpointIT::commitUntilClosed)) {
+      b.does(
+          new LocalEffect.LoadRule(
+              cluster.number(), DurabilityRule.anyOf(1, List.of(a.admission(42)))));
+    }
+    assertThat(b.log()).doesNotContain("checkpoint starting: immediate");
+  }
+
+  private static void commitUntilClosed(SuperuserSession client) throws SQLException {
+    client.execute("set synchronous_commit = on");
+    while (client.isOpen()) {
+      client.execute("insert into public.t values (null)");
+    }
+  }
+
+  @Test
+  void theCheckpointIsHurriedWhileCommitsWaitForTheNode() throws Exception {
+    b.does(
+        new LocalEffect.LoadRule(
+            cluster.number(), DurabilityRule.anyOf(1, List.of(a.admission(42)))));
+    b.execute("checkpoint", "update public.t set filler = 'y'");
+    rebuild(new LocalEffect.Clone(b.address(), 41));
+    assertThat(countWrittenPages(false)).isLessThan(CHANGED_PAGES);
+  }
+
+  private void rebuild(LocalEffect effect) {
+    CompletableFuture<Void> rebuilt = CompletableFuture.runAsync(() -> a.does(effect));
+    TestCluster.await()
+        .until(() -> b.isPrimary() && rebuilt.isDone()); // the source's agent takes its turns
+    rebuilt.join();
+  }
+
+  private void assertWrittenGently() throws IOException {
+    assertThat(countWrittenPages(false)).isGreaterThanOrEqualTo(CHANGED_PAGES);
+    assertThat(countWrittenPages(true)).isLessThan(CHANGED_PAGES / 4);
+  }
+
+  private int countWrittenPages(boolean immediately) throws IOException {
+    return CHECKPOINT
+        .matcher(b.log())
+        .results()
+        .filter(found -> found.group(1).contains("immediate") == immediately)
+        .mapToInt(found -> Integer.parseInt(found.group(2)))
+        .sum();
+  }
+}
