@@ -16,12 +16,8 @@ public record AnalyzePlan(boolean enabled)
   // A new primary first needs its disk for its cold cache, and for the old primary's return.
   private static final Duration DELAY = Duration.ofMinutes(5);
 
-  /**
-   * A table without valid counts.
-   *
-   * @param needsVacuum whether ANALYZE ignores it, as it does a TOAST table
-   */
-  public record Table(long oid, long pages, boolean needsVacuum) {}
+  /** A table without valid counts. */
+  public record Table(long oid, long pages) {}
 
   /** Analyzes or vacuums one table. */
   public record Recount(Table table) implements Change {
@@ -41,13 +37,11 @@ public record AnalyzePlan(boolean enabled)
         .onlyIf(enabled && turn.goal() instanceof Goal.BePrimary && turn.primary().isPresent());
   }
 
-  /** Large tables can waste the most. Vacuums come last, because no sample limits their time. */
+  /** Large tables can waste the most. */
   @Override
   public List<Recount> decide(List<Table> tables, Turn turn) {
     return tables.stream()
-        .sorted(
-            Comparator.comparing(Table::needsVacuum)
-                .thenComparing(Table::pages, Comparator.reverseOrder()))
+        .sorted(Comparator.comparing(Table::pages, Comparator.reverseOrder()))
         .map(Recount::new)
         .toList();
   }

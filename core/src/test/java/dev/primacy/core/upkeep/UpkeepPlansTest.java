@@ -144,9 +144,9 @@ class UpkeepPlansTest {
       boolean enabled, String server, String goal, String changes) {
     var tables =
         List.of(
-            new AnalyzePlan.Table(1, 10, false),
-            new AnalyzePlan.Table(2, 900, true),
-            new AnalyzePlan.Table(3, 20, false));
+            new AnalyzePlan.Table(1, 10),
+            new AnalyzePlan.Table(2, 5),
+            new AnalyzePlan.Table(3, 20));
     assertThat(run(new AnalyzePlan(enabled), tables, server, goal)).isEqualTo(changes);
   }
 

@@ -14,9 +14,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,13 +33,15 @@ public final class AutovacuumCounters implements AutoCloseable {
       order by oid
       """;
 
+  private record Step(RecountMethod method, String database) {}
+
   private final LocalInstance instance;
   private final Worker worker;
   private volatile Schedule newest = Schedule.NEVER;
 
   // Only the worker uses these.
   private @Nullable Object situation;
-  private final Set<String> doneDatabases = new TreeSet<>();
+  private final Set<Step> doneSteps = new HashSet<>();
   private boolean isDone;
 
   public AutovacuumCounters(LocalInstance instance) {
@@ -64,24 +67,28 @@ public final class AutovacuumCounters implements AutoCloseable {
     Object current = buildPlan().schedule(turn).situation();
     if (!current.equals(situation)) {
       situation = current;
-      doneDatabases.clear();
+      doneSteps.clear();
       isDone = false;
     }
     if (isDone) {
       return;
     }
     List<String> databases = listDatabases();
+    List<Step> steps =
+        Stream.of(RecountMethod.values())
+            .flatMap(method -> databases.stream().map(database -> new Step(method, database)))
+            .toList();
     SQLException failure = null;
-    for (String database : databases) {
+    for (Step step : steps) {
       try {
-        if (!doneDatabases.contains(database) && isWanted() && runRound(runner, database, turn)) {
-          doneDatabases.add(database);
+        if (!doneSteps.contains(step) && isWanted() && runRound(runner, step, turn)) {
+          doneSteps.add(step);
         }
       } catch (SQLException e) {
         failure = e; // it must not hold up the other databases
       }
     }
-    isDone = doneDatabases.containsAll(databases);
+    isDone = doneSteps.containsAll(steps);
     if (failure != null) {
       throw failure;
     }
@@ -94,11 +101,12 @@ public final class AutovacuumCounters implements AutoCloseable {
     }
   }
 
-  /** Returns whether the database is done. */
-  private boolean runRound(UpkeepRunner runner, String database, Turn turn)
+  /** Returns whether the step is done. */
+  private boolean runRound(UpkeepRunner runner, Step step, Turn turn)
       throws IOException, SQLException {
-    try (var session = new YieldingSession(instance, database)) {
-      var analyzer = new DatabaseAnalyzer(session, readPromotionTime(turn), this::isWanted);
+    try (var session = new YieldingSession(instance, step.database(), step.method().costs)) {
+      var analyzer =
+          new DatabaseAnalyzer(session, step.method(), readPromotionTime(turn), this::isWanted);
       runner.runRound(buildPlan(), analyzer, turn);
       return analyzer.finish();
     }

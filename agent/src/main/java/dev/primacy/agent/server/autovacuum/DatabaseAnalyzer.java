@@ -22,13 +22,16 @@ final class DatabaseAnalyzer implements Subject<List<AnalyzePlan.Table>, Analyze
   private static final int TABLES_PER_ROUND = 10_000;
 
   private final YieldingSession session;
+  private final RecountMethod method;
   private final String withoutCounts;
   private final BooleanSupplier wanted;
   private int listed;
   private int handled;
 
-  DatabaseAnalyzer(YieldingSession session, Instant promoted, BooleanSupplier wanted) {
+  DatabaseAnalyzer(
+      YieldingSession session, RecountMethod method, Instant promoted, BooleanSupplier wanted) {
     this.session = session;
+    this.method = method;
     // pg_relation_size() would wait for locks. An almost empty table is left out, because its first
     // statistics would cause bad plans once it grows. A TOAST table without options has its
     // table's.
@@ -37,6 +40,7 @@ final class DatabaseAnalyzer implements Subject<List<AnalyzePlan.Table>, Analyze
         from pg_class c,
           lateral (select size / current_setting('block_size')::int from pg_stat_file(pg_relation_filepath(c.oid), true)) file(pages)
         where relkind in ('r', 'm', 't') and relpersistence <> 't' and file.pages > 1
+          and (relkind = 't' or c.oid = 'pg_statistic'::regclass) = %b
           and greatest('-infinity', pg_stat_get_last_analyze_time(c.oid), pg_stat_get_last_autoanalyze_time(c.oid),
                        pg_stat_get_last_vacuum_time(c.oid), pg_stat_get_last_autovacuum_time(c.oid)) < '%s'
           and coalesce((
@@ -45,7 +49,7 @@ final class DatabaseAnalyzer implements Subject<List<AnalyzePlan.Table>, Analyze
               where d.classid = 'pg_class'::regclass and d.objid = c.oid and o.reltoastrelid = c.oid)))
             where option_name = 'autovacuum_enabled'), true)
         """
-            .formatted(promoted);
+            .formatted(method == RecountMethod.VACUUM, promoted);
     this.wanted = wanted;
   }
 
@@ -54,13 +58,14 @@ final class DatabaseAnalyzer implements Subject<List<AnalyzePlan.Table>, Analyze
     List<AnalyzePlan.Table> tables =
         Queries.queryAll(
             session.connect(),
-            "select c.oid, greatest(relpages, file.pages), relkind = 't' or c.oid = 'pg_statistic'::regclass %s order by 2 desc limit %d"
+            "select c.oid, greatest(relpages, file.pages) %s order by 2 desc limit %d"
                 .formatted(withoutCounts, TABLES_PER_ROUND),
-            row -> new AnalyzePlan.Table(row.getLong(1), row.getLong(2), row.getBoolean(3)));
+            row -> new AnalyzePlan.Table(row.getLong(1), row.getLong(2)));
     listed = tables.size();
     if (listed > 0) {
       LOGGER.info(
-          "slowly analyzing {} of the tables in the database {}, so that autovacuum knows their dead rows",
+          "running {} on {} of the tables in the database {}, so that autovacuum knows their dead rows",
+          method,
           listed,
           session.database());
     }
@@ -80,17 +85,14 @@ final class DatabaseAnalyzer implements Subject<List<AnalyzePlan.Table>, Analyze
     if (name.isEmpty()) {
       return true;
     }
-    // A truncation would lock readers out, also on the standbys.
-    String command =
-        table.needsVacuum() ? "vacuum (skip_locked, truncate false) " : "analyze (skip_locked) ";
-    return switch (session.execute(command + name.get(), wanted)) {
+    return switch (session.execute(method.command + name.get(), wanted)) {
       case YieldingSession.Result.Done _ -> findNameIfUncounted(table).isEmpty();
       case YieldingSession.Result.Interrupted _ -> false;
       case YieldingSession.Result.Failed(SQLException cause) -> {
         LOGGER.warn(
             "autovacuum may come late to a table in the database {}, because this has failed: {}{} ({})",
             session.database(),
-            command,
+            method.command,
             name.get(),
             FailureText.describe(cause));
         yield true;
@@ -111,7 +113,7 @@ final class DatabaseAnalyzer implements Subject<List<AnalyzePlan.Table>, Analyze
   boolean finish() {
     boolean isDone = handled == listed && listed < TABLES_PER_ROUND;
     if (isDone && listed > 0) {
-      LOGGER.info("the tables in the database {} are analyzed", session.database());
+      LOGGER.info("{} has ended in the database {}", method, session.database());
     }
     return isDone;
   }

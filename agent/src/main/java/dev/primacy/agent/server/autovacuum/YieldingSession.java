@@ -33,25 +33,26 @@ final class YieldingSession implements AutoCloseable {
   private static final Duration LOCK_CHECK_INTERVAL = Duration.ofMillis(250);
   private static final String LOCK_NOT_AVAILABLE = "55P03";
 
-  // The costs allow 1,000 reads in a second. SKIP_LOCKED does not cover indexes and children.
+  // SKIP_LOCKED does not cover indexes and children.
   // The statement ends with its connection, and so also with an agent that is killed.
   private static final String SETTINGS =
-      """
-      set vacuum_cost_delay = '10ms'; set vacuum_cost_limit = 100;
-      set vacuum_cost_page_hit = 1; set vacuum_cost_page_miss = 10; set vacuum_cost_page_dirty = 20;
-      set lock_timeout = '100ms'; set client_connection_check_interval = '100ms'
-      """;
+      "set lock_timeout = '100ms'; set client_connection_check_interval = '100ms'";
 
   private final LocalInstance instance;
   private final String database;
+  private final String costs;
   private @Nullable SuperuserSession worker;
   private @Nullable SuperuserSession watcher;
   private String lockQuery = "";
   private Deadline lockCheck = Deadline.after(Duration.ZERO);
 
-  YieldingSession(LocalInstance instance, String database) {
+  /**
+   * @param costs the statement that sets the pace
+   */
+  YieldingSession(LocalInstance instance, String database, String costs) {
     this.instance = instance;
     this.database = database;
+    this.costs = costs;
   }
 
   String database() {
@@ -90,7 +91,7 @@ final class YieldingSession implements AutoCloseable {
 
   private static Result run(SuperuserSession session, String sql) {
     try {
-      session.execute(sql);
+      session.executeWithoutNotices(sql);
       return new Result.Done();
     } catch (SQLException e) {
       return SuperuserSession.isLost(e) || LOCK_NOT_AVAILABLE.equals(e.getSQLState())
@@ -120,6 +121,7 @@ final class YieldingSession implements AutoCloseable {
     if (worker == null || !worker.isOpen()) {
       worker = open();
       worker.execute(SETTINGS);
+      worker.execute(costs);
       lockQuery =
           worker.queryOne(
               "select oid, pg_backend_pid() from pg_database where datname = current_database()",
@@ -131,12 +133,18 @@ final class YieldingSession implements AutoCloseable {
 
   /**
    * A statement that drops, renames or copies a database locks it, and then waits for its sessions.
+   * pg_blocking_pids() would stop the lock manager once for each waiter.
    */
   private static String buildLockQuery(long databaseOid, int pid) {
     return """
-    select exists (select from pg_locks where case
-      when granted then classid = 'pg_database'::regclass and objid = '%d' and mode in ('ShareLock', 'AccessExclusiveLock')
-      when locktype in ('relation', 'virtualxid') then %d = any (pg_blocking_pids(pid)) end)
+    with locks as materialized (select * from pg_locks)
+    select exists (select from locks
+        where granted and classid = 'pg_database'::regclass and objid = '%d' and mode in ('ShareLock', 'AccessExclusiveLock'))
+      or exists (
+        select database, relation, virtualxid from locks where granted and pid = %d
+        intersect
+        select database, relation, virtualxid from locks
+        where not granted and locktype in ('relation', 'virtualxid') and mode not in ('AccessShareLock', 'RowShareLock', 'RowExclusiveLock'))
     """
         .formatted(databaseOid, pid);
   }

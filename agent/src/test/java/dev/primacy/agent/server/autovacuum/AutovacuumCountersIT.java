@@ -20,6 +20,7 @@ import dev.primacy.os.BackgroundTask;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.gate.TaskWorker;
 import dev.primacy.postgres.session.SuperuserSession;
+import java.lang.management.ManagementFactory;
 import java.sql.SQLException;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
@@ -164,6 +165,44 @@ class AutovacuumCountersIT {
     beginSlowTable();
     a.execute("drop database shop");
     awaitEnd();
+  }
+
+  @Test
+  void keepsNoNoticesAndVacuumsLastAtThePaceOfAutovacuum() throws Exception {
+    a.execute(
+        "vacuum",
+        "create table public.wide (t text); alter table public.wide alter t set storage external",
+        "insert into public.wide values (repeat('x', 1000000))",
+        "alter system set autovacuum_vacuum_cost_delay = 100",
+        "alter system set autovacuum_vacuum_cost_limit = 1",
+        "select pg_reload_conf()",
+        "create database shop");
+    try (var user = SuperuserSession.open(a.config, "shop", TestServer.PATIENCE)) {
+      user.execute("vacuum");
+      user.execute(
+          SLOW_TABLE.replace(
+              "perform",
+              "for i in 1..1000 loop raise info $$%$$, repeat($$x$$, 50000); end loop; perform"));
+      long before = measureHeap();
+      beginSlowTable();
+      assertThat(measureHeap() - before).isLessThan(20 << 20);
+      assertThat(
+              a.sql(
+                  "select pg_stat_get_vacuum_count(reltoastrelid) from pg_class where relname = 'wide'"))
+          .isEqualTo("0");
+      user.execute("drop table public.slow");
+    }
+    String isSlow =
+        "select exists (select from pg_stat_activity where wait_event = 'VacuumDelay' and query like 'vacuum%' and query_start < now() - interval '1s')";
+    await().until(() -> a.sql(isSlow).equals("t"));
+    counters.close();
+    awaitEnd();
+  }
+
+  private static long measureHeap() {
+    var memory = ManagementFactory.getMemoryMXBean();
+    memory.gc();
+    return memory.getHeapMemoryUsage().getUsed();
   }
 
   private void startAgent() {
