@@ -82,6 +82,7 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
   private volatile StatusResponse status = Answers.status();
   private volatile boolean losesNothing;
   private volatile boolean hasCache;
+  private volatile boolean hasLostTarget;
   private volatile boolean isUnseen;
   private volatile boolean needsOperator;
   private volatile String obstacle = "";
@@ -154,6 +155,11 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
     hasCache = true;
   }
 
+  /** From now on a switchover can go to n3, but not to n1. */
+  public void loseTarget() {
+    hasLostTarget = true;
+  }
+
   /** From now on a switchover costs something. */
   public void warn(String found) {
     warnings = List.of(BACKUP_RUNNING.create(found, ""));
@@ -222,7 +228,9 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
 
   @Override
   public void switchover(SwitchoverRequest request, StreamObserver<SwitchoverResponse> observer) {
-    String to = request.getTo().isEmpty() ? "n1" : request.getTo();
+    String best = hasLostTarget ? "n3" : "n1";
+    String to = request.getTo().isEmpty() ? best : request.getTo();
+    String obstacle = hasLostTarget && to.equals("n1") ? "n1 is silent" : this.obstacle;
     boolean prewarms = request.getPrewarm() && hasCache;
     boolean accepts = !request.getDryRun() && obstacle.isEmpty() && !prewarms;
     if (accepts) {

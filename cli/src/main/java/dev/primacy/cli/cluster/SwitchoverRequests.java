@@ -79,7 +79,14 @@ public final class SwitchoverRequests {
     }
     new PrewarmFollower(managers, request.getCluster(), first, progress).await();
     // Without a name, the managers might now choose another standby.
-    return send(request.toBuilder().setTo(first.getTo()).build(), limit);
+    SwitchoverResponse answer = send(request.toBuilder().setTo(first.getTo()).build(), limit);
+    if (!request.getTo().isEmpty() || listObstacles(answer).isEmpty()) {
+      return answer;
+    }
+    progress.accept(
+        "%s cannot take over now (%s); trying any standby, without prewarming"
+            .formatted(first.getTo(), listObstacles(answer).getFirst().getFound()));
+    return send(limit);
   }
 
   /** Returns the last answer. Its operation is 0 if no switchover was begun within the limit. */

@@ -140,6 +140,21 @@ final class SwitchoverCommandTest extends CommandFixture {
     assertThat(manager.acceptedRequests()).isEqualTo(1);
   }
 
+  @ParameterizedTest
+  @CsvSource({"switchover --yes --wait 0, 1", "switchover --yes --wait 0 --to n1, 0"})
+  void replacesATargetThatDiesWhilePrewarmingUnlessItWasNamed(String command, int begun)
+      throws Exception {
+    var cache = CacheStatus.newBuilder().setRequest(1).setTotalBytes(1L << 30);
+    manager.reportCache(cache.setWarming(true));
+    CompletableFuture<Integer> exit =
+        CompletableFuture.supplyAsync(() -> run(command.split(" ")), Thread::startVirtualThread);
+    await().until(() -> err().contains("n1 prewarms its cache"));
+    manager.loseTarget();
+    manager.reportCache(cache.setWarming(false));
+    assertThat(exit.get()).isEqualTo(1 - begun);
+    assertThat(manager.acceptedRequests()).isEqualTo(begun);
+  }
+
   @Test
   void skipsThePrewarmingThatStatusShows() {
     manager.reportCache(CacheStatus.newBuilder().setWarming(true).setTotalBytes(1L << 30));

@@ -207,6 +207,16 @@ final class SwitchoverHandlerTest {
   }
 
   @Test
+  void aSickPrimaryDoesNotWaitForPrewarming() {
+    var cache = CacheStatus.newBuilder().setWarming(true);
+    details = Map.of(new NodeId("b"), ServerDetails.newBuilder().setCache(cache).build());
+    cluster.facts("a", f -> f.volume(900, 30));
+    var toB = SwitchoverRequest.newBuilder().setCluster("orders").setTo("b").setPrewarm(true);
+    assertThat(desk.handle(toB.build()).getOperation()).isPositive();
+    assertThat(prewarmed).isEmpty();
+  }
+
+  @Test
   void aTargetThatDoesNotPrewarmIsNotWaitedFor() {
     var any = SwitchoverRequest.newBuilder().setCluster("orders").setPrewarm(true);
     assertThat(desk.handle(any.build()).getOperation()).isPositive();
