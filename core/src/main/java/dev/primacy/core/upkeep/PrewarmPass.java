@@ -32,6 +32,7 @@ public record PrewarmPass(long incarnation, List<String> servers, long rate, lon
   private static final int SMALLEST_COST_BYTES = 64 << 10;
   // A primary that was just promoted needs its processors for the clients.
   private static final Duration DELAY = Duration.ofSeconds(10);
+  private static final int EARLY_REPETITIONS = 6;
 
   /** Neighbouring pages that are read at once. */
   public record Read(int firstPage, int pages) {}
@@ -62,10 +63,12 @@ public record PrewarmPass(long incarnation, List<String> servers, long rate, lon
    * Says when this pass is due. It is repeated, because replay reads only the pages that change.
    *
    * @param answered the request of the last pass that has ended
-   * @param retries whether that pass was prevented by something that may end soon
+   * @param unfinished how many passes in a row have failed or run out of time. Each doubles the
+   *     interval, because the list of pages is expensive for the primary
    */
-  public Schedule schedule(Turn turn, long answered, boolean retries) {
-    return Schedule.every(retries ? Duration.ofMinutes(1) : Duration.ofHours(1))
+  public Schedule schedule(Turn turn, long answered, int unfinished) {
+    long minutes = unfinished == 0 || unfinished > EARLY_REPETITIONS ? 60 : 1L << (unfinished - 1);
+    return Schedule.every(Duration.ofMinutes(minutes))
         .anewWhen(this, request > answered ? Duration.ZERO : DELAY)
         .onlyIf(turn.standby().isPresent());
   }

@@ -33,8 +33,14 @@ final class PrewarmPassTest {
 
   @Test
   void onlyARequestBeginsAtOnce() {
-    assertThat(pass.schedule(buildTurn(FOLLOWS), 2, false).delay()).isZero();
-    assertThat(pass.schedule(buildTurn(FOLLOWS), 3, false).delay()).isPositive();
+    assertThat(pass.schedule(buildTurn(FOLLOWS), 2, 0).delay()).isZero();
+    assertThat(pass.schedule(buildTurn(FOLLOWS), 3, 0).delay()).isPositive();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 60", "1, 1", "2, 2", "6, 32", "7, 60", "65, 60"})
+  void anUnfinishedPassIsRepeatedSoonAndThenLessOften(int unfinished, long minutes) {
+    assertThat(pass.schedule(buildTurn(FOLLOWS), 3, unfinished).interval()).hasMinutes(minutes);
   }
 
   @Test

@@ -5,6 +5,7 @@ import static dev.primacy.core.upkeep.PrewarmPass.PAGE_BYTES;
 import dev.primacy.core.units.Amounts;
 import dev.primacy.core.upkeep.PrewarmPass;
 import dev.primacy.os.Deadline;
+import dev.primacy.os.FailureText;
 import dev.primacy.postgres.process.Libc;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -39,13 +40,13 @@ final class PageReader {
   }
 
   /**
-   * Reads the pages that are not cached yet. Returns the limit that it has reached, if any, in
-   * words.
+   * Reads the pages that are not cached yet. Returns why it has left some out, in words.
    *
    * @param progress receives the bytes of the list that are done
    */
   Optional<String> read(PrimaryPages list, LongConsumer progress) throws IOException {
     long done = 0;
+    Optional<String> problem = Optional.empty();
     while (list.hasNext()) {
       PrimaryPages.Region region = list.takeNext();
       long before = done;
@@ -54,16 +55,19 @@ final class PageReader {
           return Optional.of(
               cachedBytes >= byteLimit
                   ? "its host has memory for only " + Amounts.formatBytes(byteLimit)
-                  : "it has stopped after %d minutes; if its disk allows, raise prewarm.max_rate"
+                  : "it needs more than %d minutes; if its disk allows, raise prewarm.max_rate"
                       .formatted(PrewarmPass.TIME_LIMIT.toMinutes()));
         }
       } catch (NoSuchFileException e) {
         // The table is unlogged, or was dropped, or replay has not created it yet.
+      } catch (IOException e) {
+        problem =
+            Optional.of("it cannot read %s: %s".formatted(region.path(), FailureText.describe(e)));
       }
       done += (long) region.pages().cardinality() * PAGE_BYTES;
       progress.accept(done);
     }
-    return Optional.empty();
+    return problem;
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.primacy.agent.replication.prewarm;
 
+import com.sun.management.OperatingSystemMXBean;
 import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.api.v1.CacheStatus;
 import dev.primacy.core.id.Address;
@@ -17,6 +18,7 @@ import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.foreign.Arena;
+import java.lang.management.ManagementFactory;
 import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,8 +44,14 @@ public final class Prewarmer implements AutoCloseable {
    * What a pass has reached.
    *
    * @param status empty if there is nothing to prewarm
+   * @param unfinished see {@link PrewarmPass#schedule}
    */
-  private record Result(PrewarmPass pass, Optional<CacheStatus> status, boolean retries) {}
+  private record Result(PrewarmPass pass, Optional<CacheStatus> status, int unfinished) {
+    /** The next pass comes soon, because this answer is cheap. */
+    static Result ofNothing(PrewarmPass pass) {
+      return new Result(pass, Optional.empty(), 1);
+    }
+  }
 
   private final LocalInstance instance;
   private final Runnable observeSoon;
@@ -70,8 +78,12 @@ public final class Prewarmer implements AutoCloseable {
   private Schedule schedule(Turn turn) {
     long answered = last.map(result -> result.pass().request()).orElse(0L);
     return wanted
-        .map(pass -> pass.schedule(turn, answered, last.filter(Result::retries).isPresent()))
+        .map(pass -> pass.schedule(turn, answered, countUnfinished(pass)))
         .orElse(Schedule.NEVER);
+  }
+
+  private int countUnfinished(PrewarmPass pass) {
+    return last.filter(result -> result.pass().equals(pass)).map(Result::unfinished).orElse(0);
   }
 
   /** Begins a new pass in the next turn, once for each number. May be called from any thread. */
@@ -102,7 +114,7 @@ public final class Prewarmer implements AutoCloseable {
     Result result =
         buildResult(pass, "its agent has failed; see: journalctl -u primacy-agent", true);
     try {
-      result = hasLittleData() ? new Result(pass, Optional.empty(), true) : prewarm(pass, deadline);
+      result = hasLittleData() ? Result.ofNothing(pass) : prewarm(pass, deadline);
     } catch (SQLException | IOException e) {
       result =
           e instanceof SQLException refusal && UNDEFINED_FILE.equals(refusal.getSQLState())
@@ -134,14 +146,17 @@ public final class Prewarmer implements AutoCloseable {
   }
 
   private Result buildResult(PrewarmPass pass, String problem, boolean retries) {
-    return new Result(pass, Optional.of(buildStatus(pass).setProblem(problem).build()), retries);
+    return new Result(
+        pass,
+        Optional.of(buildStatus(pass).setProblem(problem).build()),
+        retries ? countUnfinished(pass) + 1 : 0);
   }
 
   private Result prewarm(PrewarmPass pass, Deadline deadline) throws SQLException, IOException {
     try (Arena arena = Arena.ofConfined()) {
-      Optional<PrimaryPages> pages = fetchPages(pass, arena);
+      Optional<PrimaryPages> pages = fetchPages(pass, arena, deadline);
       if (pages.isEmpty()) {
-        return new Result(pass, Optional.empty(), true);
+        return Result.ofNothing(pass);
       }
       totalBytes = pages.get().totalBytes();
       var reader =
@@ -150,13 +165,13 @@ public final class Prewarmer implements AutoCloseable {
               pass,
               PrewarmPass.computeByteLimit(readAvailableMemory()),
               deadline);
-      return buildResult(
-          pass, reader.read(pages.get(), done -> doneBytes = done).orElse(""), false);
+      String problem = reader.read(pages.get(), done -> doneBytes = done).orElse("");
+      return buildResult(pass, problem, deadline.hasPassed());
     }
   }
 
   /** Returns empty if no server is a primary under Primacy. */
-  private Optional<PrimaryPages> fetchPages(PrewarmPass pass, Arena arena)
+  private Optional<PrimaryPages> fetchPages(PrewarmPass pass, Arena arena, Deadline deadline)
       throws SQLException, IOException {
     // A copy of a source without Primacy has nobody to ask.
     try (SuperuserSession own =
@@ -170,7 +185,7 @@ public final class Prewarmer implements AutoCloseable {
         pass.servers().stream().flatMap(each -> Address.parse(each).stream()).toList()) {
       try (Connection connection = new CopySource(instance.config(), server).connect()) {
         if (CopySource.isPrimary(connection) && OwnDatabase.isDatabaseOf(connection)) {
-          return Optional.of(PrimaryPages.fetch(connection, arena));
+          return Optional.of(PrimaryPages.fetch(connection, arena, deadline));
         }
       } catch (SQLException e) {
         failure = e;
@@ -198,12 +213,16 @@ public final class Prewarmer implements AutoCloseable {
     return left > 0;
   }
 
+  /**
+   * Only the JDK's total knows the limit of a cgroup. Its free memory would leave out the cache.
+   */
   private static long readAvailableMemory() throws IOException {
+    long total =
+        ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
     return Files.readAllLines(Path.of("/proc/meminfo")).stream()
         .filter(line -> line.startsWith("MemAvailable:"))
         .map(line -> Long.parseLong(line.replaceAll("\\D", "")) << 10)
-        .findFirst()
-        .orElse(Long.MAX_VALUE);
+        .reduce(total, Math::min);
   }
 
   /** Lets a pass end, and does not wait for it. */

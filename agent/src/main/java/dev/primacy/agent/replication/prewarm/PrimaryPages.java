@@ -1,6 +1,7 @@
 package dev.primacy.agent.replication.prewarm;
 
 import dev.primacy.core.upkeep.PrewarmPass;
+import dev.primacy.os.Deadline;
 import dev.primacy.postgres.session.OwnDatabase;
 import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
@@ -8,7 +9,9 @@ import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.SQLTimeoutException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.BitSet;
 import java.util.Optional;
 
@@ -43,8 +46,8 @@ public final class PrimaryPages {
   private static final long REGION_BYTES = 8192L * PrewarmPass.PAGE_BYTES; // 16 make a file
   private static final int HEADER_BYTES = 3 * Integer.BYTES;
   private static final int LARGEST_BYTES = 64 << 20;
-  private static final int ANSWER_MILLIS = 60_000;
-  private static final int ROWS_AT_ONCE = 32;
+  private static final Duration TIME_LIMIT = Duration.ofMinutes(1);
+  private static final int ROWS_AT_ONCE = 128; // up to 4 MB of the heap
 
   private static final String LIST =
       """
@@ -78,25 +81,30 @@ public final class PrimaryPages {
   private PrimaryPages() {}
 
   /** Asks the primary, and commits nothing there. The list lasts as long as the arena. */
-  static PrimaryPages fetch(Connection primary, Arena arena) throws SQLException {
+  static PrimaryPages fetch(Connection primary, Arena arena, Deadline deadline)
+      throws SQLException {
     Optional<String> distrust = OwnDatabase.explainIfUntrusted(primary);
     if (distrust.isPresent()) {
       throw new SQLException(distrust.get());
     }
     primary.setAutoCommit(false);
-    primary.setNetworkTimeout(Runnable::run, ANSWER_MILLIS);
+    primary.setNetworkTimeout(Runnable::run, Math.toIntExact(TIME_LIMIT.toMillis()));
+    Deadline end = deadline.limitTo(TIME_LIMIT);
     PrimaryPages found = new PrimaryPages();
     try (Statement statement = primary.createStatement()) {
       statement.executeQuery(LIMITS).close();
       statement.setFetchSize(ROWS_AT_ONCE);
-      found.addRows(statement.executeQuery(LIST), arena);
+      found.addRows(statement.executeQuery(LIST), arena, end);
     }
     primary.rollback();
     return found;
   }
 
-  private void addRows(ResultSet rows, Arena arena) throws SQLException {
+  private void addRows(ResultSet rows, Arena arena, Deadline deadline) throws SQLException {
     while (rows.next()) {
+      if (deadline.hasPassed()) {
+        throw new SQLTimeoutException("the primary has not listed its pages in time");
+      }
       if (list.capacity() == 0) {
         list =
             arena

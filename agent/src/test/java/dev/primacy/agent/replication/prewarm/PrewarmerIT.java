@@ -1,6 +1,7 @@
 package dev.primacy.agent.replication.prewarm;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.primacy.agent.local.OrdinaryUser;
 import dev.primacy.agent.local.TestCluster;
@@ -23,6 +24,7 @@ import java.sql.Connection;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -83,6 +85,16 @@ class PrewarmerIT {
       assertThat(read(a, b, 2 * MB, Long.MAX_VALUE)).isEmpty();
       assertThat(Duration.ofNanos(System.nanoTime() - began)).isGreaterThan(Duration.ofMillis(900));
 
+      Files.setPosixFilePermissions(file, Set.of());
+      assertThat(read(a, b, MB, Long.MAX_VALUE).orElseThrow())
+          .startsWith("it cannot read " + table);
+      try (Arena arena = Arena.ofConfined();
+          Connection connection = connect(a, b)) {
+        Deadline cancelled = Deadline.after(TestServer.PATIENCE, () -> true);
+        assertThatThrownBy(() -> PrimaryPages.fetch(connection, arena, cancelled))
+            .hasMessageContaining("in time");
+      }
+
       try (SuperuserSession own = SuperuserSession.open(a.config, "primacy", TestServer.PATIENCE)) {
         assertThat(own.query("select from pg_proc where probin ~ 'buffercache'", _ -> true))
             .isEmpty();
@@ -106,16 +118,19 @@ class PrewarmerIT {
   private static Optional<String> read(
       TestServer primary, TestServer standby, long rate, long byteLimit) throws Exception {
     try (Arena arena = Arena.ofConfined();
-        Connection connection =
-            new CopySource(standby.config, Address.parse(primary.address()).orElseThrow())
-                .connect()) {
+        Connection connection = connect(primary, standby)) {
       return new PageReader(
               standby.config.dataDir(),
               new PrewarmPass(1, List.of(), rate, 0),
               byteLimit,
               Deadline.after(TestServer.PATIENCE))
-          .read(PrimaryPages.fetch(connection, arena), _ -> {});
+          .read(
+              PrimaryPages.fetch(connection, arena, Deadline.after(TestServer.PATIENCE)), _ -> {});
     }
+  }
+
+  private static Connection connect(TestServer primary, TestServer standby) throws Exception {
+    return new CopySource(standby.config, Address.parse(primary.address()).orElseThrow()).connect();
   }
 
   private static void setLength(Path path, long bytes) throws IOException {
