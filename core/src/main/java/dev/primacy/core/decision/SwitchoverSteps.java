@@ -167,7 +167,11 @@ public final class SwitchoverSteps {
     // A target that has crashed may need minutes to start, and writes have stopped already.
     boolean hasCrashed =
         view.findFreshReport(to).filter(r -> !ClusterView.isRunning(r.server())).isPresent();
-    return late || hasCrashed || SwitchoverTarget.isLostIn(view) || isGone(view, to)
+    // A stream that has ended, as on a full disk, cannot begin again without the primary.
+    boolean getsNoMore =
+        view.runningStandby(to).filter(s -> !s.receiving() && s.settled()).isPresent()
+            && view.hasOperationLasted(view.times().silent());
+    return late || hasCrashed || getsNoMore || SwitchoverTarget.isLostIn(view) || isGone(view, to)
         ? beginEpochPreferring(switchover.request().from(), Kind.TARGET_LACKS_WAL, heldUpBy)
         : new Hold(NoActionReason.WAITING_FOR_TARGET);
   }

@@ -59,6 +59,19 @@ final class SlowShutdownTest {
   }
 
   @Test
+  void writesDoNotWaitForATargetWhoseStreamHasEndedTooEarly() {
+    switchOver();
+    stopped();
+    cluster.sees("b", StandbyBuilder.aStandby().at("1:150").build());
+    assertThat(decision())
+        .isEqualTo(
+            new Decision.Commit(
+                new ReplicatedCommand.BeginSwitchoverEpoch(
+                    Texts.node("a"),
+                    Optional.of(OperationProblem.ofStop(Kind.TARGET_LACKS_WAL, "archiver")))));
+  }
+
+  @Test
   void aLostTargetEndsTheStopButNotItsCheckpoint() {
     switchOver();
     cluster.silent("b", 1500).given(v -> v.probed("b", ProbeResult.Answer.TIMED_OUT));
