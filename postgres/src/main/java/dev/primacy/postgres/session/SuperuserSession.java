@@ -10,7 +10,6 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.SQLWarning;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.HashMap;
@@ -19,9 +18,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
 import org.postgresql.Driver;
-import org.postgresql.core.BaseConnection;
-import org.postgresql.core.QueryExecutor;
-import org.postgresql.core.ResultHandlerBase;
 
 /**
  * A superuser session on the local socket. Each statement commits by itself and waits for no
@@ -182,26 +178,6 @@ public final class SuperuserSession implements AutoCloseable {
     try (Statement statement = connection.createStatement()) {
       statement.execute(sql);
     }
-  }
-
-  /**
-   * Runs a statement that calls users' functions. JDBC would keep all their notices in the heap,
-   * and no setting stops a {@code RAISE INFO}.
-   */
-  public void executeWithoutNotices(String sql) throws SQLException {
-    QueryExecutor executor = connection.unwrap(BaseConnection.class).getQueryExecutor();
-    var handler =
-        new ResultHandlerBase() {
-          @Override
-          public void handleWarning(SQLWarning notice) {}
-        };
-    executor.execute(
-        executor.createSimpleQuery(sql),
-        null,
-        handler,
-        0,
-        0,
-        QueryExecutor.QUERY_ONESHOT | QueryExecutor.QUERY_SUPPRESS_BEGIN);
   }
 
   /**

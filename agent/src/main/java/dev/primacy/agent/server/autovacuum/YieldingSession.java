@@ -8,6 +8,7 @@ import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
@@ -31,12 +32,13 @@ final class YieldingSession implements AutoCloseable {
   // PostgreSQL counts the cost anew for each statement, so it would not slow down small tables.
   private static final Duration SHORTEST_STATEMENT = Duration.ofMillis(50);
   private static final Duration LOCK_CHECK_INTERVAL = Duration.ofMillis(250);
+  private static final Duration NOTICE_INTERVAL = Duration.ofMillis(20);
   private static final String LOCK_NOT_AVAILABLE = "55P03";
 
   // SKIP_LOCKED does not cover indexes and children.
   // The statement ends with its connection, and so also with an agent that is killed.
   private static final String SETTINGS =
-      "set lock_timeout = '100ms'; set client_connection_check_interval = '100ms'";
+      "set client_min_messages = error; set lock_timeout = '100ms'; set client_connection_check_interval = '100ms'";
 
   private final LocalInstance instance;
   private final String database;
@@ -69,12 +71,18 @@ final class YieldingSession implements AutoCloseable {
 
   /** Runs the statement while it is wanted, and nobody waits for it. */
   Result execute(String sql, BooleanSupplier wanted) throws IOException, SQLException {
-    SuperuserSession session = openWorker();
+    Statement statement = openWorker().connection().createStatement();
     Deadline earliestEnd = Deadline.after(SHORTEST_STATEMENT);
     CompletableFuture<Result> result =
-        TaskSupervisor.supplyAsync("analyze-table", () -> runIfAllowed(session, sql));
+        TaskSupervisor.supplyAsync("analyze-table", () -> runIfAllowed(statement, sql));
     while (wanted.getAsBoolean() && !checkLocksIfDue()) {
-      if (lockCheck.await(SHORTEST_STATEMENT, () -> result.isDone() && earliestEnd.hasPassed())) {
+      if (lockCheck.await(
+          NOTICE_INTERVAL,
+          () -> {
+            statement.clearWarnings(); // an index expression may raise one for each row
+            return result.isDone() && earliestEnd.hasPassed();
+          })) {
+        statement.close();
         return result.join();
       }
     }
@@ -82,16 +90,16 @@ final class YieldingSession implements AutoCloseable {
     return new Result.Interrupted();
   }
 
-  private Result runIfAllowed(SuperuserSession session, String sql) {
+  private Result runIfAllowed(Statement statement, String sql) {
     return instance
         .gate()
-        .callUnchecked(ChangeKind.ANALYZE, () -> run(session, sql))
+        .callUnchecked(ChangeKind.ANALYZE, () -> run(statement, sql))
         .orElse(new Result.Interrupted());
   }
 
-  private static Result run(SuperuserSession session, String sql) {
+  private static Result run(Statement statement, String sql) {
     try {
-      session.executeWithoutNotices(sql);
+      statement.execute(sql);
       return new Result.Done();
     } catch (SQLException e) {
       return SuperuserSession.isLost(e) || LOCK_NOT_AVAILABLE.equals(e.getSQLState())
