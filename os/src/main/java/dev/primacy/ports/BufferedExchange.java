@@ -75,7 +75,9 @@ final class BufferedExchange extends HttpsExchange {
       throw new IOException("this is no HTTP request");
     }
     try {
-      return new BufferedExchange(socket, request.group(1), new URI(request.group(2)));
+      // After two slashes, the path would be read as a host.
+      return new BufferedExchange(
+          socket, request.group(1), new URI(request.group(2).replaceFirst("^/+", "/")));
     } catch (URISyntaxException e) {
       throw new IOException(e);
     }

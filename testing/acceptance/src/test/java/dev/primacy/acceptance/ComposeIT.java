@@ -136,10 +136,9 @@ class ComposeIT {
       System.out.println(
           "writes stopped for " + writer.awaitGap(0, TIMEOUT).orElseThrow().length());
       assertThat(writer.awaitMore(SOME_ROWS, TIMEOUT)).isTrue();
-      // A check that began before the kill may still be running.
+      // A check that began before the kill may still be running, or the successor may miss one.
       String lastChange =
-          "docker compose logs haproxy | grep 'Server last-check/%s is' | tail -n 1"
-              .formatted(name);
+          "docker compose logs haproxy | grep 'Server primary/%s is' | tail -n 1".formatted(name);
       await().atMost(TIMEOUT).until(() -> shell(lastChange).contains("DOWN"));
       assertThat(query(PRIMARY, "show cluster_name")).isNotEqualTo(name);
       shell("docker compose start " + name);

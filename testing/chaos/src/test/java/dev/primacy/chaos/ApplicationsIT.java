@@ -156,7 +156,8 @@ class ApplicationsIT {
 
   @Test
   void haProxyChecksAllServersAtItsStart() throws IOException {
-    try (OtherProgram _ = haProxy("1h")) {
+    // With use-server, clients would not show a second server that is up.
+    try (OtherProgram _ = startHaProxy(formatHaProxyFile("1h").replaceAll("use-server .*", ""))) {
       awaitProxyLeadsTo(cluster.findPrimary());
     }
   }
@@ -429,8 +430,12 @@ class ApplicationsIT {
     return haProxy(interval, "");
   }
 
-  /** This test has a network of its own, so the documented ports are free. */
   private OtherProgram haProxy(String interval, String moreSections) throws IOException {
+    return startHaProxy(formatHaProxyFile(interval) + moreSections);
+  }
+
+  /** This test has a network of its own, so the documented ports are free. */
+  private String formatHaProxyFile(String interval) throws IOException {
     String text =
         OtherProgram.documented("haproxy")
             .replace("inter 3s", "inter " + interval)
@@ -442,7 +447,11 @@ class ApplicationsIT {
               "pg%d:5432 check port 8008".formatted(cluster.host(node.id()) + 1),
               node.postgres() + " check port " + node.http().port());
     }
-    Files.writeString(directory.resolve("haproxy.cfg"), text + moreSections);
+    return text;
+  }
+
+  private OtherProgram startHaProxy(String text) throws IOException {
+    Files.writeString(directory.resolve("haproxy.cfg"), text);
     return OtherProgram.start(cluster, "haproxy", "-n", "100", "-f", "haproxy.cfg");
   }
 
@@ -450,7 +459,10 @@ class ApplicationsIT {
     return await().atMost(RealCluster.SOON).until(cluster::findPrimary, now -> !now.equals(old));
   }
 
-  /** HAProxy takes its servers in turn, so three connections show all that it uses. */
+  /**
+   * Without use-server, HAProxy takes its servers in turn, so three connections show all that it
+   * uses.
+   */
   private void awaitProxyLeadsTo(NodeId node) {
     await()
         .atMost(RealCluster.SOON)

@@ -34,7 +34,7 @@ final class StandInChecks implements HttpHandler, AutoCloseable {
 
   // Longer than the agent's limit, because no manager vouches for a primary that is only busy.
   private static final Duration LIMIT = Duration.ofSeconds(4);
-  private static final Duration INTERVAL = Duration.ofMillis(2);
+  private static final Duration INTERVAL = Duration.ofMillis(10);
   private static final String QUERY =
       """
       select pg_is_in_recovery(), current_setting('synchronous_standby_names') <> '',
@@ -105,6 +105,9 @@ final class StandInChecks implements HttpHandler, AutoCloseable {
   /** {@link PatroniChecks} adds the WAL that was not replayed at the last report. */
   private Optional<NodeStanding> findStanding(Server now) {
     NodeStanding.Builder standing = confirmation.getStanding().toBuilder();
+    if (now.isInRecovery() && now.lag() < 0) {
+      return Optional.empty(); // without a stream, it is no synchronous standby any more
+    }
     if (now.lag() >= 0
         && standing.hasWriteLagBytes()
         && report.server() instanceof ObservedServer.Standby then) {
@@ -127,6 +130,9 @@ final class StandInChecks implements HttpHandler, AutoCloseable {
             && report.memory().goal().asPrimary().flatMap(Goal.BePrimary::lease).isEmpty();
     try {
       Map<String, String> before = isSynchronous ? Map.of() : readReplyTimes();
+      if (!isSynchronous && !haveAllReplied(Map.of())) {
+        return false;
+      }
       long asked = System.nanoTime();
       commits.requestCommit();
       return Deadline.after(LIMIT)
