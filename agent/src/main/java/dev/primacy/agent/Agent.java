@@ -442,8 +442,11 @@ public final class Agent implements AutoCloseable {
     server.hurryHandover();
     HostShutdown.handOverPrimaryRole(
         () -> lastReport.map(AgentGauges.TimedReport::report),
-        () -> ManagerLink.requestSwitchover(links.all(), settings.cluster(), settings.node()));
+        () -> ManagerLink.requestSwitchover(links.all(), settings.cluster(), settings.node()),
+        System::nanoTime);
     announceHostShutdown();
+    HostShutdown.awaitRuleWithout(
+        settings.node(), () -> ManagerLink.requestStatus(links.all(), settings.cluster()));
     disarmWatchdog(FOR_MANAGERS);
     loop.stop();
     control.join();

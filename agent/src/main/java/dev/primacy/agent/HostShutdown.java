@@ -1,5 +1,7 @@
 package dev.primacy.agent;
 
+import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalServer;
@@ -11,6 +13,8 @@ import dev.primacy.os.ProgramRunner;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,6 +30,7 @@ public final class HostShutdown {
 
   // Together they must be shorter than TimeoutStopSec of the systemd unit.
   private static final Duration FOR_HANDOVER = Duration.ofSeconds(60);
+  private static final Duration FOR_RULE = Duration.ofSeconds(5);
   private static final Duration FOR_STOP = Duration.ofSeconds(60);
 
   /** How long a standby may take to become ready. Its host may have restarted just before. */
@@ -50,26 +55,54 @@ public final class HostShutdown {
    * Gives up if they cannot find another primary.
    *
    * @param report the agent's last report
-   * @param managers asks them once, and returns what prevents the switchover
+   * @param managers asks them once, and returns what prevents the switchover; empty without an
+   *     answer
    */
   static void handOverPrimaryRole(
-      Supplier<Optional<AgentReport>> report, Supplier<List<String>> managers) throws Exception {
-    Deadline deadline = Deadline.after(FOR_HANDOVER);
-    Deadline forStandby = Deadline.after(FOR_STANDBY);
+      Supplier<Optional<AgentReport>> report,
+      Supplier<Optional<List<String>>> managers,
+      LongSupplier nanoTime) {
+    long end = nanoTime.getAsLong() + FOR_HANDOVER.toNanos();
+    long refusedSince = nanoTime.getAsLong();
+    while (report.get().filter(HostShutdown::isNeeded).isPresent()) {
+      Optional<List<String>> answer = managers.get();
+      List<String> blockers = answer.orElse(List.of());
+      long now = nanoTime.getAsLong();
+      // Silence is no refusal: the managers may be slow, or have lost their leader with this host.
+      if (blockers.isEmpty()) {
+        refusedSince = now;
+      } else if (now - refusedSince >= FOR_STANDBY.toNanos()) {
+        LOGGER.warn("no other node can become primary: {}", String.join("; ", blockers));
+        return;
+      }
+      if (now - end >= 0) {
+        LOGGER.warn(
+            "no other node has become primary: {}",
+            answer.isEmpty() ? "no manager answers" : "the switchover takes too long");
+        return;
+      }
+      LockSupport.parkNanos(INTERVAL.toNanos());
+    }
+  }
+
+  /**
+   * Waits a moment until commits no longer count on a standby that has announced its stop. If it is
+   * the only one, they would otherwise hang until the managers have changed the durability rule.
+   *
+   * @param managers asks them once; empty without an answer
+   */
+  static void awaitRuleWithout(NodeId node, Supplier<Optional<ClusterStatus>> managers)
+      throws Exception {
     boolean _ =
-        deadline.await(
-            INTERVAL,
-            () -> {
-              if (report.get().filter(HostShutdown::isNeeded).isEmpty()) {
-                return true;
-              }
-              List<String> blockers = managers.get();
-              if (!blockers.isEmpty() && forStandby.hasPassed()) {
-                LOGGER.warn("no other node can become primary: {}", String.join("; ", blockers));
-                return true;
-              }
-              return false;
-            });
+        Deadline.after(FOR_RULE)
+            .await(
+                INTERVAL,
+                () ->
+                    managers
+                        .get()
+                        .filter(
+                            now -> !now.getDurability().getSyncStandbysList().contains(node.name()))
+                        .isPresent());
   }
 
   /** Whether the cluster still needs this node: as the primary, or to choose the next one. */

@@ -2,8 +2,10 @@ package dev.primacy.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.MemoryBuilder;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
@@ -19,7 +21,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 final class HostShutdownTest {
@@ -29,19 +30,42 @@ final class HostShutdownTest {
   void asksForASwitchoverAsLongAsTheClusterNeedsTheNode() throws Exception {
     HostShutdown.handOverPrimaryRole(
         () -> report(asked.get() < 3 ? new Goal.StopPrimary() : new Goal.Stopped()),
-        () -> answer());
+        () -> answer(),
+        this::readClock);
 
     assertThat(asked).hasValue(3);
   }
 
   /** A switchover that is under way would get a minute. */
   @Test
-  @Timeout(40)
   void waitsForAStandbyButThenLetsTheHostShutDown() throws Exception {
     HostShutdown.handOverPrimaryRole(
-        () -> report(new Goal.StopPrimary()), () -> answer("no standby streams"));
+        () -> report(new Goal.StopPrimary()), () -> answer("no standby streams"), this::readClock);
 
-    assertThat(asked).hasValueGreaterThan(1);
+    assertThat(asked).hasValue(2);
+  }
+
+  @Test
+  void slowManagersGetAMinute() {
+    HostShutdown.handOverPrimaryRole(
+        () -> report(new Goal.StopPrimary()), () -> answer().filter(_ -> false), this::readClock);
+
+    assertThat(asked).hasValue(12);
+  }
+
+  @Test
+  void aStandbyRunsUntilCommitsNoLongerWaitForIt() throws Exception {
+    ClusterStatus.Builder needed = ClusterStatus.newBuilder();
+    needed.getDurabilityBuilder().addSyncStandbys("b");
+    List<Optional<ClusterStatus>> answers =
+        List.of(
+            Optional.of(needed.build()),
+            Optional.empty(),
+            Optional.of(ClusterStatus.getDefaultInstance()));
+
+    HostShutdown.awaitRuleWithout(new NodeId("b"), () -> answers.get(asked.getAndIncrement()));
+
+    assertThat(asked).hasValue(3);
   }
 
   @Test
@@ -60,9 +84,14 @@ final class HostShutdownTest {
     }
   }
 
-  private List<String> answer(String... hindrances) {
+  /** Each question takes five seconds. */
+  private long readClock() {
+    return Duration.ofSeconds(5).toNanos() * asked.get();
+  }
+
+  private Optional<List<String>> answer(String... hindrances) {
     asked.incrementAndGet();
-    return List.of(hindrances);
+    return Optional.of(List.of(hindrances));
   }
 
   private static Optional<AgentReport> report(Goal goal) {

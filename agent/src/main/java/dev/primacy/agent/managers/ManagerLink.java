@@ -180,9 +180,9 @@ public final class ManagerLink implements AutoCloseable {
 
   /**
    * Asks the managers to move the primary away from this node, until one of them answers. Returns
-   * what prevents it.
+   * what prevents it, or nothing if none answers.
    */
-  public static List<String> requestSwitchover(
+  public static Optional<List<String>> requestSwitchover(
       List<ManagerLink> links, ClusterId cluster, NodeId node) {
     HandOverRequest request =
         HandOverRequest.newBuilder().setCluster(cluster.name()).setNode(node.name()).build();
@@ -191,15 +191,16 @@ public final class ManagerLink implements AutoCloseable {
         links.stream().sorted(Comparator.comparing(link -> !link.isAccepted())).toList();
     for (ManagerLink link : inOrder) {
       try {
-        return HandoverServiceGrpc.newBlockingStub(link.channel)
-            .withDeadlineAfter(HANDOVER_SECONDS, TimeUnit.SECONDS)
-            .handOver(request)
-            .getHindrancesList();
+        return Optional.of(
+            HandoverServiceGrpc.newBlockingStub(link.channel)
+                .withDeadlineAfter(HANDOVER_SECONDS, TimeUnit.SECONDS)
+                .handOver(request)
+                .getHindrancesList());
       } catch (StatusRuntimeException e) {
         LOGGER.debug("manager={} does not hand over", link.manager, e);
       }
     }
-    return List.of("no manager answers");
+    return Optional.empty();
   }
 
   /**
