@@ -288,6 +288,13 @@ public final class Manager implements AutoCloseable {
     return ended;
   }
 
+  /**
+   * Spares the other managers an election. Call it before {@link #close} if this host shuts down.
+   */
+  public void prepareHostShutdown() {
+    placement.handOverLeadership();
+  }
+
   @Override
   public void close() {
     membership.close();

@@ -1,5 +1,6 @@
 package dev.primacy.cli.daemon;
 
+import dev.primacy.agent.HostShutdown;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.config.HostConfiguration;
 import dev.primacy.cli.logging.ProcessLog;
@@ -46,7 +47,7 @@ public final class ManagerCommand implements Runnable {
   private static String run(ManagerSettings settings) throws IOException {
     Logger logger = LoggerFactory.getLogger(ManagerCommand.class);
     AtomicReference<@Nullable Manager> running = new AtomicReference<>();
-    DaemonCommand.closeOnSignal(() -> close(running));
+    DaemonCommand.closeOnSignal(() -> stop(running));
     Runnable onLoopPass = SystemdNotifier.ofProcess(1).createLoopHeartbeat(0);
     while (true) {
       Manager manager = Manager.start(settings, onLoopPass);
@@ -63,6 +64,14 @@ public final class ManagerCommand implements Runnable {
       logger.warn("manager {} no longer takes part in the group: {}", settings.id(), end.reason());
       close(running);
     }
+  }
+
+  private static void stop(AtomicReference<@Nullable Manager> running) {
+    Manager manager = running.get();
+    if (manager != null && HostShutdown.isUnderWay()) {
+      manager.prepareHostShutdown();
+    }
+    close(running);
   }
 
   private static void close(AtomicReference<@Nullable Manager> running) {

@@ -24,7 +24,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves the Raft leadership away from hosts that run a primary.
+ * Moves the Raft leadership away from hosts that run a primary or shut down.
  *
  * <p>While this manager leads, it asks {@link LeaderPlacement} every few seconds. If a transfer
  * fails, a later check repeats it.
@@ -101,6 +101,24 @@ public final class LeadershipMover implements AutoCloseable {
           var _ =
               log.transferLeadership(to).thenAccept(handover -> logTransferResult(to, handover));
         });
+  }
+
+  /**
+   * Lets another manager lead, because this one is about to end. Returns when the transfer has
+   * ended, which the log limits to a few seconds.
+   */
+  public void handOverLeadership() {
+    LogStatus status = log.status();
+    if (status.role() != Role.LEADER) {
+      return;
+    }
+    for (ManagerId to : listEligibleManagers(status)) {
+      LOGGER.info("the Raft leadership moves to {}, because the host of {} shuts down", to, self);
+      if (log.transferLeadership(to).toCompletableFuture().join() instanceof GroupChangeResult.Done
+          || log.status().role() != Role.LEADER) {
+        return;
+      }
+    }
   }
 
   private static SortedMap<ManagerId, String> mapManagersToHosts(LogStatus status) {

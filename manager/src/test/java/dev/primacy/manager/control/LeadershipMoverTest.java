@@ -101,6 +101,16 @@ final class LeadershipMoverTest {
     assertThat(log.handedTo).containsExactly(new ManagerId("m3"));
   }
 
+  @Test
+  void beforeAShutdownOnlyTheLeaderHandsOverAndDoesSoAtOnce() {
+    log.status = status(Role.FOLLOWER, 5, 10, 10);
+    placement.handOverLeadership();
+    log.status = status(Role.LEADER, 5, 60_000, 10);
+    placement.handOverLeadership();
+
+    assertThat(log.handedTo).containsExactly(new ManagerId("m3"));
+  }
+
   private static LogStatus status(Role role, long term, long m2Silent, long m3Silent) {
     return new LogStatus(
         role,
