@@ -13,6 +13,8 @@
       Group=postgres
       LimitNOFILE=65536
       Restart=on-failure
+      # At a stop, all clients wait for the last open transaction.
+      TimeoutStopSec=10
     dest: /etc/systemd/system/pgbouncer.service.d/primacy.conf
     mode: "0644"
 

@@ -3,6 +3,7 @@ package dev.primacy.pooler;
 import dev.primacy.api.v1.PoolerInstruction;
 import dev.primacy.api.v1.PoolerReport;
 import dev.primacy.api.v1.PoolerServiceGrpc;
+import dev.primacy.os.Deadline;
 import dev.primacy.os.FailureText;
 import io.grpc.ChannelCredentials;
 import io.grpc.Grpc;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** An adapter's stream to one manager. Only the adapter's own thread calls its methods. */
+/** An adapter's stream to one manager. The adapter's lock guards its methods. */
 final class AdapterConnection implements AutoCloseable {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(AdapterConnection.class);
@@ -50,6 +51,22 @@ final class AdapterConnection implements AutoCloseable {
       reports.onNext(report);
     } else if (reports.isReady()) {
       reports.onNext(report);
+    }
+  }
+
+  /** Ends the stream, and waits until the manager has read all reports. */
+  void finish(Deadline deadline) {
+    if (reports != null) {
+      reports.onCompleted();
+      reports = null;
+    }
+    try {
+      boolean _ =
+          channel
+              .shutdown()
+              .awaitTermination(deadline.remaining().toMillis(), TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
     }
   }
 

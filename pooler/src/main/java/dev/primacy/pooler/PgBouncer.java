@@ -255,7 +255,7 @@ public final class PgBouncer implements Pooler {
   }
 
   private void pointTo(Address primary) throws IOException {
-    if (!hasClientsToHold()) {
+    if (kept == null && !hasClientsToHold()) {
       file.pointTo(primary); // PgBouncer is down, and will start with it
     }
     if (!pointsTo(primary)) {
@@ -284,9 +284,19 @@ public final class PgBouncer implements Pooler {
 
   @Override
   public boolean hasClientsToHold() {
-    if (kept != null) {
+    return (kept != null && answersCommands()) || acceptsConnections();
+  }
+
+  private boolean answersCommands() {
+    try {
+      var _ = listDatabases();
       return true;
+    } catch (IOException e) {
+      return false;
     }
+  }
+
+  private boolean acceptsConnections() {
     try (ControlSocket _ = ControlSocket.open(socket, COMMANDS)) {
       return true;
     } catch (IOException e) {

@@ -5,6 +5,7 @@ import dev.primacy.api.v1.PoolerInstruction;
 import dev.primacy.api.v1.PoolerReport;
 import dev.primacy.api.v1.TopologyPrimary;
 import dev.primacy.core.id.Address;
+import dev.primacy.os.Deadline;
 import dev.primacy.os.InstalledProgram;
 import dev.primacy.tls.TlsFiles;
 import java.io.IOException;
@@ -32,6 +33,7 @@ public final class PoolerAdapter implements AutoCloseable {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(PoolerAdapter.class);
   private static final Duration INTERVAL = Duration.ofSeconds(1);
+  private static final Duration FOR_MANAGERS = Duration.ofSeconds(30);
 
   // Only the leader asks for a pause, so its instruction wins over another of the same revision.
   private static final Comparator<PoolerInstruction> OLDEST_FIRST =
@@ -61,20 +63,36 @@ public final class PoolerAdapter implements AutoCloseable {
     this.pooler = pooler;
   }
 
-  /** Follows the cluster until {@link #close}. */
-  public void run() throws InterruptedException {
+  /**
+   * Follows the cluster until {@link #close}.
+   *
+   * @param onReady called once, when the pooler may start: its file names the current primary, or
+   *     no manager has answered in time
+   */
+  public void run(Runnable onReady) throws InterruptedException {
+    Deadline forManagers = Deadline.after(FOR_MANAGERS);
+    boolean isReady = false;
     try {
       send(PoolerReport.newBuilder().setProblem("its adapter is still starting").build());
       // The first manager that answers may be behind the others.
       var _ = changes.poll(INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
       Thread.sleep(INTERVAL);
       while (running) {
+        boolean isInstructed = newest.get().hasTopology();
         applyNewestInstruction();
+        if (!isReady && (isInstructed || forManagers.hasPassed())) {
+          isReady = true;
+          onReady.run();
+        }
         var _ = changes.poll(INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
       }
     } finally {
-      connections.values().forEach(AdapterConnection::close);
+      disconnect();
     }
+  }
+
+  private synchronized void disconnect() {
+    connections.values().forEach(AdapterConnection::close);
   }
 
   private synchronized void applyNewestInstruction() {
@@ -120,7 +138,7 @@ public final class PoolerAdapter implements AutoCloseable {
         .orElseThrow(() -> new IOException("the managers know no address of " + primary.getNode()));
   }
 
-  private void send(PoolerReport state) {
+  private synchronized void send(PoolerReport state) {
     PoolerReport report =
         state.toBuilder()
             .setCluster(settings.cluster())
@@ -154,6 +172,13 @@ public final class PoolerAdapter implements AutoCloseable {
   @Override
   public synchronized void close() {
     running = false;
+    if (!pooler.hasClientsToHold()) {
+      // The last report counts for some seconds more. If this host shuts down with the primary, the
+      // other poolers would hold their clients for so long.
+      send(PoolerReport.newBuilder().setPausedFor(Long.MAX_VALUE).build());
+      Deadline forDelivery = Deadline.after(INTERVAL);
+      connections.values().forEach(connection -> connection.finish(forDelivery));
+    }
     try {
       pooler.releaseClients();
     } catch (IOException e) {

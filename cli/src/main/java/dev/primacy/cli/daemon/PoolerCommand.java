@@ -83,7 +83,7 @@ public final class PoolerCommand implements Runnable {
                 new PoolerAdapter.Settings(cluster, name, remote.managerAddresses(), tls),
                 open(socket));
         DaemonCommand.closeOnSignal(adapter);
-        adapter.run();
+        adapter.run(() -> SystemdNotifier.createSocketSender(System.getenv()).accept("READY=1"));
       } catch (IOException e) {
         throw DaemonCommand.buildExitFailure(Exit.CONFIGURATION, String.valueOf(e.getMessage()));
       } catch (InterruptedException e) {

@@ -162,6 +162,21 @@ class PgBouncerIT {
     }
   }
 
+  /** They end in this order when their host shuts down, perhaps with the primary. */
+  @Test
+  @Tag("nightly")
+  void noSwitchoverWaitsForAnAdapterThatHasEndedAfterItsPgBouncer() throws IOException {
+    var target = CLUSTER.testbed().standby(_ -> true);
+    Files.writeString(directory.resolve("orders.ini"), "* =\n", StandardOpenOption.APPEND);
+    awaitRefusal();
+
+    bouncer.close();
+    adapter.close();
+
+    assertThat(cluster.wouldSwitchover(target).getFindingsList())
+        .noneMatch(f -> f.getCheck() == SwitchoverCheck.SWITCHOVER_CHECK_POOLERS_CAN_PAUSE);
+  }
+
   @Test
   void aMistakeInTheFilePreventsTheSwitchoverAndHoldsNobody() throws IOException, SQLException {
     try (Connection client = connect("shop")) {
