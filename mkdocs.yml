@@ -85,6 +85,7 @@ nav:
           - guides/switchover.md
           - guides/pause.md
           - guides/maintenance.md
+          - guides/patching.md
           - guides/upgrade.md
           - guides/major-upgrade.md
           - guides/hosts.md

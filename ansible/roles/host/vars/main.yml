@@ -102,3 +102,33 @@ primacy_is_standby_cluster: "{{ primacy_status_of_cluster.phase | default('') ==
 primacy_is_unmanaged: "{{ primacy_status_of_cluster.phase | default('') in ['PHASE_OBSERVING', 'PHASE_ADOPTING'] }}"
 primacy_fenced_hosts: "{{ groups['all'] | map('extract', hostvars) | selectattr('primacy_fence', 'defined') | selectattr('primacy_fence')
   | map(attribute='inventory_hostname') | list }}"
+
+# For the playbook patch. After a stop, newer updates must not bring a finished host back into the round: it may have the primary by now.
+primacy_is_in_round: "{{ primacy_patches.is_unfinished or (primacy_patches.is_due
+  and ansible_play_hosts_all | map('extract', hostvars, ['primacy_patches', 'is_unfinished']) | select | length == 0) }}"
+# A container has the boot ID of its machine, so the start of the first process counts too.
+primacy_boot_command: cat /proc/sys/kernel/random/boot_id && cut -d ' ' -f 22 /proc/1/stat
+primacy_pooler_counts:
+  pgbouncer: "{{ primacy_cluster_hosts | select('in', groups['primacy_pgbouncer'] | default([])) | length }}"
+  haproxy: "{{ primacy_haproxy_addresses | length }}"
+# The clients of the only pooler have nowhere else to go.
+primacy_drained_poolers: "{{ primacy_poolers | zip(primacy_poolers | map('extract', primacy_pooler_counts) | map('int'))
+  | selectattr('1', 'gt', 1) | map('first') }}"
+primacy_drained_ports: >-
+  {%- set ports = {} -%}
+  {%- for pooler in primacy_drained_poolers -%}
+  {%- set others = primacy_cluster_hosts | select('in', groups['primacy_' ~ pooler]) | reject('eq', inventory_hostname) -%}
+  {%- for port in ([5000, 5001] if pooler == 'haproxy' else [primacy_pgbouncer_settings.listen_port | default(6432)]) -%}
+  {%- set _ = ports.update({port | string: others | map('extract', primacy_addresses)}) -%}
+  {%- endfor -%}
+  {%- endfor -%}
+  {{ ports }}
+primacy_patched_host:
+  command: "{{ primacy_command }}"
+  seconds: "{{ primacy_patience }}"
+  cluster: "{{ primacy_cluster | default('') }}"
+  node: "{{ primacy_name if primacy_is_node else '' }}"
+  is_manager: "{{ primacy_is_manager }}"
+  poolers: "{{ primacy_pooler_counts.values() | map('int') | sum }}"
+  virtual_ip: "{{ primacy_virtual_ip }}"
+  accept: "{{ accept | default([]) }}"

@@ -244,6 +244,15 @@ final class DebianHosts implements AutoCloseable {
     start(name);
   }
 
+  /** From now on, a host that shuts down starts again by itself, so that it can reboot. */
+  void allowReboots() throws IOException, InterruptedException {
+    for (String name : NAMES) {
+      if (run(List.of("docker", "update", "--restart=always", id(name))) != 0) {
+        throw new IOException("Docker would not start " + name + " again");
+      }
+    }
+  }
+
   /** Freezes all processes of a host, until {@link #resume}. */
   void freeze(String name) {
     var _ = DockerClientFactory.instance().client().pauseContainerCmd(id(name)).exec();

@@ -100,6 +100,26 @@ class AnsibleCollectionIT {
         .contains("orders is a standby cluster");
   }
 
+  /**
+   * The cases are in Python, as the steps are. Their PgBouncer and firewall need a network of their
+   * own.
+   */
+  @Test
+  void patchingRebootsOnlyWhatTheClusterCanSpare(@TempDir Path directory)
+      throws IOException, InterruptedException {
+    String cases = Path.of("src/test/resources/patch_steps.py").toRealPath().toString();
+    String _ =
+        run(
+            directory,
+            "unshare",
+            "--net",
+            "env",
+            "PYTHONPATH=plugins/modules",
+            "/usr/bin/python3",
+            "-B",
+            cases);
+  }
+
   private static String run(Path directory, String... command)
       throws IOException, InterruptedException {
     ProcessBuilder builder =

@@ -1,0 +1,189 @@
+#!/usr/bin/python
+"""Decides for the playbook patch whether a host may be rebooted, and whether it is back. It runs on the operator's machine."""
+
+import json
+import shlex
+import subprocess
+import time
+from types import SimpleNamespace
+
+from ansible.module_utils.basic import AnsibleModule
+
+DOCUMENTATION = """
+module: patch_cluster
+short_description: Waits for the cluster and moves its primary for the playbook patch
+description: Each step waits until the cluster is whole.
+author: Primacy
+options:
+  step:
+    description: With leave and confirm, the cluster must be able to do without the host. Only leave makes a switchover.
+    type: str
+    required: true
+  host:
+    description: What the inventory says about the host.
+    type: dict
+    required: true
+  before:
+    description: The epoch that the cluster must still have.
+    type: int
+    required: true
+"""
+
+INTERVAL = 3
+# An agent gives up after 30 minutes.
+SECONDS_FOR_WARMING = 35 * 60
+# `primacy check` passes with these warnings. But the cluster is not whole, or the update would harm each further host too.
+STOPPING_WARNINGS = {"durability_reduced", "policy_pending", "standby_not_streaming", "collations_differ", "cluster_observed", "site_drill",
+                     "major_upgrade", "prevents_start", "wrong_permissions"}
+# No later switchover would avoid these costs, and they lose no data.
+HARMLESS_WARNINGS = {"pooler_drops_clients", "prepared_transactions"}
+
+
+class Problem(Exception):
+    """Ends the round. Its text is for the operator."""
+
+
+class NotYet(Problem):
+    """Ends the round only if it lasts."""
+
+
+class Warming(NotYet):
+    """May last longer than other obstacles."""
+
+
+def describe(diagnostic):
+    return "; ".join(filter(None, [diagnostic["message"], diagnostic["remedy"]])) + "."
+
+
+def is_following(cluster):
+    return cluster["phase"] == "PHASE_FOLLOWING"
+
+
+def require_spare_node(cluster, name):
+    """For a primary, this holds after its switchover too: another node then leaves the standbys."""
+    if is_following(cluster):
+        return
+    if len(cluster["nodes"]) == 1:
+        raise Problem(f"{name} is the only node, so its reboot would stop the database. Add a node, or patch this host by hand.")
+    rule, fallback = cluster["durability"], cluster["policy"]["async_fallback"]["mode"]
+    if fallback == "ASYNC_FALLBACK_MODE_AFTER" or (fallback == "ASYNC_FALLBACK_MODE_BY_SIZE" and len(cluster["nodes"]) == 2):
+        return
+    if name in rule["sync_standbys"] + [cluster["primary"]] and 0 < len(rule["sync_standbys"]) <= rule["required"]:
+        raise NotYet(f"Commits would wait for the whole reboot of {name}. Add a synchronous standby, or let them go on without one: "
+                     f"primacy config set {cluster['name']} synchronous.fallback=10s.")
+
+
+class Step:
+    def __init__(self, host, epoch, is_leaving):
+        self.host, self.epoch, self.is_leaving = host, epoch, is_leaving
+
+    def run(self, command, *options):
+        return subprocess.run([*shlex.split(self.host.command), command, *filter(None, [self.host.cluster]), *options],
+                              stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
+
+    def ask(self, *arguments):
+        answer = self.run(*arguments, "--output", "json")
+        try:
+            return json.loads(answer.stdout)
+        except ValueError:
+            # Waiting mends no mistake in the command or in its files.
+            raise (Problem if answer.returncode in (2, 78) else NotYet)((answer.stderr + answer.stdout).strip() + ".") from None
+
+    def wait(self, require, for_warming=SECONDS_FOR_WARMING):
+        begun = warming = time.monotonic()
+        while True:
+            try:
+                return require()
+            except Warming:
+                warming = time.monotonic()
+                if warming - begun >= self.host.seconds + for_warming:
+                    raise
+                time.sleep(INTERVAL)
+            except NotYet:
+                if time.monotonic() - warming >= self.host.seconds:
+                    raise
+            time.sleep(INTERVAL)
+
+    def require_whole(self):
+        """Returns the host's cluster, if it has one."""
+        status = self.ask("status")
+        if self.is_leaving and self.host.is_manager and len(status["managers"]) < 3:
+            raise Problem("The managers would have no majority without this host. Add managers until there are three.")
+        cluster = status["clusters"][0] if self.host.cluster else {}
+        if cluster:
+            self.require_same_primary(cluster)
+            self.require_warm(cluster)
+        for found in self.ask("check", "--allow-pending-restart", "--poolers", str(self.host.poolers))["diagnostics"]:
+            if found["severity"] == "SEVERITY_PROBLEM" or found["code"] in STOPPING_WARNINGS:
+                raise NotYet(describe(found))
+        if cluster:
+            self.require_serving(cluster)
+        if self.is_leaving and self.host.node:
+            require_spare_node(cluster, self.host.node)
+        return cluster
+
+    def require_same_primary(self, cluster):
+        if int(cluster["epoch"]) != self.epoch and not is_following(cluster):
+            raise Problem(f"{cluster['primary']} has become primary, and not by this playbook. To see why: primacy explain {cluster['name']}.")
+
+    def require_warm(self, cluster):
+        for node in cluster["nodes"]:
+            is_warming = node["state"] == "NODE_STATE_STREAMING" and node.get("details", {}).get("cache", {}).get("warming")
+            if is_warming and not (self.is_leaving and node["name"] == self.host.node):
+                raise Warming(f"{node['name']} still fills its cache. See: primacy status.")
+
+    def require_serving(self, cluster):
+        """Finds what `primacy check` allows, or does not know."""
+        if cluster["phase"] not in ("PHASE_STEADY", "PHASE_FOLLOWING") or cluster.get("durability", {}).get("pending"):
+            raise NotYet("The primary or its synchronous standbys are being changed. See: primacy status.")
+        if self.is_leaving and cluster.get("backup", {}).get("running"):
+            raise NotYet("A backup is being verified. Wait for the end, or raise primacy_patience.")
+        delayed = {name for found in cluster["diagnostics"] if found["code"] == "delayed_standby_replays" for name in found["nodes"]}
+        for node in cluster["nodes"]:
+            if node["state"] not in ("NODE_STATE_RUNNING", "NODE_STATE_STREAMING") and node["name"] not in delayed:
+                raise NotYet(f"{node['name']} does not stream. See: primacy status.")
+            if node["state"] == "NODE_STATE_RUNNING" and self.host.virtual_ip and not node.get("details", {}).get("virtual_ips"):
+                raise NotYet(f"The primary {node['name']} lacks the virtual IP address. There, see: journalctl -u 'primacy-virtual-ip@*'.")
+
+    def find_successor(self):
+        """Returns nothing if the primary is elsewhere. Nobody reads the warnings of a switchover, so they count as obstacles."""
+        cluster = self.require_whole()
+        if not self.host.node or cluster["primary"] != self.host.node or is_following(cluster):
+            return None
+        plan = self.ask("switchover", "--from", self.host.node, "--dry-run")
+        for finding in plan["findings"]:
+            if not finding["passed"]:
+                raise NotYet(f"No switchover is possible: {finding['found']}.")
+        for warning in plan["warnings"]:
+            if warning["code"] not in HARMLESS_WARNINGS | set(self.host.accept):
+                raise NotYet(f"The primary was not moved: {describe(warning)} To accept that, add: -e accept={','.join(self.host.accept + [warning['code']])}")
+        return plan["to"]
+
+    def move_primary(self, target):
+        answer = self.run("switchover", "--from", self.host.node, "--to", target, "--yes", "--wait", str(max(self.host.seconds, 600)), "--output", "json")
+        if answer.returncode:
+            raise Problem(" ".join(answer.stderr.splitlines()[-3:]) + ".")
+        self.epoch = int(json.loads(answer.stdout)["epoch"])
+        self.wait(self.require_whole)
+
+
+def main():
+    host = dict(command={}, seconds=dict(type="int"), cluster={}, node={}, is_manager=dict(type="bool"), poolers=dict(type="int"), virtual_ip={},
+                accept=dict(type="list", elements="str"))
+    module = AnsibleModule(dict(step=dict(required=True, choices=["leave", "confirm", "return"]), host=dict(type="dict", required=True, options=host),
+                                before=dict(type="int", required=True)))
+    step = Step(SimpleNamespace(**module.params["host"]), module.params["before"], module.params["step"] != "return")
+    try:
+        if module.params["step"] == "confirm":
+            step.wait(step.require_whole, for_warming=0)
+        elif module.params["step"] == "return":
+            step.wait(step.require_whole)
+        elif successor := step.wait(step.find_successor):
+            step.move_primary(successor)
+        module.exit_json(changed=step.epoch != module.params["before"], epoch=step.epoch)
+    except (Problem, OSError) as problem:
+        module.fail_json(msg=str(problem))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,75 @@
+---
+- name: Update and reboot
+  when: primacy_patches.is_due
+  block:
+    - name: Wait for running backups
+      primacy.postgresql.patch_host:
+        step: await_backups
+        seconds: "{{ primacy_patience }}"
+
+    # Before the update, so that a primary never runs with replaced libraries.
+    - name: Make sure that the cluster can do without this host, and move the primary away
+      primacy.postgresql.patch_cluster:
+        step: leave
+        host: "{{ primacy_patched_host }}"
+        before: "{{ primacy_status_of_cluster.epoch | default(0) }}"
+      environment: "{{ primacy_environment }}"
+      register: primacy_left
+      delegate_to: localhost
+      become: false
+
+    - name: Update the packages, and let them restart nothing
+      primacy.postgresql.patch_host:
+        step: update
+
+    - name: Send new clients to the other poolers, and wait for the old ones to leave
+      primacy.postgresql.patch_host:
+        step: drain
+        ports: "{{ primacy_drained_ports }}"
+        seconds: "{{ drain_seconds | default(60) }}"
+      when: primacy_drained_poolers | length > 0
+
+    # The next two tasks have little patience, because the pooler refuses clients meanwhile.
+    - name: Make sure that no backup has begun
+      primacy.postgresql.patch_host:
+        step: await_backups
+        seconds: 0
+
+    - name: Make sure that the cluster can still do without this host
+      primacy.postgresql.patch_cluster:
+        step: confirm
+        host: "{{ primacy_patched_host | combine({'seconds': 30}) }}"
+        before: "{{ primacy_left.epoch }}"
+      environment: "{{ primacy_environment }}"
+      delegate_to: localhost
+      become: false
+
+    - name: Reboot
+      ansible.builtin.reboot:
+        boot_time_command: "{{ primacy_boot_command }}"
+        reboot_timeout: "{{ [primacy_patience | int, 600] | max }}"
+  rescue:
+    - name: Let clients use the poolers of this host again
+      primacy.postgresql.patch_host:
+        step: admit
+      when: primacy_drained_poolers | length > 0
+
+    - name: Stop the round
+      ansible.builtin.fail:
+        msg: >-
+          {{ ansible_failed_result.msg | default('') }} The round stops at {{ inventory_hostname }}{{ ', which may have new packages without a reboot'
+          if primacy_left.epoch is defined else '' }}. To continue it, run the playbook again.
+
+- name: Wait until the cluster is whole, and the node is warm
+  primacy.postgresql.patch_cluster:
+    step: return
+    host: "{{ primacy_patched_host }}"
+    before: "{{ primacy_left.epoch | default(primacy_status_of_cluster.epoch | default(0)) }}"
+  environment: "{{ primacy_environment }}"
+  delegate_to: localhost
+  become: false
+
+- name: Note that this host is done
+  primacy.postgresql.patch_host:
+    step: end
+    units: "{{ primacy_poolers + primacy_virtual_ip_units }}"

@@ -1,0 +1,44 @@
+---
+- name: Look for updates, and download them
+  primacy.postgresql.patch_host:
+    step: look
+  register: primacy_patches
+
+- name: Ask the managers for the primary of each cluster
+  ansible.builtin.import_tasks: status.yml
+  vars:
+    primacy_awaited: the managers
+  run_once: true
+
+- name: Patch nothing during a pause
+  ansible.builtin.import_tasks: unpaused.yml
+
+- name: Refuse to reboot the machine that runs this playbook
+  ansible.builtin.fail:
+    msg: >-
+      This playbook runs on {{ inventory_hostname }}, and would end with its reboot. Nothing was installed.
+      Run it on another machine, or add: --limit '!{{ inventory_hostname }}'
+  when: primacy_is_in_round and primacy_patches.boot == lookup('ansible.builtin.pipe', primacy_boot_command ~ ' || true').split()
+
+- name: Remember the order of the hosts
+  ansible.builtin.group_by:
+    key: primacy_patch_{{ 'last' if primacy_is_node and primacy_name in [primacy_status_of_cluster.primary | default(''),
+      primacy_status_of_cluster.site.standby_leader | default('')] else 'first' }}
+  changed_when: false
+  when: primacy_is_in_round
+
+- name: Say what will happen
+  ansible.builtin.debug:
+    msg: "{{ 'This host is up to date.' if not primacy_patches.is_due else plan | trim if primacy_is_in_round else later }}"
+  vars:
+    later: This run only completes the round that has stopped. For the newer updates of this host, run the playbook once more.
+    only: "{{ primacy_poolers | difference(primacy_drained_poolers) | join(' and ') }}"
+    plan: >-
+      This host is rebooted{{ ' at the end' if 'primacy_patch_last' in group_names else '' }}.
+      Updates: {{ primacy_patches.updates | join(' ') or 'installed already' }}.
+      {{ 'It has the only %s, whose clients fail until it is back.' % only if only else '' }}
+
+- name: Note on each host that it belongs to this round
+  primacy.postgresql.patch_host:
+    step: begin
+  when: primacy_is_in_round and not primacy_patches.is_unfinished and not ansible_check_mode

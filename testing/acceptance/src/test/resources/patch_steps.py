@@ -1,0 +1,125 @@
+"""Tests when the playbook patch goes on, and its drain of a real PgBouncer. PatchIT runs the whole playbook."""
+
+import json
+import socket
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+from types import SimpleNamespace
+
+import patch_cluster
+import patch_host
+
+
+def diagnostic(code, severity="WARNING"):
+    return dict(code=code, severity="SEVERITY_" + severity, message=code, remedy="")
+
+
+class Cluster(unittest.TestCase):
+    """A script stands in for the command primacy. The primary is pg1."""
+
+    def setUp(self):
+        self.nodes = [dict(name=f"pg{i}", state="NODE_STATE_" + ("RUNNING" if i == 1 else "STREAMING")) for i in (1, 2, 3)]
+        self.cluster = dict(name="orders", epoch="4", primary="pg1", phase="PHASE_STEADY", nodes=self.nodes, diagnostics=[],
+                            durability=dict(required=1, sync_standbys=["pg2", "pg3"]), policy=dict(async_fallback=dict(mode="ASYNC_FALLBACK_MODE_BY_SIZE")))
+        self.managers, self.found, self.costs = [{}] * 3, [], []
+
+    def leave(self, node, **more):
+        with tempfile.TemporaryDirectory() as directory:
+            for name, answer in dict(status=dict(clusters=[self.cluster], managers=self.managers), check=dict(diagnostics=self.found),
+                                     switchover=dict(to="pg2", findings=[], warnings=self.costs)).items():
+                Path(directory, name).write_text(json.dumps(answer))
+            host = dict(command=f"sh -c 'cat {directory}/$0'", cluster="orders", node=node, is_manager=True, poolers=0, virtual_ip="", accept=[])
+            return patch_cluster.Step(SimpleNamespace(**host | more), 4, True).find_successor()
+
+    def assert_stays(self, node, why, **more):
+        self.assertRaisesRegex(patch_cluster.Problem, why, self.leave, node, **more)
+
+    def test_only_the_primary_needs_a_successor(self):
+        self.assertEqual([self.leave(node) for node in ("pg1", "pg2", "")], ["pg2", None, None])
+
+    def test_a_standby_cluster_makes_no_switchover(self):
+        self.cluster.update(phase="PHASE_FOLLOWING", epoch="5")
+        self.assertIsNone(self.leave("pg1"))
+
+    def test_a_failover_ends_the_round(self):
+        self.cluster.update(epoch="5", primary="pg2")
+        self.assert_stays("pg2", "pg2 has become primary")
+
+    def test_the_managers_keep_their_majority(self):
+        self.found = [diagnostic("manager_unreachable", "PROBLEM")]
+        self.assert_stays("", "manager_unreachable", cluster="")
+        self.found, self.managers = [], [{}]
+        self.assert_stays("pg2", "no majority")
+
+    def test_two_nodes_need_a_fallback(self):
+        del self.nodes[2], self.cluster["durability"]["sync_standbys"][1]
+        self.assertIsNone(self.leave("pg2"))
+        self.cluster["policy"]["async_fallback"]["mode"] = "ASYNC_FALLBACK_MODE_NEVER"
+        self.assert_stays("pg2", "Commits would wait")
+        self.assert_stays("pg1", "Commits would wait")
+
+    def test_a_new_collation_reaches_no_second_host(self):
+        self.found = [diagnostic("older_version"), diagnostic("collations_differ")]
+        self.assert_stays("pg3", "collations_differ")
+
+    def test_the_other_nodes_must_be_warm(self):
+        self.nodes[1]["details"] = dict(cache=dict(warming=True))
+        self.assert_stays("pg3", "pg2 still fills its cache")
+        self.assertIsNone(self.leave("pg2"))
+
+    def test_the_primary_must_hold_the_virtual_ip(self):
+        self.assert_stays("pg2", "lacks the virtual IP", virtual_ip="10.0.0.100")
+
+    def test_only_the_operator_accepts_a_loss(self):
+        self.costs = [diagnostic("pooler_drops_clients"), diagnostic("unlogged_data")]
+        self.assert_stays("pg1", "-e accept=unlogged_data")
+        self.assertEqual(self.leave("pg1", accept=["unlogged_data"]), "pg2")
+
+
+class Host(unittest.TestCase):
+    def test_archiving_is_no_backup(self):
+        backups = ["/usr/bin/pgbackrest --stanza=orders backup --type=full ", "pgbackrest --process=0 backup:remote ",
+                   'postgres: pg1: walsender barman 10.0.0.1(4) sending backup "daily"']
+        others = ["pgbackrest --repo1-path=/srv/backup archive-push pg_wal/1 ", "/usr/bin/pgbackrest server ", "man pg_dump "]
+        self.assertEqual(list(filter(patch_host.BACKUPS.match, backups + others)), backups)
+
+    def start(self, *command):
+        process = self.enterContext(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, bufsize=1))
+        self.addCleanup(process.kill)
+        return process
+
+    def start_pgbouncer(self, port):
+        file = self.enterContext(tempfile.NamedTemporaryFile("w", buffering=1))
+        file.write(f"[pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = {port}\nunix_socket_dir =\nauth_type = any\nuser = postgres\n")
+        self.assertTrue(any("process up" in line for line in self.start("/usr/sbin/pgbouncer", file.name).stdout))
+
+    def connect(self):
+        return self.start("psql", "-XAtq", "-v", "ON_ERROR_STOP=1", "-o", "/dev/null", "host=127.0.0.1,127.0.0.1 port=6432,6433 user=app dbname=pgbouncer")
+
+    def assert_uses(self, client, port):
+        client.stdin.write("show version;\n\\echo :PORT\n")
+        self.assertEqual(client.stdout.readline(), f"{port}\n")
+
+    def test_a_drain_keeps_old_clients_and_sends_new_ones_on(self):
+        patch_host.run("ip", "link", "set", "lo", "up")
+        self.start_pgbouncer(6432)
+        self.start_pgbouncer(6433)
+        old, warnings = self.connect(), []
+        module = SimpleNamespace(params=dict(ports={"6432": ["127.0.0.2"]}, seconds=0), warn=warnings.append)
+        self.assert_uses(old, 6432)
+
+        # This stands in for the pooler of another host, so its packets must pass the rule.
+        patch_host.run("nft", "table ip other { chain output { type nat hook output priority -100; ip daddr 127.0.0.2 tcp dport 6432 redirect to 6434; }; }")
+        with socket.create_server(("127.0.0.1", 6434)):
+            patch_host.drain(module)
+
+        self.assert_uses(self.connect(), 6433)
+        self.assert_uses(old, 6432)
+        self.assertIn("cuts 1 connections", warnings[0])
+        self.assertRaisesRegex(patch_host.Problem, "no other pooler", patch_host.drain, module)
+        self.assert_uses(self.connect(), 6432)
+
+
+unittest.main()
