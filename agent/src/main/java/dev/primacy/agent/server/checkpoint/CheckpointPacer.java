@@ -133,7 +133,7 @@ public final class CheckpointPacer {
     LocalServerSettings config = instance.config();
     try (SuperuserSession session = SuperuserSession.open(config, config.times().patience())) {
       if (readCheckpointer(session).isPresent()) {
-        session.execute("set application_name = '%s'".formatted(CheckpointSql.PACER));
+
         instance.gate().run(ChangeKind.CHECKPOINT, () -> runRounds(session, demand));
       }
     } catch (SQLException | IOException e) {
@@ -147,6 +147,7 @@ public final class CheckpointPacer {
    * shorter.
    */
   private void runRounds(SuperuserSession session, Demand demand) throws SQLException, IOException {
+    session.execute("set application_name = '%s'".formatted(CheckpointSql.PACER));
     Deadline deadline =
         Deadline.after(
             LONGEST,
