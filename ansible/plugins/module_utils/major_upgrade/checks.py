@@ -7,11 +7,11 @@ import os
 import shutil
 
 from . import archive, configuration, standbys
-from .host import Problem, existing, is_mount_point, read, require
-from .server import WORK
+from .host import Problem, as_root, create_for_directory_owner, existing, is_mount_point, measure, read, require
+from .server import FIRST_THAT_KEEPS_STATISTICS, WORK
 
 PROGRAMS = ("postgres", "initdb", "pg_upgrade", "pg_dump", "pg_dumpall", "pg_restore", "pg_ctl", "pg_basebackup", "pg_rewind", "psql", "vacuumdb")
-FIRST_THAT_KEEPS_LOGICAL_REPLICATION = 17
+FIRST_THAT_KEEPS_LOGICAL_REPLICATION = FIRST_THAT_RESTORES_IN_BATCHES = 17
 # The old server still holds the memory, and its archive must get nothing from a trial.
 TRIAL = dict(shared_buffers="32MB", huge_pages="off", archive_mode="off", logging_collector="off", log_destination="stderr",
              synchronous_standby_names="", external_pid_file=WORK / "trial.pid")
@@ -47,16 +47,15 @@ def places(old, new):
             f"The WAL is in {wal.resolve()}. To keep it on that disk, set wal_dir in primacy_postgres to a directory there.")
 
 
-def databases(server):
-    return server.column("select datname from pg_database where datallowconn")
+def count_catalog_bytes(server):
+    return server.sum_over_databases("select sum(pg_total_relation_size(oid)) from pg_class"
+                                     " where relnamespace = 'pg_catalog'::regnamespace and relkind = 'r' and relname <> 'pg_largeobject'")
 
 
 def missing_space(old, new, is_linked):
     if is_linked:
         # pg_upgrade links the tables. It writes only the catalogs, and WAL for them.
-        catalogs = ("select sum(pg_total_relation_size(oid)) from pg_class"
-                    " where relnamespace = 'pg_catalog'::regnamespace and relkind = 'r' and relname <> 'pg_largeobject'")
-        size = sum(int(old.ask(catalogs, database)) for database in databases(old))
+        size = count_catalog_bytes(old)
         needs = [(new.data, 3 * size), (WORK, size)]
     else:
         sizes = old.column("select json_build_array(pg_tablespace_location(oid), pg_tablespace_size(oid)) from pg_tablespace")
@@ -70,6 +69,16 @@ def missing_space(old, new, is_linked):
         if needed > free:
             return f"The new data need {needed >> 20} MB in {place}, beside the old ones, but only {free >> 20} MB are free."
     return ""
+
+
+def room_for_catalogs(old, file):
+    """The packed catalogs pass through Ansible's temporary directory."""
+    needed = count_catalog_bytes(old) // 2
+    create_for_directory_owner(file).close()
+    with as_root():
+        file.unlink()
+        require(shutil.disk_usage(file.parent).free > needed,
+                f"The catalogs need {needed >> 20} MB in {file.parent.parent}. Make room, or set ansible_remote_tmp to another directory.")
 
 
 def risks(old, new, is_primary, is_linked):
@@ -119,7 +128,7 @@ def _start_trial(new, **settings):
 def trial_start(old, new):
     with _start_trial(new) as trial:
         available = trial.column("select name from pg_available_extensions", "template1")
-        for database in databases(old):
+        for database in old.databases():
             missing = sorted(set(old.column("select extname from pg_extension", database)) - set(available))
             require(not missing, f"PostgreSQL {new.version()} lacks the extensions {', '.join(missing)} of the database {database}. Install or drop them.")
         for name in old.column("select distinct split_part(unnest(setconfig), '=', 1) from pg_db_role_setting"):
@@ -128,7 +137,12 @@ def trial_start(old, new):
 
 
 def trial_restore(old, new):
-    """Restores the schema as pg_upgrade will, which its --check does not try. The new server is of no use afterwards."""
+    """Restores the schema as pg_upgrade will, which its --check does not try. The new server is of no use afterwards.
+
+    Returns the seconds for each database.
+    """
+    content = ["--no-data", "--sequence-data", "--statistics"] if new.version() >= FIRST_THAT_KEEPS_STATISTICS else ["--schema-only"]
+    batches = [f"--transaction-size={max(10, 1000 // os.cpu_count())}"] * (new.version() >= FIRST_THAT_RESTORES_IN_BATCHES)
     source = copy.copy(old)
     source.bin = new.bin
     # Through a file, so that pg_dump does not hold its locks during the restore.
@@ -152,12 +166,14 @@ def trial_restore(old, new):
         finally:
             file.unlink()
 
+    def copy_schema(database):
+        subject = f"the schema of the database {database}"
+        dump(subject, "pg_dump", *content, "--format=custom", database=database)
+        restore(subject, "pg_restore", "--create", *["--clean"] * (database in ("template1", "postgres")), "--exit-on-error", *batches,
+                "--dbname", "postgres" if database == "template1" else "template1")
+
     with _start_trial(new, fsync="off", full_page_writes="off") as trial:
         version = trial.ask("show server_version", "template1")
         dump("the roles and tablespaces", "pg_dumpall", "--globals-only")
         restore("the roles and tablespaces", "psql", "-Xq", "--set=ON_ERROR_STOP=1", "--output=/dev/null", "--file")
-        for database in sorted(databases(old), key=lambda name: name != "template1"):
-            subject = f"the schema of the database {database}"
-            dump(subject, "pg_dump", "--schema-only", "--format=custom", database=database)
-            restore(subject, "pg_restore", "--create", *["--clean"] * (database in ("template1", "postgres")), "--exit-on-error",
-                    "--dbname", "postgres" if database == "template1" else "template1")
+        return [measure(copy_schema, database) for database in sorted(old.databases(), key=lambda name: name != "template1")]

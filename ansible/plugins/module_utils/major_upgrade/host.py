@@ -5,6 +5,8 @@ import os
 import pwd
 import shutil
 import subprocess
+import time
+from concurrent.futures import ThreadPoolExecutor
 
 
 class Problem(Exception):
@@ -48,6 +50,13 @@ def run(*command, root=False, cwd="/", **variables):
     return done.stdout.strip()
 
 
+def measure(work, *arguments, **named):
+    """Does the work, and returns its seconds."""
+    begun = time.monotonic()
+    work(*arguments, **named)
+    return time.monotonic() - begun
+
+
 def last_lines(text, count=12):
     """Also keeps the error of pg_restore, which a long statement may follow."""
     lines = [line for line in text.splitlines() if line.strip("- ") and not line.endswith("  ok")]
@@ -69,6 +78,15 @@ def write(file, text, mode=0o600):
     rename(draft, file)
 
 
+def create_for_directory_owner(file):
+    """Opens a new file in the private directory of Ansible's user, who fetches it without sudo."""
+    with as_root():
+        output = file.open("xb")
+        os.fchmod(output.fileno(), 0o600)
+        os.fchown(output.fileno(), file.parent.stat().st_uid, -1)
+    return output
+
+
 def rename(source, target):
     source.rename(target)
     sync(target.parent)
@@ -78,6 +96,12 @@ def sync(path):
     descriptor = os.open(path, os.O_RDONLY)
     os.fsync(descriptor)
     os.close(descriptor)
+
+
+def sync_all(paths):
+    """Syncs many at a time, so that they share the commits of the file system's journal."""
+    with ThreadPoolExecutor(16) as threads:
+        list(threads.map(sync, paths))
 
 
 def make_directory(path, mode=0o700):

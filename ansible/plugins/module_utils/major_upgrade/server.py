@@ -1,5 +1,6 @@
 """The old or the new PostgreSQL server of this host."""
 
+import functools
 import json
 import re
 import shlex
@@ -14,6 +15,12 @@ WORK = Path("/var/lib/primacy/major-upgrade/work")
 # Settings of a role or a database must neither end nor redirect a superuser's statement.
 SESSION = "-c search_path=pg_catalog -c statement_timeout=0 -c lock_timeout=0 -c default_transaction_read_only=off"
 FIRST_WITH_LOGIN_TRIGGERS = 17
+FIRST_THAT_KEEPS_STATISTICS = 18
+
+
+@functools.cache
+def _read_version(programs):
+    return int(re.search(r"\d+", run(programs / "postgres", "--version"))[0])
 
 
 class Server:
@@ -30,7 +37,7 @@ class Server:
         self.control_file = self.data / "global/pg_control"
 
     def version(self):
-        return int(re.search(r"\d+", run(self.bin / "postgres", "--version"))[0])
+        return _read_version(self.bin)
 
     def client(self, program, *arguments, database="primacy", options=""):
         return run(self.bin / program, *arguments, PGHOST=str(self.socket), PGPORT=self.port, PGUSER=self.user, PGDATABASE=database,
@@ -41,6 +48,12 @@ class Server:
 
     def column(self, sql, database="primacy"):
         return json.loads(self.ask(f"select to_json(array({sql}))", database))
+
+    def databases(self):
+        return self.column("select datname from pg_database where datallowconn")
+
+    def sum_over_databases(self, sql):
+        return sum(int(self.ask(sql, database) or 0) for database in self.databases())
 
     def control(self, name, data=None):
         return re.search(f"(?m)^{name}: *(.*)", run(self.bin / "pg_controldata", data or self.data))[1]

@@ -9,7 +9,7 @@ import time
 import zipfile
 
 from . import configuration
-from .host import make_directory, require, run, write
+from .host import make_directory, require, sync_all, write
 
 # Any segment of any fork. The first group names the relation.
 RELATION_FILE = re.compile(r"((?:base|global|pg_tblspc)/(?:.*/)?\d+)((?:_fsm|_vm|_init)?(?:\.\d+)?)")
@@ -67,11 +67,6 @@ def _relations(files):
     return suffixes
 
 
-def _inode(file):
-    status = file.stat()
-    return status.st_dev, status.st_ino
-
-
 def _describe_relations(server):
     """Returns the inode, size and time of the last write for each file of each relation. A new link changes none of them."""
     def describe(name, suffixes):
@@ -93,27 +88,27 @@ class Snapshot:
             time.sleep(1)  # this file system counts whole seconds, and the next write must get another time
 
     def compare(self, new):
-        """Runs after pg_upgrade. Returns the linked relations that have changed, and whether old files were written after the old server's end."""
-        now = _describe_relations(self.old)
+        """Runs after pg_upgrade. Returns the old name of each linked relation, those that have changed,
+        and whether old files were written after the old server's end."""
+        now, converted = _describe_relations(self.old), _describe_relations(new)
         origins = {files[""].inode: name for name, files in now.items()}
+        links = {name: origins[files[""].inode] for name, files in converted.items() if files[""].inode in origins}
         # A map that pg_upgrade has written in a new format counts too. The standby's own one would have the old format.
-        changed = [name for name, files in _describe_relations(new).items()
-                   if files[""].inode in origins and files != self.relations.get(origins[files[""].inode])]
+        changed = [name for name, origin in links.items() if converted[name] != self.relations.get(origin)]
         end = self.old.control_file.with_suffix(".old").stat().st_mtime_ns
         is_old_damaged = any(file.written > end for name, files in now.items() if files != self.relations.get(name) for file in files.values())
-        return sorted(changed), is_old_damaged
+        return links, sorted(changed), is_old_damaged
 
 
-def pack(old, new, output):
+def pack(new, origins, output):
     """Writes the files that pg_upgrade has made, and only the names of the relations that it has linked."""
-    origins = {_inode(old.data / name): name for name, suffixes in _relations(walk(old)[1]).items() if "" in suffixes}
     directories, files = walk(new)
     links, left_out = {}, set()
     for name, suffixes in _relations(files).items():
         if "_init" in suffixes:  # of an unlogged relation, a standby has only this fork
             left_out.update(name + suffix for suffix in suffixes if suffix != "_init")
-        elif "" in suffixes and (origin := origins.get(_inode(new.data / name))):
-            links[name] = origin
+        elif name in origins:
+            links[name] = origins[name]
             left_out.update(name + suffix for suffix in suffixes)
     with zipfile.ZipFile(output, "w", zipfile.ZIP_DEFLATED, compresslevel=1) as catalogs:
         catalogs.writestr(INDEX, json.dumps(dict(directories=directories, links=links, limits={name: new.read_setting(name) for name in LIMITS})))
@@ -133,14 +128,17 @@ def unpack(old, new, source, wal, own_files):
         _link_disks(old, new, wal, mode)
         shutil.copytree(own_files, new.data, symlinks=True, dirs_exist_ok=True)
         (new.data / "standby.signal").touch()
+        own = [new.data / "standby.signal", new.data, *(new.data / file.relative_to(own_files) for file in own_files.rglob("*") if not file.is_symlink())]
         with zipfile.ZipFile(source) as catalogs:
             index = json.loads(catalogs.read(INDEX))
             for name in index["directories"]:
                 (new.data / name).mkdir(parents=True, exist_ok=True)
-            catalogs.extractall(new.data, [name for name in catalogs.namelist() if name not in (INDEX, CONTROL)])
+            files = [name for name in catalogs.namelist() if name not in (INDEX, CONTROL)]
+            catalogs.extractall(new.data, files)
             _link_relations(old, new, index["links"])
             _check_limits(new, index["limits"])
-            run(new.bin / "initdb", "--sync-only", new.data)
+            # A link needs only its directory synced, because the old server has synced the file when it stopped.
+            sync_all([*own, *(new.data / name for name in files + index["directories"]), *new.tablespaces()])
             # It comes last, so that incomplete data cannot start.
             write(new.control_file, catalogs.read(CONTROL).decode("utf-8", "surrogateescape"), mode & 0o640)
     finally:
@@ -168,6 +166,6 @@ def _link_relations(old, new, links):
     """Takes all forks from this node, because a visibility map is only true for the pages beside it. Their sizes may differ from the primary's."""
     own = _relations(walk(old)[1])
     for name, origin in links.items():
-        require("" in own[origin], f"This standby lacks {old.data / origin}, which the primary has. Replace its data with: primacy reinit")
+        require("" in own[origin], f"This standby lacks {old.data}/{origin}, which the primary has. Replace its data with: primacy reinit")
         for suffix in own[origin]:
-            os.link(old.data / (origin + suffix), new.data / (name + suffix))
+            os.link(f"{old.data}/{origin}{suffix}", f"{new.data}/{name}{suffix}")

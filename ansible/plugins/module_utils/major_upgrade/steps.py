@@ -8,20 +8,21 @@ import shutil
 import time
 from pathlib import Path
 
-from . import archive, checks, configuration, standbys
-from .host import Problem, as_root, delete, last_lines, make_directory, read, rename, require, run, write
+from . import archive, checks, configuration, prediction, standbys, statistics
+from .host import Problem, as_root, create_for_directory_owner, delete, last_lines, make_directory, measure, read, rename, require, run, write
 from .server import AGENT_STATE, WORK, Server
 
 HOME = WORK.parent
 PROGRESS = HOME / "progress.json"
-# The playbook carries it from the primary to the standbys.
-CATALOGS = HOME / "catalogs.zip"
 HOST_FILE = Path("/etc/primacy/primacy.yaml")
 GUIDE = "/usr/share/primacy/docs/guides/major-upgrade.md"
 # The keys of agent.postgres that an upgrade may change.
 PATHS = ("bin_dir", "data_dir", "wal_dir", "config_file", "hba_file")
-FIRST_WITH_CHECKSUMS_BY_DEFAULT = FIRST_THAT_KEEPS_STATISTICS = 18
+FIRST_WITH_CHECKSUMS_BY_DEFAULT = 18
 NEXT_TRANSACTION = "Latest checkpoint's NextXID"
+# A superuser must not call a function that another role can replace.
+IS_PACED_CHECKPOINT_TRUSTED = ("select bool_and(rolsuper) from pg_proc, pg_namespace n, pg_database, pg_roles r where proname = 'checkpoint'"
+                               " and pronamespace = n.oid and nspname = 'primacy' and datname = 'primacy' and r.oid in (proowner, nspowner, datdba)")
 # For a standby to catch up. By default, a query there can hold up the replay for 30 s.
 SECONDS = 40
 
@@ -68,37 +69,45 @@ class Steps:
         # The agent recognizes its own WAL directories by this name.
         wal = new.wal_dir and f"{new.wal_dir}/primacy-wal-{secrets.token_hex(8)}"
         self._record(**sections, old_text=read(HOST_FILE), new_text=new_text, is_primary=is_primary, pgbackrest=tool, wal=wal, notes=notes,
-                     why_cloned=why_cloned, accept=accept)
+                     why_cloned=why_cloned, accept=accept, may_keep_standbys=int(most_kept or 0) > 0)
         self._initdb()
         configuration.copy(old, new)
         checks.trial_start(old, new)
-        self._run_pg_upgrade("--check", "--old-port", old.port, "--socketdir", old.socket, **checks.TRIAL)
+        check = measure(self._run_pg_upgrade, "--check", "--old-port", old.port, "--socketdir", old.socket, **checks.TRIAL)
         if is_primary:
-            checks.trial_restore(old, new)
+            schemas = checks.trial_restore(old, new)
             self._delete_new_data()
-            self._initdb()
+            wait, pg_upgrade = prediction.predict(old, new, measure(self._initdb), check, schemas)
             configuration.copy(old, new)
         else:
             self._delete_new_data()
             configuration.copy(old, new, data=WORK / "host-files")
         write(WORK / "primacy.yaml", new_text)
         run("primacy", "check-config", "--config", WORK / "primacy.yaml", root=True, PRIMACY_CACHE="off")
+        if is_primary:
+            return dict(wait=wait, report=[f"Clients will wait about {wait:.0f} s, of which pg_upgrade takes {pg_upgrade:.0f}. "
+                                           "Under heavy writes, the shutdown of the old server adds to that."])
         if not why_cloned:
             return {}
         megabytes = int(old.ask("select sum(pg_tablespace_size(oid)) from pg_tablespace")) >> 20
         return dict(report=[f"This standby will be cloned, because {why_cloned}: {megabytes} MB, about {megabytes // 6000 + 1} min at 100 MB/s."])
 
-    def prepare(self, direct_standbys):
+    def flush(self):
+        """Writes the changed pages, so that the shutdown is short. The primary's agent paces that, as long as it manages the server."""
+        is_paced = self.progress["is_primary"] and self.old.ask(IS_PACED_CHECKPOINT_TRUSTED) == "t"
+        self.old.ask("select primacy.checkpoint()" if is_paced else "checkpoint")
+
+    def prepare(self, direct_standbys, catalogs):
         """Does all that clients need not wait for. The configuration is copied again, because the release has changed it."""
         old, new = self.old, self.new
         require((old.ask("select pg_is_in_recovery()") == "f") == self.progress["is_primary"], "This node has changed its role.")
-        for _ in range(2):  # the second one is short, and leaves little for the shutdown
-            old.ask("checkpoint")
+        checks.room_for_catalogs(old, Path(catalogs))
         if self.progress["is_primary"]:
             configuration.copy(old, new)
             require(self._await(old, f"(select count(*) from pg_stat_replication where state = 'streaming') >= {int(direct_standbys)}"),
                     "Not all standbys stream.")
-            self._record(rule=old.ask("show synchronous_standby_names"))
+            self._record(rule=old.ask("show synchronous_standby_names"), lose_statistics=statistics.list_databases_with_losses(old, new))
+            old.ask("checkpoint")  # only what has changed since the flush
         elif not self.progress["why_cloned"]:
             configuration.copy(old, new, data=WORK / "standby-files")
             # The history files of the old version would lead it away from timeline 1.
@@ -115,16 +124,19 @@ class Steps:
         require(old.control("Database cluster state") == "shut down", "The primary has not stopped cleanly.")
         return dict(end=standbys.last_checkpoint(old))
 
-    def convert(self, end):
-        if not self.progress["is_primary"]:
-            return dict(standby=self._stop_standby(end))
+    def convert(self, end, catalogs):
+        """Runs pg_upgrade on the primary, and packs what the standbys need into the file `catalogs`."""
         require(standbys.last_checkpoint(self.old) == end, "Somebody has started the primary since its stop, so the standbys may lack changes.")
         self._restart_agent(self.progress["new_text"])
-        self._pg_upgrade("--jobs", os.cpu_count(), archive_mode="off", synchronous_standby_names="")
+        links = self._pg_upgrade("--jobs", os.cpu_count(), archive_mode="off", synchronous_standby_names="")
+        if packs := self.progress["may_keep_standbys"] and not self.progress["changed"]:
+            self._record(catalogs=catalogs)
+            with create_for_directory_owner(Path(catalogs)) as output:
+                standbys.pack(self.new, links, output)
         self._await_agent()
-        return {}
+        return dict(has_packed=packs)
 
-    def _stop_standby(self, end):
+    def stop_standby(self, end):
         old, why_cloned = self.old, self.progress["why_cloned"]
         has_all_wal = f"greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) > '{end['location']}'"
         if why_cloned:  # its old data are to be a way back
@@ -140,10 +152,10 @@ class Steps:
             why_cloned = ("it differs from the primary in its data checksums" if old.control("Data page checksum version") != end["checksums"]
                           else f"it has not stopped at the primary's shutdown checkpoint {end['location']}")
         old.disable()
-        return dict(why_cloned=why_cloned, name=name, slot=slot)
+        return dict(standby=dict(why_cloned=why_cloned, name=name, slot=slot))
 
-    def pack(self, stopped):
-        """Runs on the primary. Chooses the standbys that are kept, and packs what they need."""
+    def choose(self, stopped):
+        """Runs on the primary, while the standbys link. Decides whether enough of them are kept."""
         if changed := self.progress["changed"]:
             stopped = {host: dict(standby, why_cloned=f"the primary's files have changed during pg_upgrade ({changed})") for host, standby in stopped.items()}
         kept, rule = standbys.choose(stopped), self.progress["rule"]
@@ -157,18 +169,18 @@ class Steps:
                     "\n".join([*clones, lack, f"To go on in spite of that, add: -e accept={','.join([*accept, 'standbys'])}"]))
             configuration.override(self.new.data, "synchronous_standby_names", f"ANY {required} {rule.split(None, 2)[2]}" if required else "")
         self._record(required=required, slots=[standby["slot"] for standby in kept.values() if standby["slot"]], clones=clones)
-        if kept:
-            with as_root():
-                CATALOGS.touch(0o600)
-                output = CATALOGS.open("wb")
-            with output:
-                standbys.pack(self.old, self.new, output)
         return dict(kept=list(kept))
 
-    def link(self):
-        """Runs on a standby that is kept."""
+    def link(self, stopped, host, catalogs):
+        """Converts this standby, if it is kept."""
+        if host not in standbys.choose(stopped):
+            return
         wal = self.progress["wal"]
-        standbys.unpack(self.old, self.new, CATALOGS, wal and Path(wal), WORK / "standby-files")
+        with as_root():
+            source = open(catalogs, "rb")
+            os.unlink(catalogs)
+        with source:
+            standbys.unpack(self.old, self.new, source, wal and Path(wal), WORK / "standby-files")
         self._record(is_linked=True)
 
     def go_back(self):
@@ -208,16 +220,7 @@ class Steps:
         self._record(passed=True)
         if self.progress["pgbackrest"]:
             archive.point_pgbackrest_to(self.progress["pgbackrest"], old, new)
-        is_observed = self._is_observed(new)
-        is_converted = self.progress["is_primary"] or self.progress.get("is_linked")
-        if not self.progress["is_primary"] and "opened" not in self.progress and is_observed:
-            if not is_converted:
-                self._delete_new_data()
-                # The agent puts these files into the clone, as after any replacement of its data.
-                delete(AGENT_STATE / "host-files")
-                shutil.copytree(WORK / "host-files", AGENT_STATE / "host-files", symlinks=True)
-            self._restart_agent(self.progress["new_text"])
-        if is_converted and is_observed:
+        if (self.progress["is_primary"] or self.progress.get("is_linked")) and self._is_observed(new):
             if not new.runs():
                 new.start()
             for slot in self.progress.get("slots", []):
@@ -231,18 +234,28 @@ class Steps:
         self._record(opened=True)
 
     def await_commits(self):
-        """Runs on the primary, while PgBouncer still holds its clients. Rough statistics read a tenth of the rows."""
+        """Runs on the primary, while PgBouncer still holds its clients, and the standbys start."""
         new, required = self.new, self.progress.get("required", 0)
         if "ready" in self.progress or not self._is_primary_now():
             return {}
-        # Direct clients are back already, and may hold a lock for long.
-        self._vacuumdb("--skip-locked", *["--missing-stats-only"] * (new.version() >= FIRST_THAT_KEEPS_STATISTICS),
-                       options="-c default_statistics_target=10 -c lock_timeout=10s")
+        statistics.replace_lost(new, self.progress["lose_statistics"])
         require(self._await(new, f"(select count(*) from pg_stat_replication where state = 'streaming' and sync_priority > 0) >= {required}"),
                 f"Commits wait, because too few standbys stream. See {AGENT_STATE}/postgresql.log on their hosts.")
         self._record(ready=time.time())
         has_plain_archive = "PG_VERSION" in archive.command(new)
         return dict(report=self._summary() + (["Now point backup.restore_command to the archive of the new version."] if has_plain_archive else []))
+
+    def switch_agent(self):
+        """Gives a standby's agent the new directories. Writes do not need that."""
+        if not self.progress.get("passed") or self.progress.get("has_switched_agent") or not self._is_observed(self.new):
+            return
+        if self._keeps_way_back():
+            self._delete_new_data()
+            # The agent puts these files into the clone, as after any replacement of its data.
+            delete(AGENT_STATE / "host-files")
+            shutil.copytree(WORK / "host-files", AGENT_STATE / "host-files", symlinks=True)
+        self._restart_agent(self.progress["new_text"])
+        self._record(has_switched_agent=True)
 
     def upgrade_stanza(self):
         if self.progress["pgbackrest"] and self._is_primary_now():
@@ -251,7 +264,7 @@ class Steps:
 
     def analyze(self):
         if self._is_primary_now():
-            self._vacuumdb()
+            statistics.make_full(self.new)
 
     def start_backup(self):
         """Waits neither for clones nor for a healthy cluster, because no backup protects the new commits yet."""
@@ -279,7 +292,8 @@ class Steps:
 
     def forget(self):
         with as_root():
-            CATALOGS.unlink(missing_ok=True)
+            if "catalogs" in self.progress:  # an interrupted Ansible leaves them behind
+                Path(self.progress["catalogs"]).unlink(missing_ok=True)
             PROGRESS.unlink()
 
     def _record(self, **changes):
@@ -304,7 +318,7 @@ class Steps:
     def _summary(self):
         if "ready" not in self.progress:
             return []
-        return [f"Writes stopped for about {self.progress['ready'] - self.progress['stopped']:.0f} s.",
+        return [f"Writes stopped for about {self.progress['ready'] - self.progress['stopped']:.0f} s, of which pg_upgrade took {self.progress['seconds']:.1f}.",
                 "Commits wait for a standby, from the first one on." if self.progress.get("required") else "The first commits wait for no standby.",
                 *self.progress.get("clones", [])]
 
@@ -317,11 +331,6 @@ class Steps:
             return f"The old data in {self.old.data} are no way back, and must never start. To delete them: {HOME}/delete-old-version"
         lack = "" if self.progress["has_all_wal"] else ", but may lack the last commits before the upgrade"
         return f"This standby keeps your way back in {self.old.data}{lack}. Keep these data until you trust the new version. See: {GUIDE}"
-
-    def _vacuumdb(self, *arguments, options=""):
-        # Statistics can be made again, so a missing standby must not hang the step.
-        self.new.client("vacuumdb", "--all", "--quiet", "--analyze-only", "--jobs", min(4, os.cpu_count()), *arguments,
-                        options=f"-c synchronous_commit=local {options}")
 
     def _initdb(self):
         old, new = self.old, self.new
@@ -346,15 +355,16 @@ class Steps:
             (new.data / name).unlink()
 
     def _pg_upgrade(self, *options, **settings):
-        """Converts the primary. pg_upgrade starts both servers, and no standby gets what they write."""
+        """Converts the primary, and returns the linked relations. pg_upgrade starts both servers, and no standby gets what they write."""
         snapshot, next_transaction = standbys.Snapshot(self.old), self.old.control(NEXT_TRANSACTION)
-        self._run_pg_upgrade(*options, **settings)
-        changed, is_old_damaged = snapshot.compare(self.new)
-        self._record(changed=", ".join(changed[:3]), is_old_damaged=is_old_damaged)
+        seconds = measure(self._run_pg_upgrade, *options, **settings)
+        links, changed, is_old_damaged = snapshot.compare(self.new)
+        self._record(changed=", ".join(changed[:3]), is_old_damaged=is_old_damaged, seconds=seconds)
         # pg_upgrade has read this counter before it started the old server, so the new one uses the same transaction IDs again.
         require(not changed or self.old.read_disabled_control(NEXT_TRANSACTION) == next_transaction,
                 f"The old server has written to tables while pg_upgrade ran ({self.progress['changed']}), so the new data cannot be trusted. "
                 f"Stop whatever has connected to its socket in {WORK}.")
+        return links
 
     def _run_pg_upgrade(self, *options, **settings):
         old, new = self.old, self.new

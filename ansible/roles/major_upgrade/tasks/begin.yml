@@ -31,7 +31,7 @@
       old_file: "{{ primacy_look.host_file | from_yaml }}"
       new_file: "{{ primacy_new_text | from_yaml }}"
       new_text: "{{ primacy_new_text }}"
-      is_primary: "{{ inventory_hostname == primacy_old_primary }}"
+      is_primary: "{{ primacy_is_old_primary }}"
       is_cloned: "{{ inventory_hostname in primacy_clones }}"
       most_kept: "{{ primacy_standbys | difference(primacy_clones) | length if primacy_standbys else '' }}"
       accept: "{{ (accept | default('')).split(',') | select }}"
@@ -51,6 +51,30 @@
       - A converted standby is no way back after that. To keep the old data of one, add -e clone=HOST.
       - If the playbook is interrupted, run it again.
   when: not primacy_problems
+  run_once: true
+
+- name: Warn that PgBouncer may give up
+  ansible.builtin.debug:
+    msg: >-
+      warning  PgBouncer on {{ item }} gives its clients an error after {{ limit }} s, and the upgrade may take longer.
+      Set query_wait_timeout to {{ needed }} or more in primacy_pgbouncer_settings, and run the playbook site with the old version.
+  vars:
+    limit: "{{ hostvars[item].primacy_pgbouncer_settings.query_wait_timeout | default(120) }}"
+    needed: "{{ (2 * hostvars[primacy_old_primary].primacy_checked.wait | default(0)) | int }}"
+  loop: "{{ primacy_pgbouncers }}"
+  when: 0 < limit | int < needed | int
+  run_once: true
+
+# One at a time, so that commits still find a standby with a free disk. A standby can only follow a checkpoint of the primary.
+- name: Write the changed pages, while clients work (under heavy writes, this takes minutes)
+  primacy.postgresql.major_upgrade_step:
+    step: flush
+  delegate_to: "{{ item }}"
+  loop: "{{ [primacy_old_primary] + primacy_standbys + [primacy_old_primary] }}"
+  register: primacy_flushed
+  ignore_errors: true
+  ignore_unreachable: true
+  when: not ansible_check_mode and not primacy_problems
   run_once: true
 
 - name: Release the cluster
@@ -75,17 +99,16 @@
   ignore_unreachable: true
   when: not ansible_check_mode and not primacy_problems
 
-# Writes wait for each task from here to resume.yml.
+# Writes wait for each task from here to resume.yml. So the primary and the standbys share a task wherever their order is free.
 - name: Let PgBouncer hold its clients
   primacy.postgresql.major_upgrade_pgbouncer:
     paused: true
   delegate_to: "{{ item }}"
-  loop: "{{ primacy_pgbouncers }}"
+  loop: "{{ primacy_own_pgbouncers }}"
   register: primacy_held
   ignore_errors: true
   ignore_unreachable: true
   when: not ansible_check_mode and not primacy_problems
-  run_once: true
 
 - name: Stop the old primary
   primacy.postgresql.major_upgrade_step:
@@ -93,11 +116,11 @@
   register: primacy_stopped
   ignore_errors: true
   ignore_unreachable: true
-  when: not ansible_check_mode and inventory_hostname == primacy_old_primary and not primacy_problems
+  when: not ansible_check_mode and primacy_is_old_primary and not primacy_problems
 
 - name: Run pg_upgrade, and stop the standbys at the shutdown checkpoint
   primacy.postgresql.major_upgrade_step:
-    step: convert
+    step: "{{ 'convert' if primacy_is_old_primary else 'stop_standby' }}"
     given:
       end: "{{ ends | first }}"
   vars:
@@ -107,6 +130,13 @@
   ignore_unreachable: true
   when: ends | length > 0
 
-- name: Convert the standbys
-  ansible.builtin.import_tasks: standbys.yml
-  when: not ansible_check_mode
+- name: Choose the standbys that are kept, and link their tables into the new catalogs
+  primacy.postgresql.major_upgrade_step:
+    step: "{{ 'choose' if primacy_is_old_primary else 'link' }}"
+    given: "{{ {'stopped': primacy_stopped_standbys} | combine({} if primacy_is_old_primary else {'host': inventory_hostname}) }}"
+  register: primacy_linked
+  ignore_errors: true
+  ignore_unreachable: true
+  when:
+    - not ansible_check_mode and not primacy_problems
+    - primacy_is_old_primary or hostvars[primacy_old_primary].primacy_converted.has_packed and not primacy_converted.standby.why_cloned

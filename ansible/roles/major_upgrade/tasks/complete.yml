@@ -2,27 +2,26 @@
 - name: Pass the last way back, and start the new primary (after a failure from here on, run the playbook again, which resumes PgBouncer)
   primacy.postgresql.major_upgrade_step:
     step: open
-  when: inventory_hostname == primacy_old_primary
+  when: primacy_is_old_primary
 
 # Only now, because a standby that misses its slot waits for 5 s. One that fails must not keep the clients waiting.
-- name: Start the standbys
+- name: Start the standbys, replace lost statistics, and wait until commits reach a standby
   primacy.postgresql.major_upgrade_step:
-    step: open
-  register: primacy_opened
-  ignore_errors: true
-  ignore_unreachable: true
-  when: inventory_hostname != primacy_old_primary
-
-- name: Make the first statistics, and wait until commits reach a standby
-  primacy.postgresql.major_upgrade_step:
-    step: await_commits
+    step: "{{ 'await_commits' if primacy_is_old_primary else 'open' }}"
   register: primacy_ready
   ignore_errors: true
   ignore_unreachable: true
-  when: inventory_hostname == primacy_old_primary
 
 - name: Resume PgBouncer
   ansible.builtin.import_tasks: resume.yml
+
+- name: Give the agents of the standbys the new directories
+  primacy.postgresql.major_upgrade_step:
+    step: switch_agent
+  register: primacy_switched
+  ignore_errors: true
+  ignore_unreachable: true
+  when: not primacy_is_old_primary
 
 - name: Say whether writes go on
   ansible.builtin.debug:

@@ -9,6 +9,12 @@
   when: ansible_play_hosts_all | sort != primacy_cluster_nodes | sort or nodes != primacy_nodes_by_name | sort
   run_once: true
 
+- name: Refuse to work on one host at a time
+  ansible.builtin.fail:
+    msg: "The hosts wait for each other. Nothing was changed. Add: --forks {{ ansible_play_hosts_all | length }}"
+  when: ansible_forks == 1 and ansible_play_hosts_all | length > 1
+  run_once: true
+
 - name: Look for an earlier run, and wait for its last step
   primacy.postgresql.major_upgrade_step:
     step: look
@@ -22,6 +28,15 @@
     primacy_is_upgraded: "{{ not primacy_looks | selectattr('begun')
       and not primacy_looks | rejectattr('host_file', 'contains', 'bin_dir: ' ~ primacy_bin_dir) }}"
   run_once: true
+
+# Ansible computes a variable anew at each use, but a fact only once.
+- name: Compute now what clients would otherwise wait for
+  ansible.builtin.set_fact:
+    primacy_is_old_primary: "{{ inventory_hostname == primacy_old_primary }}"
+    # The items of a loop run one after the other, so each node takes a share of the poolers.
+    primacy_own_pgbouncers: "{{ primacy_pgbouncers[ansible_play_hosts_all.index(inventory_hostname) :: ansible_play_hosts_all | length] }}"
+    primacy_upstream_host: "{{ primacy_nodes_by_name.get(primacy_status_of_cluster.nodes | selectattr('name', 'eq', primacy_name)
+      | map(attribute='upstream', default='') | join, '') }}"
 
 - name: Say that there is nothing to do
   ansible.builtin.debug:

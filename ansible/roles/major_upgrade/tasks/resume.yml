@@ -4,9 +4,8 @@
   primacy.postgresql.major_upgrade_pgbouncer:
     paused: false
   delegate_to: "{{ item }}"
-  loop: "{{ primacy_pgbouncers }}"
+  loop: "{{ primacy_own_pgbouncers }}"
   register: primacy_resumed
   ignore_errors: true
   ignore_unreachable: true
   when: primacy_earlier_run != 'none' or primacy_held is not skipped
-  run_once: true

@@ -2,17 +2,15 @@
 primacy_looks: "{{ ansible_play_hosts_all | map('extract', hostvars, 'primacy_look') }}"
 primacy_standbys: "{{ ansible_play_hosts_all | reject('eq', primacy_old_primary) }}"
 primacy_clones: "{{ (clone | default('')).split(',') | select }}"
-primacy_kept: "{{ hostvars[primacy_old_primary].primacy_packed.kept | default([]) }}"
 primacy_pgbouncers: "{{ primacy_cluster_hosts | select('in', groups['primacy_pgbouncer'] | default([])) }}"
 primacy_new_text: "{{ lookup('ansible.builtin.template', role_path ~ '/../host/templates/primacy.yaml.j2') }}"
 
 # What each standby has said when it stopped, with the host of its upstream.
 primacy_stopped_standbys: >-
   {%- set found = {} -%}
-  {%- set hosts = primacy_nodes_by_name -%}
-  {%- for node in primacy_status_of_cluster.nodes if node.name != primacy_status_of_cluster.primary -%}
-  {%- set host = hosts[node.name] -%}
-  {%- set _ = found.update({host: hostvars[host].primacy_converted.standby | combine({'upstream': hosts.get(node.upstream | default(''), '')})}) -%}
+  {%- for host in primacy_standbys -%}
+  {%- set variables = hostvars[host] -%}
+  {%- set _ = found.update({host: variables.primacy_converted.standby | combine({'upstream': variables.primacy_upstream_host})}) -%}
   {%- endfor -%}
   {{ found }}
 
@@ -21,7 +19,7 @@ primacy_problems: >-
   {%- set lines = [] -%}
   {%- for host in ansible_play_hosts_all -%}
   {%- set variables = hostvars[host] -%}
-  {%- for step in ['checked', 'released', 'prepared', 'held', 'stopped', 'converted', 'packed', 'transit', 'fetched', 'sent', 'linked', 'opened', 'ready',
+  {%- for step in ['checked', 'flushed', 'released', 'prepared', 'held', 'stopped', 'converted', 'linked', 'ready', 'switched',
     'gone_back', 'resumed'] if 'primacy_' ~ step in variables -%}
   {%- set whole = variables['primacy_' ~ step] -%}
   {%- for result in whole.results | default([whole]) if result is failed or result is unreachable -%}

@@ -6,12 +6,13 @@ import unittest
 from pathlib import Path
 
 from major_upgrade import steps
-from major_upgrade.host import Problem, as_root, become_postgres, delete, make_directory, read, run, write
+from major_upgrade.host import Problem, become_postgres, delete, make_directory, read, run, write
 from major_upgrade.server import AGENT_STATE, WORK, Server
 
 OLD, NEW = Path("/usr/lib/postgresql/15/bin"), Path("/opt/newest-postgresql/bin")
 ROOT = Path("/var/lib/postgresql/test")
 TEMPLATE = ROOT.with_name("template")
+CATALOGS = f"{ROOT}/catalogs.zip"
 PORTS = dict(primary=5001, standby=5002, publisher=5003)
 FOUND_BY_INDEX = "set enable_seqscan = off; select count((select 1 from public.t where i = k)) from generate_series(1, 200) k"
 
@@ -85,44 +86,55 @@ class Upgrade(unittest.TestCase):
     def check(self, node, programs=NEW):
         files = [dict(agent=dict(postgres=build_section(node, each))) for each in (OLD, programs)]
         self.addCleanup(Server(build_section(node, programs)).stop, "immediate")
-        getattr(self, node).check(*files, "", node == "primary", False, 1, ["subscriptions"], [])
+        return getattr(self, node).check(*files, "", node == "primary", False, 1, ["subscriptions"], [])
 
     def convert(self, programs=NEW, after_stop=lambda: None):
         """Returns the standbys that are kept."""
-        self.check("primary", programs)
+        self.assertRegex(self.check("primary", programs)["report"][0], r"Clients will wait about \d+ s")
         self.check("standby")
         for node in self.primary, self.standby:
-            node.prepare(1)
+            node.flush()
+            node.prepare(1, CATALOGS)
         end = self.primary.stop()["end"]
         after_stop()
         (self.old.data / "autoprewarm.blocks").unlink()
-        stopped = self.standby.convert(end)["standby"]
-        self.primary.convert(end)
-        return self.primary.pack(dict(standby=dict(stopped, upstream="")))["kept"]
+        stopped = dict(standby=dict(self.standby.stop_standby(end)["standby"], upstream=""))
+        if self.primary.convert(end, CATALOGS)["has_packed"]:
+            self.standby.link(stopped, "standby", CATALOGS)
+        return self.primary.choose(stopped)["kept"]
 
     def open(self):
         self.primary.open()
         self.standby.open()
+        self.standby.switch_agent()
 
     def test_a_converted_standby_has_the_rows_of_its_primary(self):
         # pg_upgrade links only some files of these tables, which is no change.
         self.old.ask("create unlogged table public.cache as select 1; create table public.emptied as select 1; delete from public.emptied")
         self.old.ask("vacuum public.emptied")
+        self.old.ask("""create table public."A pair" as select 1 a, 2 b; create statistics public.s on a, b from public."A pair";
+            create table public.known as select 1; analyze public.known, public."A pair"; create table public.unknown as select 1""")
+        self.old.ask("create schema primacy; create function primacy.checkpoint() returns void language sql as 'create table public.paced ()'")
         self.assertEqual(self.convert(after_stop=self.subscribe()), ["standby"])
         traces = list(ROOT.glob("primary-*/autoprewarm.blocks"))
-        with as_root():
-            shutil.chown(steps.CATALOGS, "postgres")
-        self.standby.link()
         self.open()
         # The standby comes first, because a read on the primary can send it page images.
         self.assertEqual([node.new.ask(FOUND_BY_INDEX) for node in (self.standby, self.primary)], ["100", "100"])
         self.assertEqual(traces, [], "an extension's worker has run during pg_upgrade")
+        self.primary.await_commits()
+        self.assertEqual(self.primary.new.column("select tablename from pg_stats_ext"), ["A pair"])
+        self.assertEqual(self.primary.new.column("select tablename from pg_stats where tablename like '%known'"), ["known"],
+                         "clients must wait only for the statistics that were lost")
+        self.assertEqual(self.primary.new.ask("select to_regclass('public.paced')"), "public.paced")
         self.primary.new.ask("insert into public.t values (200)")
         self.await_true(self.standby.new, "count(*) = 101 from public.t")
         self.assertEqual(self.primary.new.ask("show max_worker_processes"), "8")
         self.assertIn("are no way back", self.standby.finish([])["report"][-1])
 
     def test_goes_back_if_the_old_server_writes_nevertheless(self):
+        # The flush must not call this function, because its owner is no superuser.
+        self.old.ask("create schema primacy; create function primacy.checkpoint() returns int return 1 / 0;"
+                     " alter function primacy.checkpoint owner to pg_monitor")
         # Between the start of the old server and its stop, pg_upgrade calls this program.
         insert = f"psql -h {WORK} -p 50432 -c 'set synchronous_commit = local' -c 'insert into t values (1)' primacy"
         programs = wrap("pg_dumpall", f'[[ "$*" != *50432* ]] || {NEW}/{insert}\nexec $real "$@"')

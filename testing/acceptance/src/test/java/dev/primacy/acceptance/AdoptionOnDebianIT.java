@@ -212,6 +212,13 @@ class AdoptionOnDebianIT extends OnFreshHosts {
               "The last way back is",
               "Writes stopped for",
               "Commits wait for a standby, from the first one on");
+      assertThat(
+              said.lines()
+                  .dropWhile(line -> !line.contains("Let PgBouncer hold"))
+                  .takeWhile(line -> !line.contains("PgBouncer go on")))
+          .filteredOn(line -> line.startsWith("TASK"))
+          .as("clients wait for each of these tasks")
+          .hasSize(7);
       assertThat(writer.awaitMore(1, TIMEOUT)).isTrue();
       System.out.println("pauses: " + writer.gaps());
       assertNothingLost(writer);

@@ -38,6 +38,17 @@ class MajorUpgradeIT extends OnFreshHosts {
 
   @BeforeAll
   void install() throws IOException, InterruptedException {
+    installOldVersion();
+    primary = awaitSteady();
+    List<String> standbys =
+        DebianHosts.NAMES.stream().filter(host -> !host.equals(primary)).toList();
+    good = standbys.getFirst();
+    bad = standbys.getLast();
+    clients = new UpgradeClients(Files.readString(directory.resolve("app.password")).strip());
+  }
+
+  /** Leaves an inventory that names the new version. */
+  static void installOldVersion() throws IOException, InterruptedException {
     String _ =
         shell(
             """
@@ -55,19 +66,16 @@ class MajorUpgradeIT extends OnFreshHosts {
             sed -i s/15/18/ group_vars/primacy_nodes.yml
             """
                 .formatted(DebianHosts.NEWEST_POSTGRESQL));
-    primary = awaitSteady();
-    List<String> standbys =
-        DebianHosts.NAMES.stream().filter(host -> !host.equals(primary)).toList();
-    good = standbys.getFirst();
-    bad = standbys.getLast();
-    clients = new UpgradeClients(Files.readString(directory.resolve("app.password")).strip());
   }
 
   @Test
   @Order(1)
-  void theCheckNamesAPlannedClone() throws IOException, InterruptedException {
+  void theCheckNamesTheWaitAndAPlannedClone() throws IOException, InterruptedException {
     assertThat(shell(readGuide(CHECK) + " -e clone=" + bad))
-        .contains("All checks have passed", bad + ": This standby will be cloned");
+        .contains(
+            "All checks have passed",
+            "Clients will wait about",
+            bad + ": This standby will be cloned");
   }
 
   @Test
@@ -89,7 +97,16 @@ class MajorUpgradeIT extends OnFreshHosts {
     awaitRow(bad, "select to_regclass('synced')");
     String _ = query(bad, "checkpoint");
     String _ = shell("ssh %1$s rm /var/lib/postgresql/%1$s-15/%2$s".formatted(bad, file));
-    assertThat(shell("! " + readGuide(UPGRADE)))
+    // The catalogs must also reach the standbys through sudo, and without pipelining.
+    String _ =
+        shell(
+            """
+            for host in pg1 pg2 pg3; do
+              ssh $host 'useradd -m -p "*" dba && cp -r .ssh ~dba && chown -R dba ~dba && echo "dba ALL=(ALL) NOPASSWD: ALL" >/etc/sudoers.d/dba'
+            done
+            """);
+    assertThat(
+            shell("! " + readGuide(UPGRADE) + " -e ansible_user=dba -e ansible_pipelining=false"))
         .contains(bad + ": This standby lacks", "The old cluster runs");
     clients.awaitCommits();
     assertThat(isLinked(good)).isFalse();

@@ -11,21 +11,26 @@ import java.time.Duration;
 final class UpgradeClients {
 
   private static final String ROWS = "select count(*) from pgbench_history";
+  private static final String LONGEST_WAITS =
+      """
+      select string_agg(gap::text, ', ' order by mtime)
+      from (select mtime, mtime - lag(mtime) over (order by mtime) gap from pgbench_history) gaps where gap > '3 s'
+      """;
 
   private final String password;
 
-  /** Each transaction on the new version fails unless the table {@code fresh} has statistics. */
+  /** Each transaction on the new version fails without the statistics that pg_upgrade loses. */
   UpgradeClients(String password) throws IOException, InterruptedException {
     this.password = password;
     String _ =
         run(
             """
             pgbench --initialize --quiet
-            psql -c "create table fresh with (autovacuum_enabled = off) as select 1 i;
+            psql -c "create table fresh with (autovacuum_enabled = off) as select 1 i, 2 j; create statistics pair on i, j from fresh; analyze fresh;
               create unlogged table cache (i serial primary key); insert into cache default values; select lo_from_bytea(77, 'large')"
             pgbench --show-script tpcb-like 2>bench.sql
-            echo "select 1 / count(*) where version() like 'PostgreSQL 15%' or exists (select from pg_stats where tablename = 'fresh');" >>bench.sql
-            (pgbench --file bench.sql --client 2 --rate 3 --time 3000 --no-vacuum & echo $! >bench.pid; wait $!; echo no error) >bench.log 2>&1 </dev/null &
+            echo "select 1 / count(*) where version() like 'PostgreSQL 15%' or exists (select from pg_stats_ext where tablename = 'fresh');" >>bench.sql
+            (pgbench --file bench.sql --client 2 --rate 5 --time 3000 --no-vacuum & echo $! >bench.pid; wait $!; echo no error) >bench.log 2>&1 </dev/null &
             """);
     awaitCommits();
   }
@@ -50,6 +55,7 @@ final class UpgradeClients {
         run(
             "kill -ALRM $(cat bench.pid); until grep -q error bench.log; do sleep 0.1; done; cat bench.log");
     System.out.println(said);
+    System.out.println("the clients' longest waits: " + query(primary, LONGEST_WAITS));
     String rows = query(primary, ROWS);
     assertThat(said)
         .contains("no error", "failed transactions: 0 ", "actually processed: " + rows + "\n");

@@ -1,0 +1,42 @@
+package dev.primacy.acceptance;
+
+import static dev.primacy.acceptance.UpgradeClients.query;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Measures the wait of clients for docs/guides/major-upgrade.md, with 10,000 tables or {@code
+ * -Dtables}. It only prints the times, because they need an idle machine.
+ */
+@Tag("nightly")
+class MajorUpgradeWaitIT extends OnFreshHosts {
+
+  @Test
+  void upgradesManyTablesWithoutAClientError() throws IOException, InterruptedException {
+    MajorUpgradeIT.installOldVersion();
+    String primary = awaitSteady();
+    String _ =
+        query(
+            primary,
+            """
+            set synchronous_commit = off;
+            select replace('create table NAME (i int primary key, t text); insert into NAME select i, i from generate_series(1, 10) i; analyze NAME',
+              'NAME', 't' || n) from generate_series(1, %d) n \\gexec
+            """
+                .formatted(Integer.getInteger("tables", 10_000)));
+    UpgradeClients clients =
+        new UpgradeClients(Files.readString(directory.resolve("app.password")).strip());
+
+    String said = shell("ansible-playbook -i hosts.yml primacy.postgresql.major_upgrade");
+    System.out.println(said);
+
+    clients.stopAndVerify(primary);
+    assertThat(said)
+        .contains("Clients will wait about", "of which pg_upgrade took")
+        .doesNotContain("needs a clone");
+  }
+}
