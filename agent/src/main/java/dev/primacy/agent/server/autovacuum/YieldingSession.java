@@ -6,6 +6,7 @@ import dev.primacy.os.TaskSupervisor;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
+import java.net.ProtocolException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -102,7 +103,9 @@ final class YieldingSession implements AutoCloseable {
       statement.execute(sql);
       return new Result.Done();
     } catch (SQLException e) {
-      return SuperuserSession.isLost(e) || LOCK_NOT_AVAILABLE.equals(e.getSQLState())
+      boolean isTooLarge = e.getCause() instanceof ProtocolException; // it would be so again
+      return (SuperuserSession.isLost(e) && !isTooLarge)
+              || LOCK_NOT_AVAILABLE.equals(e.getSQLState())
           ? new Result.Interrupted()
           : new Result.Failed(e);
     }

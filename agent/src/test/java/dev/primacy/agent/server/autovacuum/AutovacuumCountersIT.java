@@ -99,7 +99,13 @@ class AutovacuumCountersIT {
         create function f(int) returns int immutable language plpgsql as 'begin return 1; end';
         create index on broken (f(i));
         create or replace function f(int) returns int immutable language plpgsql as 'begin raise $$run by %$$, current_user; end';
-        alter table broken owner to app
+        alter table broken owner to app;
+        -- Its notice is larger than the heap of an agent, so its ANALYZE must be given up.
+        create table loud as table broken limit 1000;
+        create function g(int) returns int immutable language plpgsql as 'begin return 1; end';
+        create index on loud (g(i));
+        create or replace function g(int) returns int immutable language plpgsql as
+          'begin if $1 = 1 then raise info $$%$$, repeat($$x$$, 50000000); end if; return 1; end'
         """,
         "delete from parent where i > 100");
     a.does(new LocalEffect.Stop());
