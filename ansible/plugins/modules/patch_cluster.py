@@ -35,6 +35,8 @@ SECONDS_FOR_WARMING = 35 * 60
 # `primacy check` passes with these warnings. But the cluster is not whole, or the update would harm each further host too.
 STOPPING_WARNINGS = {"durability_reduced", "policy_pending", "standby_not_streaming", "collations_differ", "cluster_observed", "site_drill",
                      "major_upgrade", "prevents_start", "wrong_permissions"}
+# These count only for a standby on which commits would depend during the reboot.
+STANDBY_WARNINGS = {"node_slow", "standby_unfit"}
 # No later switchover would avoid these costs, and they lose no data.
 HARMLESS_WARNINGS = {"pooler_drops_clients", "prepared_transactions"}
 
@@ -71,6 +73,21 @@ def require_spare_node(cluster, name):
     if name in rule["sync_standbys"] + [cluster["primary"]] and 0 < len(rule["sync_standbys"]) <= rule["required"]:
         raise NotYet(f"Commits would wait for the whole reboot of {name}. Add a synchronous standby, or let them go on without one: "
                      f"primacy config set {cluster['name']} synchronous.fallback=10s.")
+
+
+def require_fit_standbys(cluster, name, accepted):
+    """A slow standby may be outside the durability rule now, and replace the rebooted one."""
+    if is_following(cluster):
+        return
+    rule, primary = cluster["durability"], cluster["primary"]
+    standbys = set(rule["sync_standbys"] or [node["name"] for node in cluster["nodes"]]) - {primary}
+    warnings = {node: found for found in cluster["diagnostics"] if found["code"] in STANDBY_WARNINGS - set(accepted)
+                for node in found["nodes"] if node not in (name, primary)}
+    needed = rule["required"] + (1 if name == primary else 0)  # the successor is no standby any more
+    if warnings and name in standbys | {primary} and len(standbys - {name, *warnings}) < needed:
+        node = min(standbys & set(warnings) or warnings)
+        raise NotYet(f"During the reboot of {name}, commits would depend on {node}. {describe(warnings[node])} "
+                     f"To accept that, add: -e accept={','.join(accepted + [warnings[node]['code']])}")
 
 
 class Step:
@@ -120,6 +137,7 @@ class Step:
             self.require_serving(cluster)
         if self.is_leaving and self.host.node:
             require_spare_node(cluster, self.host.node)
+            require_fit_standbys(cluster, self.host.node, self.host.accept)
         return cluster
 
     def require_same_primary(self, cluster):

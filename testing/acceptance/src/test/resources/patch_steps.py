@@ -12,8 +12,8 @@ import patch_cluster
 import patch_host
 
 
-def diagnostic(code, severity="WARNING"):
-    return dict(code=code, severity="SEVERITY_" + severity, message=code, remedy="")
+def diagnostic(code, severity="WARNING", nodes=()):
+    return dict(code=code, severity="SEVERITY_" + severity, message=code, remedy="", nodes=nodes)
 
 
 class Cluster(unittest.TestCase):
@@ -63,6 +63,19 @@ class Cluster(unittest.TestCase):
     def test_a_new_collation_reaches_no_second_host(self):
         self.found = [diagnostic("older_version"), diagnostic("collations_differ")]
         self.assert_stays("pg3", "collations_differ")
+
+    def test_commits_are_not_left_to_a_slow_or_unfit_standby(self):
+        for code in ("node_slow", "standby_unfit"):
+            self.cluster["diagnostics"] = [diagnostic(code, nodes=["pg2"])]
+            for node in ("pg1", "pg3"):
+                self.assertRaisesRegex(patch_cluster.NotYet, "depend on pg2.*accept=" + code, self.leave, node)
+            self.assertEqual([self.leave("pg2"), self.leave(""), self.leave("pg3", accept=[code])], [None] * 3)
+
+    def test_a_slow_node_is_no_obstacle_if_enough_standbys_are_fit(self):
+        self.nodes.append(dict(name="pg4", state="NODE_STATE_STREAMING"))
+        self.cluster["durability"]["sync_standbys"].append("pg4")
+        self.cluster["diagnostics"] = [diagnostic("node_slow", nodes=[node]) for node in ("pg1", "pg4")]
+        self.assertEqual([self.leave("pg1"), self.leave("pg3")], ["pg2", None])
 
     def test_the_other_nodes_must_be_warm(self):
         self.nodes[1]["details"] = dict(cache=dict(warming=True))
