@@ -23,6 +23,10 @@ options:
     description: What to do.
     type: str
     required: true
+  run:
+    description: The name of this run of the playbook. After its step take_over, the host refuses the steps of other runs.
+    type: str
+    required: true
   ports:
     description: The ports to drain, each with the other hosts that serve it.
     type: dict
@@ -39,6 +43,8 @@ options:
 UNFINISHED = Path("/var/lib/primacy/patch-unfinished")
 # An older round was given up. It must not keep next month's updates from the other hosts.
 LONGEST_ROUND = 7 * 24 * 3600
+# Names the only run that may act here. Unlike a lock, it works between machines, and a killed run need not release it.
+NEWEST_RUN = Path("/var/lib/primacy/patch-run")
 TABLE = "inet primacy_drain"
 # If the playbook is killed, the kernel admits clients again so long after the drain.
 SECONDS_UNTIL_REBOOT = 180
@@ -144,9 +150,18 @@ def find_packages():
     return Apt() if shutil.which("apt-get") else Dnf()
 
 
+def take_over(module):
+    NEWEST_RUN.parent.mkdir(mode=0o755, exist_ok=True)
+    NEWEST_RUN.write_text(module.params["run"])
+    return admit(module)  # the earlier run may have drained this host
+
+
+def require_newest_run(module):
+    if (newest := read(NEWEST_RUN)) != module.params["run"]:
+        raise Problem(f"Another run has taken over the round ({newest}), so this one stops. Run the playbook again only when that one has ended.")
+
+
 def look(module):
-    if not module.check_mode:
-        admit(module)  # an earlier run may have been killed
     packages = find_packages()
     updates = packages.list_updates()
     if updates and not module.check_mode:
@@ -160,7 +175,6 @@ def look(module):
 
 
 def begin(_):
-    UNFINISHED.parent.mkdir(mode=0o755, exist_ok=True)
     UNFINISHED.touch()
     return dict(changed=True)
 
@@ -183,6 +197,7 @@ def list_backups():
 def await_backups(module):
     if running := await_none(list_backups, module.params["seconds"]):
         raise Problem(f"A backup still runs ({running[0]}), and a reboot would abort it. Wait for its end, or raise primacy_patience.")
+    require_newest_run(module)
     return {}
 
 
@@ -204,7 +219,9 @@ def require_other_poolers(ports):
             raise Problem(f"This host reaches no other pooler on port {port}, so its own stays open. Look at {' and '.join(hosts)}, and at the firewall.")
 
 
-def list_clients(ports):
+def list_clients(module):
+    ports = module.params["ports"]
+    require_newest_run(module)
     require_other_poolers(ports)
     return run("ss", "--no-header", "--tcp", "--numeric", "state", "established", " or ".join(f"sport = :{port}" for port in ports)).splitlines()
 
@@ -215,15 +232,21 @@ def drain(module):
         if not shutil.which(program):
             find_packages().install(package)
     seconds, ports = module.params["seconds"], module.params["ports"]
+    require_newest_run(module)  # the installation may have outlasted a killed run
     require_other_poolers(ports)
     run("nft", f"""table {TABLE} {{
         set ports {{ type inet_service; timeout {seconds + SECONDS_UNTIL_REBOOT}s; elements = {{ {', '.join(map(str, ports))} }}; }}
         chain input {{ type filter hook input priority -10; tcp dport @ports tcp flags & (syn | ack) == syn reject with tcp reset; }}
         }}""")
-    if clients := await_none(lambda: list_clients(ports), seconds):
+    if clients := await_none(lambda: list_clients(module), seconds):
         module.warn(f"The reboot cuts {len(clients)} connections to the pooler on {os.uname().nodename}. "
                     "To avoid that, set drain_seconds above the time for which applications keep a connection.")
     return dict(changed=True)
+
+
+def confirm(module):
+    require_other_poolers(module.params["ports"])
+    return await_backups(module)
 
 
 def admit(_):
@@ -241,10 +264,12 @@ def end(module):
 
 
 def main():
-    steps = {step.__name__: step for step in (look, begin, await_backups, update, drain, admit, end)}
+    steps = {step.__name__: step for step in (take_over, look, begin, await_backups, update, drain, confirm, admit, end)}
     module = AnsibleModule(dict(step=dict(required=True, choices=list(steps)), units=dict(type="list", elements="str"), seconds=dict(type="int"),
-                                ports=dict(type="dict")), supports_check_mode=True)
+                                ports=dict(type="dict"), run=dict(required=True)), supports_check_mode=True)
     try:
+        if module.params["step"] != "take_over" and not module.check_mode:
+            require_newest_run(module)
         module.exit_json(**steps[module.params["step"]](module))
     except (Problem, OSError) as problem:
         module.fail_json(msg=str(problem))

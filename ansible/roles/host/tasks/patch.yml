@@ -5,6 +5,7 @@
     - name: Wait for running backups
       primacy.postgresql.patch_host:
         step: await_backups
+        run: "{{ primacy_patch_run }}"
         seconds: "{{ primacy_patience }}"
 
     # Before the update, so that a primary never runs with replaced libraries.
@@ -21,20 +22,17 @@
     - name: Update the packages, and let them restart nothing
       primacy.postgresql.patch_host:
         step: update
+        run: "{{ primacy_patch_run }}"
 
     - name: Send new clients to the other poolers, and wait for the old ones to leave
       primacy.postgresql.patch_host:
         step: drain
+        run: "{{ primacy_patch_run }}"
         ports: "{{ primacy_drained_ports }}"
         seconds: "{{ drain_seconds | default(60) }}"
       when: primacy_drained_poolers | length > 0
 
     # The next two tasks have little patience, because the pooler refuses clients meanwhile.
-    - name: Make sure that no backup has begun
-      primacy.postgresql.patch_host:
-        step: await_backups
-        seconds: 0
-
     - name: Make sure that the cluster can still do without this host
       primacy.postgresql.patch_cluster:
         step: confirm
@@ -44,15 +42,23 @@
       delegate_to: localhost
       become: false
 
+    - name: Make sure that no backup and no other run has begun, and that the other poolers are open
+      primacy.postgresql.patch_host:
+        step: confirm
+        run: "{{ primacy_patch_run }}"
+        ports: "{{ primacy_drained_ports }}"
+        seconds: 0
+
     - name: Reboot
       ansible.builtin.reboot:
         boot_time_command: "{{ primacy_boot_command }}"
         reboot_timeout: "{{ [primacy_patience | int, 600] | max }}"
   rescue:
+    # A run that was taken over ends here, without the advice to start it again.
     - name: Let clients use the poolers of this host again
       primacy.postgresql.patch_host:
         step: admit
-      when: primacy_drained_poolers | length > 0
+        run: "{{ primacy_patch_run }}"
 
     - name: Stop the round
       ansible.builtin.fail:
@@ -72,4 +78,5 @@
 - name: Note that this host is done
   primacy.postgresql.patch_host:
     step: end
+    run: "{{ primacy_patch_run }}"
     units: "{{ primacy_poolers + primacy_virtual_ip_units }}"

@@ -1,7 +1,30 @@
 ---
+# Otherwise a run that begins during a reboot would stop the earlier one, and then fail itself.
+- name: Make sure that all hosts answer
+  ansible.builtin.ping:
+  loop: "{{ primacy_hosts | union(groups['primacy_managers']) | sort }}"
+  delegate_to: "{{ item }}"
+  run_once: true
+
+- name: Name this run
+  ansible.builtin.set_fact:
+    primacy_patch_run: "{{ lookup('ansible.builtin.pipe', 'echo $(id -un) on $(uname -n) since $(date -u +%FT%T.%NZ)') }}"
+  run_once: true
+
+# Also on the hosts that --limit leaves out.
+- name: Stop any earlier run, and open the poolers that it has drained
+  primacy.postgresql.patch_host:
+    step: take_over
+    run: "{{ primacy_patch_run }}"
+  loop: "{{ primacy_hosts | union(groups['primacy_managers']) | sort }}"
+  delegate_to: "{{ item }}"
+  run_once: true
+  when: not ansible_check_mode
+
 - name: Look for updates, and download them
   primacy.postgresql.patch_host:
     step: look
+    run: "{{ primacy_patch_run }}"
   register: primacy_patches
 
 - name: Ask the managers for the primary of each cluster
@@ -41,4 +64,5 @@
 - name: Note on each host that it belongs to this round
   primacy.postgresql.patch_host:
     step: begin
+    run: "{{ primacy_patch_run }}"
   when: primacy_is_in_round and not primacy_patches.is_unfinished and not ansible_check_mode

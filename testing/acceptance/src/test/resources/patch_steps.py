@@ -92,6 +92,37 @@ class Cluster(unittest.TestCase):
 
 
 class Host(unittest.TestCase):
+    def setUp(self):
+        patch_host.NEWEST_RUN = Path(self.enterContext(tempfile.TemporaryDirectory()), "run")
+        patch_host.run("ip", "link", "set", "lo", "up")
+        # Port 6434 stands in for the pooler of another host, so its packets must pass the rule of a drain.
+        patch_host.run("nft", "table ip other { chain output { type nat hook output priority -100; ip daddr 127.0.0.2 tcp dport 6432 redirect to 6434; }; }")
+        self.warnings = []
+
+    def begin_run(self, name):
+        module = SimpleNamespace(params=dict(run=name, ports={"6432": ["127.0.0.2"]}, seconds=0), warn=self.warnings.append)
+        patch_host.take_over(module)
+        return module
+
+    def test_a_new_run_ends_the_drain_of_the_earlier_one_for_good(self):
+        with socket.create_server(("127.0.0.1", 6432)), socket.create_server(("127.0.0.1", 6434)):
+            earlier = self.begin_run("timer")
+            patch_host.drain(earlier)
+            self.assertFalse(patch_host.is_open("127.0.0.1", 6432))
+            self.begin_run("person")
+            self.assertRaisesRegex(patch_host.Problem, "taken over.*person", patch_host.drain, earlier)
+            self.assertTrue(patch_host.is_open("127.0.0.1", 6432))
+
+    def test_a_drained_pooler_elsewhere_prevents_the_drain_and_the_reboot(self):
+        with socket.create_server(("127.0.0.1", 6432)), socket.create_server(("127.0.0.1", 6434)):
+            module = self.begin_run("timer")
+            patch_host.drain(module)
+            patch_host.run("nft", "table ip drained { chain input { type filter hook input priority 0; tcp dport 6434 reject with tcp reset; }; }")
+            self.addCleanup(patch_host.run, "nft", "delete table ip drained")
+            for step in (patch_host.confirm, patch_host.drain):
+                self.assertRaisesRegex(patch_host.Problem, "no other pooler", step, module)
+                self.assertTrue(patch_host.is_open("127.0.0.1", 6432))
+
     def test_archiving_is_no_backup(self):
         backups = ["/usr/bin/pgbackrest --stanza=orders backup --type=full ", "pgbackrest --process=0 backup:remote ",
                    'postgres: pg1: walsender barman 10.0.0.1(4) sending backup "daily"']
@@ -116,21 +147,17 @@ class Host(unittest.TestCase):
         self.assertEqual(client.stdout.readline(), f"{port}\n")
 
     def test_a_drain_keeps_old_clients_and_sends_new_ones_on(self):
-        patch_host.run("ip", "link", "set", "lo", "up")
         self.start_pgbouncer(6432)
         self.start_pgbouncer(6433)
-        old, warnings = self.connect(), []
-        module = SimpleNamespace(params=dict(ports={"6432": ["127.0.0.2"]}, seconds=0), warn=warnings.append)
+        old, module = self.connect(), self.begin_run("timer")
         self.assert_uses(old, 6432)
 
-        # This stands in for the pooler of another host, so its packets must pass the rule.
-        patch_host.run("nft", "table ip other { chain output { type nat hook output priority -100; ip daddr 127.0.0.2 tcp dport 6432 redirect to 6434; }; }")
         with socket.create_server(("127.0.0.1", 6434)):
             patch_host.drain(module)
 
         self.assert_uses(self.connect(), 6433)
         self.assert_uses(old, 6432)
-        self.assertIn("cuts 1 connections", warnings[0])
+        self.assertIn("cuts 1 connections", self.warnings[0])
         self.assertRaisesRegex(patch_host.Problem, "no other pooler", patch_host.drain, module)
         self.assert_uses(self.connect(), 6432)
 
