@@ -75,6 +75,14 @@ def require_spare_node(cluster, name):
                      f"primacy config set {cluster['name']} synchronous.fallback=10s.")
 
 
+def list_affected_nodes(cluster, diagnostic):
+    """A slow link is reported at only one of its ends, which may be the primary."""
+    if diagnostic["code"] != "node_slow" or cluster["primary"] not in diagnostic["nodes"]:
+        return diagnostic["nodes"]
+    return [link["name"] for node in cluster["nodes"] if node["name"] == cluster["primary"] for link in node.get("speed", {}).get("measurements", [])
+            if link["part"] == "MEASURED_PART_LINK" and link["state"] in ("MEASURED_STATE_BUSY", "MEASURED_STATE_SLOW")]
+
+
 def require_fit_standbys(cluster, name, accepted):
     """A slow standby may be outside the durability rule now, and replace the rebooted one."""
     if is_following(cluster):
@@ -82,7 +90,7 @@ def require_fit_standbys(cluster, name, accepted):
     rule, primary = cluster["durability"], cluster["primary"]
     standbys = set(rule["sync_standbys"] or [node["name"] for node in cluster["nodes"]]) - {primary}
     warnings = {node: found for found in cluster["diagnostics"] if found["code"] in STANDBY_WARNINGS - set(accepted)
-                for node in found["nodes"] if node not in (name, primary)}
+                for node in list_affected_nodes(cluster, found) if node not in (name, primary)}
     needed = rule["required"] + (1 if name == primary else 0)  # the successor is no standby any more
     if warnings and name in standbys | {primary} and len(standbys - {name, *warnings}) < needed:
         node = min(standbys & set(warnings) or warnings)

@@ -71,6 +71,11 @@ class Cluster(unittest.TestCase):
                 self.assertRaisesRegex(patch_cluster.NotYet, "depend on pg2.*accept=" + code, self.leave, node)
             self.assertEqual([self.leave("pg2"), self.leave(""), self.leave("pg3", accept=[code])], [None] * 3)
 
+    def test_a_slow_link_of_the_primary_counts_against_its_standby(self):
+        self.cluster["diagnostics"] = [diagnostic("node_slow", nodes=["pg1"])]
+        self.nodes[0]["speed"] = dict(measurements=[dict(part="MEASURED_PART_LINK", name="pg2", state="MEASURED_STATE_BUSY")])
+        self.assert_stays("pg3", "depend on pg2")
+
     def test_a_slow_node_is_no_obstacle_if_enough_standbys_are_fit(self):
         self.nodes.append(dict(name="pg4", state="NODE_STATE_STREAMING"))
         self.cluster["durability"]["sync_standbys"].append("pg4")
