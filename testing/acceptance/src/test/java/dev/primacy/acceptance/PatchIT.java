@@ -10,6 +10,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.MethodOrderer;
@@ -61,6 +62,11 @@ class PatchIT extends OnFreshHosts {
     assertThat(awaitSteady("--poolers 3")).isEqualTo("pg1");
   }
 
+  @AfterEach
+  void printHistory() throws IOException, InterruptedException {
+    System.out.println(shell("primacy history"));
+  }
+
   @Test
   @Order(1)
   void aRoundThatStopsTwiceMakesOneSwitchoverAndNoError()
@@ -73,23 +79,29 @@ class PatchIT extends OnFreshHosts {
             new PoolerClients(
                 List.of("pg1", "pg2"), readPassword(), 100, 8, Duration.ofSeconds(15));
         PoolerClients onFirst = startLastingClient("pg1");
-        PoolerClients onSecond = startLastingClient("pg2")) {
+        PoolerClients onSecond = startLastingClient("pg2");
+        var report = new LossReport(application, directory.resolve("patch.log"))) {
+      report.beginPhase("before the round");
       // If this loses seconds already, the machine is too busy for the later figure.
       await().atMost(TIMEOUT).until(() -> application.countRows() > 1000);
       System.out.println("before the round: " + application.describeLostSeconds());
 
+      report.beginPhase("the update fails on pg2");
       patchUntilUpdateFailsOn("pg2");
       assertThat(countBoots()).containsExactly(1, 1, 1);
       assertThat(onSecond.listErrors()).as("the new PgBouncer's script restarts nothing").isEmpty();
 
+      report.beginPhase("pg2 and pg3 reboot, the primary moves, and the update fails on pg1");
       patchUntilUpdateFailsOn("pg1");
       assertThat(countBoots()).containsExactly(1, 2, 2);
       assertThat(readEpoch()).isEqualTo(epoch + 1);
       assertThat(onFirst.listErrors()).as("two reboots and the switchover").isEmpty();
 
+      report.beginPhase("pg1 reboots");
       // Now the new primary has an update again.
       String _ = shell("ssh pg1 sh -s %s 2 <publish-updates".formatted(DebianHosts.SHARED));
-      System.out.println(shell(installTimer()));
+      System.out.println(runPlaybook(installTimer()));
+      report.beginPhase("after the round");
       System.out.println("the round: " + application.describeLostSeconds());
 
       assertThat(countBoots()).containsExactly(2, 2, 2);
@@ -117,26 +129,38 @@ class PatchIT extends OnFreshHosts {
   void aPlainRebootOfThePrimaryCutsOnlyItsOwnPooler()
       throws IOException, InterruptedException, SQLException {
     try (PoolerClients onFirst = startLastingClient("pg1");
-        PoolerClients onSecond = startLastingClient("pg2")) {
+        PoolerClients onSecond = startLastingClient("pg2");
+        var report = new LossReport(onSecond, directory.resolve("patch.log"))) {
+      report.beginPhase("pg1 shuts down");
       String _ = shell("ssh pg1 systemd-run --on-active=1 --timer-property=AccuracySec=1 reboot");
       await().atMost(TIMEOUT).until(() -> !onFirst.listErrors().isEmpty());
 
+      report.beginPhase("its PgBouncer has stopped");
       assertWorks(onFirst, 1);
-      assertThat(awaitSteady("--poolers 3")).isNotEqualTo("pg1");
+      report.beginPhase("its PgBouncer serves again");
+      String primary = awaitSteady("--poolers 3");
+      assertThat(primary).isNotEqualTo("pg1");
       System.out.println("a plain reboot: " + onSecond.describeLostSeconds());
       assertWorks(onSecond, 0);
       assertThat(
               shell(
                   "ssh pg1 'journalctl --output cat _SYSTEMD_INVOCATION_ID=$(systemctl show --value -p InvocationID pgbouncer)'"))
-          .contains("process up")
-          .doesNotContain(DebianHosts.address("pg1") + ":5432");
+          .contains("process up", "@" + DebianHosts.address(primary) + ":5432 ")
+          .doesNotContain("@" + DebianHosts.address("pg1") + ":5432 ");
     }
+  }
+
+  /** Ansible gets a low priority, because it would have a machine of its own. */
+  private static String runPlaybook(String command) throws IOException, InterruptedException {
+    return shell(
+        "export TZ=UTC ANSIBLE_LOG_PATH=$PWD/patch.log; renice 10 $$ >/dev/null || true\n"
+            + command);
   }
 
   private static void patchUntilUpdateFailsOn(String host)
       throws IOException, InterruptedException {
     String _ = shell("ssh %s touch /etc/fragile".formatted(host));
-    String said = shell("! " + commands(GUIDE).get(1));
+    String said = runPlaybook("! " + commands(GUIDE).get(1));
     System.out.println(said);
     assertThat(said).containsPattern("apt-get has failed.*fragile.*The round stops at " + host);
     String _ = shell("ssh %s rm /etc/fragile".formatted(host));

@@ -152,11 +152,17 @@ final class PoolerClients implements AutoCloseable {
     return lost;
   }
 
+  /** Returns the share of late or failed requests, for each second that has some. */
+  SortedMap<Instant, Double> listLosses() {
+    SortedMap<Instant, Double> bySecond = new TreeMap<>();
+    lostRequests.forEach(
+        second -> bySecond.merge(Instant.ofEpochSecond(second), 1.0 / rate, Double::sum));
+    return bySecond;
+  }
+
   String describeLostSeconds() {
-    SortedMap<Instant, Integer> bySecond = new TreeMap<>();
-    lostRequests.forEach(second -> bySecond.merge(Instant.ofEpochSecond(second), 1, Integer::sum));
-    return "%.1f lost seconds of %d, at %d requests a second; late or failed requests: %s"
-        .formatted((double) lostRequests.size() / rate, offered.get() / rate, rate, bySecond);
+    return "%.1f lost seconds of %d, at %d requests a second"
+        .formatted((double) lostRequests.size() / rate, offered.get() / rate, rate);
   }
 
   @Override
