@@ -192,6 +192,11 @@ public final class HaProxy implements Pooler {
   }
 
   @Override
+  public boolean wouldStartWith(TopologyPrimary primary) {
+    return true; // its health checks find the primary
+  }
+
+  @Override
   public boolean hasClientsToHold() {
     return false;
   }

@@ -4,6 +4,7 @@ import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.PoolerInstruction;
 import dev.primacy.api.v1.PoolerReport;
 import dev.primacy.api.v1.Topology;
+import dev.primacy.api.v1.TopologyPrimary;
 import dev.primacy.core.id.Address;
 import dev.primacy.os.Deadline;
 import java.io.IOException;
@@ -96,6 +97,10 @@ public final class PgBouncer implements Pooler {
   @Override
   public PoolerReport applyInstruction(PoolerInstruction newest) throws IOException {
     Topology topology = newest.getTopology();
+    if (topology.getPrimary().getCertain() && kept == null && !hasClientsToHold()) {
+      // PgBouncer is down, and will start with the file. Below, its absence would hide a failure.
+      file.pointTo(PoolerAdapter.parseAddress(topology.getPrimary()));
+    }
     try {
       if (newest.getPauseFor() > switchover) {
         switchover = newest.getPauseFor();
@@ -255,9 +260,6 @@ public final class PgBouncer implements Pooler {
   }
 
   private void pointTo(Address primary) throws IOException {
-    if (kept == null && !hasClientsToHold()) {
-      file.pointTo(primary); // PgBouncer is down, and will start with it
-    }
     if (!pointsTo(primary)) {
       if (!unreached.equals(Optional.of(primary))) {
         killConnections(database -> !database.pointsTo(primary));
@@ -280,6 +282,15 @@ public final class PgBouncer implements Pooler {
     }
     unreached = Optional.empty();
     file.pointTo(primary); // somebody may have replaced the file since
+  }
+
+  @Override
+  public boolean wouldStartWith(TopologyPrimary primary) {
+    try {
+      return file.pointsTo(PoolerAdapter.parseAddress(primary));
+    } catch (IOException e) {
+      return false; // applyInstruction reports the cause
+    }
   }
 
   @Override

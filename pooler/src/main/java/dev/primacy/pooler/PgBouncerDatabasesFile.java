@@ -42,6 +42,10 @@ record PgBouncerDatabasesFile(Path file) {
     return names;
   }
 
+  boolean pointsTo(Address primary) throws IOException {
+    return readLines().stream().allMatch(line -> line.equals(rewriteLine(line, primary)));
+  }
+
   /** Makes all lines lead to the primary. PgBouncer never sees half a file. */
   void pointTo(Address primary) throws IOException {
     List<String> before = readLines();

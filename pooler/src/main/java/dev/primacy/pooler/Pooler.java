@@ -2,6 +2,7 @@ package dev.primacy.pooler;
 
 import dev.primacy.api.v1.PoolerInstruction;
 import dev.primacy.api.v1.PoolerReport;
+import dev.primacy.api.v1.TopologyPrimary;
 import java.io.IOException;
 
 /** A program that passes clients on to the primary, and that an adapter controls. */
@@ -15,6 +16,9 @@ public interface Pooler {
    * @throws IOException if the program cannot be controlled now; the message says why
    */
   PoolerReport applyInstruction(PoolerInstruction newest) throws IOException;
+
+  /** Whether the program would lead its clients to this primary if it started now. */
+  boolean wouldStartWith(TopologyPrimary primary);
 
   /** Lets waiting clients continue, because the adapter ends. */
   void releaseClients() throws IOException;

@@ -3,6 +3,7 @@ package dev.primacy.pooler;
 import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.v1.PoolerInstruction;
 import dev.primacy.api.v1.PoolerReport;
+import dev.primacy.api.v1.Topology;
 import dev.primacy.api.v1.TopologyPrimary;
 import dev.primacy.core.id.Address;
 import dev.primacy.os.Deadline;
@@ -67,7 +68,7 @@ public final class PoolerAdapter implements AutoCloseable {
    * Follows the cluster until {@link #close}.
    *
    * @param onReady called once, when the pooler may start: its file names the current primary, or
-   *     no manager has answered in time
+   *     there is none, or no manager has named it in time
    */
   public void run(Runnable onReady) throws InterruptedException {
     Deadline forManagers = Deadline.after(FOR_MANAGERS);
@@ -78,9 +79,8 @@ public final class PoolerAdapter implements AutoCloseable {
       var _ = changes.poll(INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
       Thread.sleep(INTERVAL);
       while (running) {
-        boolean isInstructed = newest.get().hasTopology();
         applyNewestInstruction();
-        if (!isReady && (isInstructed || forManagers.hasPassed())) {
+        if (!isReady && mayPoolerStart(forManagers)) {
           isReady = true;
           onReady.run();
         }
@@ -89,6 +89,17 @@ public final class PoolerAdapter implements AutoCloseable {
     } finally {
       disconnect();
     }
+  }
+
+  private boolean mayPoolerStart(Deadline forManagers) {
+    PoolerInstruction instruction = newest.get();
+    Topology topology = instruction.getTopology();
+    if (!topology.hasPrimary()) {
+      return instruction.hasTopology() || forManagers.hasPassed();
+    }
+    // The file gets only a certain primary, and that may take long.
+    return pooler.wouldStartWith(topology.getPrimary())
+        || (!topology.getPrimary().getCertain() && forManagers.hasPassed());
   }
 
   private synchronized void disconnect() {
