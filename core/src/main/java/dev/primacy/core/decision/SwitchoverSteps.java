@@ -101,11 +101,14 @@ public final class SwitchoverSteps {
   /** The poolers pause last, so that their clients do not wait for the checkpoint. */
   public static Decision awaitPoolers(ClusterView view, PreparingSwitchover switchover) {
     boolean failed = view.poolers().anyFailedFor() == switchover.index();
+    boolean late = isLateBy(view, view.times().stuck());
+    // A host's own pooler stops with the host. The clients of the others must still be held.
+    boolean ignoresFailure = failed && switchover.request().isForShutdown();
     if (view.poolers().allHeldFor() >= switchover.index()
-        || (failed && switchover.request().isForShutdown())) {
+        || (ignoresFailure && (late || view.poolers().allAnsweredFor() >= switchover.index()))) {
       return new Commit(new ReplicatedCommand.StopPrimary(view.nextEpoch()));
     }
-    return failed || isLateBy(view, view.times().stuck())
+    return (failed && !ignoresFailure) || late
         ? new Commit(
             new ReplicatedCommand.CancelSwitchover(OperationProblem.of(Kind.POOLER_NOT_PAUSED)))
         : new Hold(NoActionReason.WAITING_FOR_POOLERS);

@@ -13,9 +13,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 final class PoolerHoldTest {
   @ParameterizedTest
-  @CsvSource({"an operator, CancelSwitchover", "the shutdown of a, StopPrimary"})
+  @CsvSource({
+    "an operator, true, CancelSwitchover",
+    "an operator, false, CancelSwitchover",
+    "the shutdown of a, true, StopPrimary",
+    "the shutdown of a, false, WAITING_FOR_POOLERS"
+  })
   void aPoolerThatCannotPauseCancelsAnySwitchoverButThatOfAShutdown(
-      String requestedBy, String next) {
+      String requestedBy, boolean hasOtherPaused, String next) {
     ClusterBuilder cluster =
         ClusterBuilder.aCluster()
             .withPrimary("a")
@@ -24,7 +29,9 @@ final class PoolerHoldTest {
                 new ReplicatedCommand.PrepareSwitchover(
                     new Switchover(new NodeId("a"), new NodeId("b"), requestedBy)));
     var move = (Operation.PreparingSwitchover) cluster.state().operation();
-    ClusterView view = cluster.given(v -> v.poolers(new PoolerHold(0, move.index()))).view();
+    var other = new PoolerHold(hasOtherPaused ? move.index() : 0, 0);
+    ClusterView view =
+        cluster.given(v -> v.poolers(new PoolerHold(0, move.index()).combineWith(other))).view();
 
     assertThat(SwitchoverSteps.awaitPoolers(view, move)).asString().contains(next);
   }
