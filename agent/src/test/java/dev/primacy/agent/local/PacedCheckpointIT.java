@@ -2,6 +2,7 @@ package dev.primacy.agent.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.agent.server.checkpoint.CheckpointSql;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.Epoch;
@@ -9,6 +10,7 @@ import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.wal.Timeline;
+import dev.primacy.postgres.process.Libc;
 import dev.primacy.postgres.session.BackgroundSession;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
@@ -101,14 +103,55 @@ class PacedCheckpointIT {
     a.does(new LocalEffect.StartDetached());
     TestCluster.attach(a, b, 42);
     b.execute("update public.t set filler = 'y'");
-    try (BackgroundSession _ =
-        BackgroundSession.begin(
-            "client", b.config.times(), _ -> b.session(), PacedCheckpointIT::commitUntilClosed)) {
+    try (BackgroundSession _ = beginClient()) {
       b.does(
           new LocalEffect.LoadRule(
               cluster.number(), DurabilityRule.anyOf(1, List.of(a.admission(42)))));
     }
     assertThat(b.log()).doesNotContain("checkpoint starting: immediate");
+  }
+
+  @Test
+  void noCommitProvesARuleThatTheCheckpointerHasNotRead() throws Exception {
+    rebuild(new LocalEffect.Rewind(b.address(), 41));
+    DurabilityRule rule = DurabilityRule.anyOf(1, List.of(a.admission(42)));
+    b.does(new LocalEffect.LoadRule(cluster.number(), rule));
+    try (BackgroundSession _ = beginClient()) {
+      // The empty rule releases this commit, but the views go on showing that it waits.
+      freezeProcessIn("SyncRep");
+      b.does(new LocalEffect.LoadRule(cluster.number(), DurabilityRule.NONE_REQUIRED));
+      b.execute("checkpoint", "update public.t set filler = 'y'");
+      a.does(new LocalEffect.StartDetached());
+      TestCluster.attach(a, b, 42);
+      freezeProcessIn("CheckpointerMain");
+      LocalEffect.LoadRule load = new LocalEffect.LoadRule(cluster.number(), rule);
+      try (BackgroundSession _ = beginClient()) {
+        b.refuses(load);
+      }
+      assertThat(b.primary().loaded()).isEmpty();
+      assertThat(b.facts().trouble().orElseThrow()).contains("the checkpointer has not loaded");
+      assertThat(b.sql("select " + CheckpointSql.COULD_DISTURB)).isEqualTo("t");
+
+      // PostgreSQL indeed acknowledges a commit that no standby has.
+      a.kill();
+      b.execute("set synchronous_commit = on", "insert into public.t values ('only here')");
+    } finally {
+      b.signalAll(Libc.SIGCONT);
+    }
+  }
+
+  private void freezeProcessIn(String waitEvent) {
+    String query =
+        "select coalesce(max(pid), 0) from pg_stat_activity where wait_event = '%s'"
+            .formatted(waitEvent);
+    Libc.kill(
+        TestCluster.await().until(() -> Integer.parseInt(b.sql(query)), pid -> pid > 0),
+        Libc.SIGSTOP);
+  }
+
+  private BackgroundSession beginClient() throws SQLException {
+    return BackgroundSession.begin(
+        "client", b.config.times(), _ -> b.session(), PacedCheckpointIT::commitUntilClosed);
   }
 
   private static void commitUntilClosed(SuperuserSession client) throws SQLException {

@@ -44,8 +44,9 @@ public final class DurabilityRuleLoader {
 
   private static final String SENDERS =
       "select pid, application_name, sync_priority, flush_lsn is not null from pg_stat_replication";
+  // Not every sleep counts: SpinDelay may be the wait for the lock under which it clears its flag.
   private static final String CHECKPOINTER_WAITS =
-      "exists (select from pg_stat_get_activity(null) where backend_type = 'checkpointer' and wait_event_type in ('Activity', 'Timeout', 'IO'))";
+      "exists (select from pg_stat_get_activity(null) where backend_type = 'checkpointer' and (wait_event_type = 'IO' or wait_event in ('CheckpointerMain', 'CheckpointWriteDelay')))";
 
   private static final String WAITERS =
       "select count(*) from pg_stat_get_activity(null) where wait_event = 'SyncRep'";
@@ -225,7 +226,12 @@ public final class DurabilityRuleLoader {
         || !soon.await(INTERVAL, () -> holds(session, CHECKPOINTER_WAITS))) {
       return false;
     }
-    String since = session.queryOne("select clock_timestamp()::text", row -> row.getString(1));
+    // An earlier commit may be released, and not have woken up yet. The clock may have been set
+    // back.
+    String since =
+        session.queryOne(
+            "select greatest(clock_timestamp(), max(query_start))::text from pg_stat_get_activity(null)",
+            row -> row.getString(1));
     String commitWaits =
         "exists (select from pg_stat_get_activity(null) where wait_event_type = 'IPC' and wait_event = 'SyncRep' and query_start > '%s')"
             .formatted(since);
