@@ -39,14 +39,6 @@ public final class CheckpointPacer {
 
   private static final Duration STEP = Duration.ofMillis(50);
 
-  // After so long, an immediate checkpoint writes the rest.
-  private static final Duration LONGEST = Duration.ofMinutes(10);
-  private static final Duration LONGEST_AT_HOST_SHUTDOWN = Duration.ofSeconds(15);
-
-  // If all test writes are this slow for so long, clients suffer anyway, and may need the move.
-  private static final Duration SLOW_WRITE = Duration.ofMillis(100);
-  private static final Duration LONGEST_SLOW = Duration.ofSeconds(10);
-
   private static final String STATE =
       "select pid, coalesce(wait_event, ''), %s::bigint from pg_stat_activity where backend_type = 'checkpointer' and %s"
           .formatted(CheckpointSql.WAL_SINCE_CHECKPOINT, CheckpointSql.COULD_DISTURB);
@@ -58,15 +50,38 @@ public final class CheckpointPacer {
 
   private record Checkpointer(int pid, String waitEvent, long walBytes) {}
 
+  /**
+   * The times after which an immediate checkpoint writes the rest.
+   *
+   * @param longestSlow if all test writes take {@code slowWrite} for so long, clients suffer
+   *     anyway, and may need the move
+   */
+  record Limits(
+      Duration longest, Duration atHostShutdown, Duration slowWrite, Duration longestSlow) {
+    static final Limits DEFAULT =
+        new Limits(
+            Duration.ofMinutes(10),
+            Duration.ofSeconds(15),
+            Duration.ofMillis(100),
+            Duration.ofSeconds(10));
+  }
+
   private final LocalInstance instance;
+  private final Limits limits;
   private final BackgroundTask requests = BackgroundTask.create("checkpoint-pacer");
   private volatile boolean isSwitchoverOrdered;
+  private volatile boolean wasSwitchoverOrdered;
   private volatile boolean isSwitchoverPaced;
   private volatile Deadline nextQuickWrite = Deadline.after(Duration.ZERO);
   private volatile Optional<Deadline> hostShutdown = Optional.empty();
 
   public CheckpointPacer(LocalInstance instance) {
+    this(instance, Limits.DEFAULT);
+  }
+
+  CheckpointPacer(LocalInstance instance, Limits limits) {
     this.instance = instance;
+    this.limits = limits;
   }
 
   /**
@@ -97,16 +112,18 @@ public final class CheckpointPacer {
   /** May be called from any thread. */
   public void recordGoal(Goal goal) {
     isSwitchoverOrdered = goal instanceof Goal.PrepareSwitchover;
+    if (isSwitchoverOrdered) {
+      wasSwitchoverOrdered = true;
+    }
   }
 
   /** Shortens the pacing, because systemd waits for the handover only so long. */
   public void recordHostShutdown() {
-    hostShutdown = Optional.of(Deadline.after(LONGEST_AT_HOST_SHUTDOWN));
+    hostShutdown = Optional.of(Deadline.after(limits.atHostShutdown()));
   }
 
-  /** Paces while that gains something. Returns false if the switchover was cancelled meanwhile. */
+  /** Paces while that gains something. Returns false if the switchover was cancelled. */
   public boolean paceForSwitchover() {
-    boolean wasOrdered = isSwitchoverOrdered;
     try {
       pace(_ -> {
         isSwitchoverPaced = true;
@@ -115,7 +132,7 @@ public final class CheckpointPacer {
     } finally {
       isSwitchoverPaced = false;
     }
-    return isSwitchoverOrdered || !wasOrdered;
+    return isSwitchoverOrdered || !wasSwitchoverOrdered;
   }
 
   /** Tells the managers that a switchover waits for the pacing, unless that hangs. */
@@ -133,7 +150,6 @@ public final class CheckpointPacer {
     LocalServerSettings config = instance.config();
     try (SuperuserSession session = SuperuserSession.open(config, config.times().patience())) {
       if (readCheckpointer(session).isPresent()) {
-
         instance.gate().run(ChangeKind.CHECKPOINT, () -> runRounds(session, demand));
       }
     } catch (SQLException | IOException e) {
@@ -150,11 +166,11 @@ public final class CheckpointPacer {
     session.execute("set application_name = '%s'".formatted(CheckpointSql.PACER));
     Deadline deadline =
         Deadline.after(
-            LONGEST,
+            limits.longest(),
             () ->
                 !instance.gate().allows(ChangeKind.CHECKPOINT)
                     || hostShutdown.filter(Deadline::hasPassed).isPresent());
-    nextQuickWrite = Deadline.after(LONGEST_SLOW);
+    nextQuickWrite = Deadline.after(limits.longestSlow());
     CheckpointPace pace = CheckpointPace.FIRST;
     Optional<BackgroundSession> round = Optional.empty();
     long lastWalBytes = Long.MAX_VALUE;
@@ -178,8 +194,8 @@ public final class CheckpointPacer {
         }
         wake(pid, pace);
         Duration testWrite = queues.measure();
-        if (testWrite.compareTo(SLOW_WRITE) < 0) {
-          nextQuickWrite = Deadline.after(LONGEST_SLOW);
+        if (testWrite.compareTo(limits.slowWrite()) < 0) {
+          nextQuickWrite = Deadline.after(limits.longestSlow());
         }
         pace = pace.adapt(testWrite, waitEvent.equals("CheckpointWriteDelay"));
       }
