@@ -23,13 +23,19 @@ public final class ActivityInspector {
   // Leaves time for the answer to reach the manager that waits for it.
   private static final Duration INVENTORY_WAIT = Duration.ofMillis(800);
 
+  // No view lists the backups of tools that copy the files themselves, so their sessions count.
+  // So does a backup that still waits for its paced checkpoint.
   private static final String COUNTS =
       """
       select
         count(*) as transactions,
         coalesce(extract(epoch from max(clock_timestamp() - xact_start)), 0) as oldest,
         (select count(*) from pg_prepared_xacts) as prepared,
-        (select count(*) from pg_stat_progress_basebackup) as backups
+        (select count(*) from pg_stat_progress_basebackup)
+          + (select count(*) from pg_stat_activity
+            where application_name = 'pgBackRest [backup]'
+              or (application_name <> 'primacy' and query ~* '(select|from) +(pg_catalog.)?pg_backup_start *[(]')
+              or (state = 'active' and starts_with(query, 'select primacy.checkpoint()'))) as backups
       from pg_stat_activity
       where backend_type = 'client backend' and application_name !~ '^primacy($| )'
         and clock_timestamp() - xact_start > interval '1 s' * ${LONG}

@@ -129,6 +129,20 @@ class ActivityInspectorIT {
   }
 
   @Test
+  void aBackupThatCopiesTheFilesItselfIsSeenByItsSession() throws Exception {
+    try (SuperuserSession session = a.session()) {
+      String start = "select pg_backup_start('test', true)";
+      session.execute(start);
+      assertThat(inspect(a).getBackups()).as("the agent's own spread checkpoint").isZero();
+      session.execute("select pg_backup_stop(false); set application_name = 'script'");
+      session.execute(start);
+      assertThat(inspect(a).getBackups()).isEqualTo(1);
+      session.execute("set application_name = 'pgBackRest [backup]'");
+      assertThat(inspect(a).getBackups()).isEqualTo(1);
+    }
+  }
+
+  @Test
   void aTransactionIsLongOnlyAfterAMinute() throws Exception {
     try (SuperuserSession session = a.session()) {
       session.execute("set application_name = 'report'");
