@@ -186,7 +186,8 @@ class Step:
         return plan["to"]
 
     def move_primary(self, target):
-        answer = self.run("switchover", "--from", self.host.node, "--to", target, "--yes", "--wait", str(max(self.host.seconds, 600)), "--output", "json")
+        accepted = [f"--accept={code}" for code in self.host.accept]
+        answer = self.run("switchover", "--from", self.host.node, "--to", target, *accepted, "--yes", "--wait", str(max(self.host.seconds, 600)), "--output", "json")
         if answer.returncode:
             raise Problem(" ".join(answer.stderr.splitlines()[-3:]) + ".")
         self.epoch = int(json.loads(answer.stdout)["epoch"])

@@ -23,6 +23,7 @@ import dev.primacy.api.v1.GetTopologyRequest;
 import dev.primacy.api.v1.GetTopologyResponse;
 import dev.primacy.api.v1.HistoryRequest;
 import dev.primacy.api.v1.HistoryResponse;
+import dev.primacy.api.v1.NoActionReason;
 import dev.primacy.api.v1.OperationPhase;
 import dev.primacy.api.v1.OperationProblemKind;
 import dev.primacy.api.v1.OperationRecord;
@@ -83,6 +84,7 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
   private volatile boolean losesNothing;
   private volatile boolean hasCache;
   private volatile boolean hasLostTarget;
+  private volatile boolean isPacing;
   private volatile boolean isUnseen;
   private volatile boolean needsOperator;
   private volatile String obstacle = "";
@@ -165,6 +167,12 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
     warnings = List.of(BACKUP_RUNNING.create(found, ""));
   }
 
+  /** A switchover paces its checkpoints until it is cancelled, and a backup begins meanwhile. */
+  public void beginBackupWhilePacing() {
+    isPacing = true;
+    outcome = Outcome.OUTCOME_UNDER_WAY;
+  }
+
   /** From now on every proof can be had. */
   public void proveAll() {
     losesNothing = true;
@@ -219,6 +227,10 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
   public void explain(ExplainRequest request, StreamObserver<ExplainResponse> observer) {
     ExplainResponse.Builder response =
         ExplainResponse.newBuilder().setCluster(request.getCluster());
+    if (isPacing) {
+      warn("a backup will be aborted");
+      response.setWaiting(NoActionReason.NO_ACTION_REASON_PACING_CHECKPOINT);
+    }
     if (request.getOperation() != NO_LONGER_RECORDED) {
       response.setOperation(
           request.getOperation() == SWITCHOVER ? switchover() : Answers.failover());
@@ -228,6 +240,12 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
 
   @Override
   public void switchover(SwitchoverRequest request, StreamObserver<SwitchoverResponse> observer) {
+    if (request.getCancel() == SWITCHOVER) {
+      isPacing = false;
+      outcome = Outcome.OUTCOME_ABORTED;
+      answer(request, observer, SwitchoverResponse.getDefaultInstance());
+      return;
+    }
     String best = hasLostTarget ? "n3" : "n1";
     String to = request.getTo().isEmpty() ? best : request.getTo();
     String obstacle = hasLostTarget && to.equals("n1") ? "n1 is silent" : this.obstacle;

@@ -231,19 +231,16 @@ record NodeRestart(
   }
 
   private void movePrimaryAway(String primary) {
-    SwitchoverResponse response =
-        new SwitchoverRequests(managers, cluster, primary, "")
-            .prewarmAndSend(Duration.ofSeconds(seconds), progress);
+    SwitchoverRequests requests = new SwitchoverRequests(managers, cluster, primary, "");
+    requests.showCostsAndStopAtNewOnes(progress);
+    SwitchoverResponse response = requests.prewarmAndSend(Duration.ofSeconds(seconds), progress);
     if (response.getOperation() == 0) {
       throw new CommandFailure(
           Exit.FAILED,
           "%s was not restarted: no standby can replace it now;".formatted(primary)
               + " add --in-place, or see why: primacy switchover --dry-run");
     }
-    Outcome outcome =
-        new RequestedOperation(managers, cluster, response.getOperation())
-            .awaitOutcome(seconds, progress)
-            .getOutcome();
+    Outcome outcome = requests.awaitOutcome(response, seconds, progress).getOutcome();
     if (outcome != Outcome.OUTCOME_CONFIRMED) {
       throw new CommandFailure(
           Exit.FAILED,

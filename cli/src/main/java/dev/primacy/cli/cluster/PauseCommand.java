@@ -141,13 +141,14 @@ public final class PauseCommand extends FormattedCommand {
 
   private void movePrimaryAway(AwaitedStatus status, String primary) {
     context.printMessage(primary + " is the primary, so a switchover comes first");
-    SwitchoverResponse begun =
-        new SwitchoverRequests(status.managers(), status.cluster(), primary, "")
-            .prewarmAndSend(status.limit(), context::printMessage);
+    SwitchoverRequests requests =
+        new SwitchoverRequests(status.managers(), status.cluster(), primary, "");
+    requests.showCostsAndStopAtNewOnes(context::printMessage);
+    SwitchoverResponse begun = requests.prewarmAndSend(status.limit(), context::printMessage);
     if (begun.getOperation() != 0) {
       var _ =
-          new RequestedOperation(status.managers(), status.cluster(), begun.getOperation())
-              .awaitOutcome(Math.max(wait, SECONDS_FOR_SWITCHOVER), context::printMessage);
+          requests.awaitOutcome(
+              begun, Math.max(wait, SECONDS_FOR_SWITCHOVER), context::printMessage);
     }
     String next = status.fetch().getPrimary();
     if (next.equals(primary)) {

@@ -9,6 +9,7 @@ import dev.primacy.cli.command.Poller;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
+import dev.primacy.os.Deadline;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -17,13 +18,20 @@ import java.util.function.Predicate;
 /** A failover or switchover that an operator requested, identified by its number in the log. */
 record RequestedOperation(ManagerClient managers, String cluster, long operation) {
   private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(20);
+  private static final Duration CHECK_INTERVAL = Duration.ofSeconds(5);
 
   /**
    * Waits until the operation has ended. This works across changes of the leader. The time of paced
    * checkpoints does not count.
    */
   OperationRecord awaitOutcome(int seconds, Consumer<String> onProgress) {
+    return awaitOutcome(seconds, onProgress, () -> {});
+  }
+
+  /** Also runs {@code whilePaced} every few seconds while the checkpoints are paced. */
+  OperationRecord awaitOutcome(int seconds, Consumer<String> onProgress, Runnable whilePaced) {
     long began = System.nanoTime();
+    Deadline nextLine = Deadline.after(Duration.ZERO);
     while (true) {
       ExplainResponse answer =
           poll(
@@ -37,10 +45,14 @@ record RequestedOperation(ManagerClient managers, String cluster, long operation
       if (hasEnded(answer)) {
         return answer.getOperation();
       }
-      onProgress.accept(
-          "the primary writes its changed pages slowly, so that clients do not notice (%d s so far)"
-              .formatted(Duration.ofNanos(System.nanoTime() - began).toSeconds()));
-      var _ = poll(PROGRESS_INTERVAL, found -> !isPaced(found));
+      if (nextLine.hasPassed()) {
+        nextLine = Deadline.after(PROGRESS_INTERVAL);
+        onProgress.accept(
+            "the primary writes its changed pages slowly, so that clients do not notice (%d s so far)"
+                .formatted(Duration.ofNanos(System.nanoTime() - began).toSeconds()));
+      }
+      whilePaced.run();
+      var _ = poll(CHECK_INTERVAL, found -> !isPaced(found));
     }
   }
 

@@ -18,6 +18,7 @@ import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -65,6 +66,14 @@ public final class SwitchoverCommand extends FormattedCommand {
       names = "--no-prewarm",
       description = "Do not wait until the target has read the primary's cached pages.")
   private boolean skipsPrewarm;
+
+  @Option(
+      names = "--accept",
+      paramLabel = "CODE",
+      split = ",",
+      description =
+          "Go on if this warning, such as long_transactions, arises while the switchover is prepared.")
+  private List<String> accepted = new ArrayList<>();
 
   @Option(names = "--yes", description = "Do not ask for confirmation.")
   private boolean yes;
@@ -115,9 +124,9 @@ public final class SwitchoverCommand extends FormattedCommand {
     if (dryRun) {
       reportDryRun(clear ? plan : requests.sendDryRun(limit));
     } else {
+      requests.stopAtNewCosts(plan, accepted);
       awaitAndPrintResult(
-          managers,
-          name,
+          requests,
           skipsPrewarm
               ? requests.send(limit)
               : requests.prewarmAndSend(limit, context::printMessage));
@@ -193,8 +202,7 @@ public final class SwitchoverCommand extends FormattedCommand {
                 .formatted(answer.getTo(), answer.getFrom()));
   }
 
-  private void awaitAndPrintResult(
-      ManagerClient managers, String name, SwitchoverResponse response) {
+  private void awaitAndPrintResult(SwitchoverRequests requests, SwitchoverResponse response) {
     if (response.getOperation() == 0) {
       print(response, () -> formatFindings(response));
       throw buildRefusal(response);
@@ -202,9 +210,7 @@ public final class SwitchoverCommand extends FormattedCommand {
     context.printMessage(
         "operation %d has started: switchover %s -> %s"
             .formatted(response.getOperation(), response.getFrom(), response.getTo()));
-    OperationRecord ended =
-        new RequestedOperation(managers, name, response.getOperation())
-            .awaitOutcome(wait, context::printMessage);
+    OperationRecord ended = requests.awaitOutcome(response, wait, context::printMessage);
     print(ended, () -> List.of(describeOutcome(ended)));
     if (ended.getOutcome() != Outcome.OUTCOME_CONFIRMED) {
       throw new CommandFailure(Exit.FAILED, "the switchover failed; to see why: primacy explain");

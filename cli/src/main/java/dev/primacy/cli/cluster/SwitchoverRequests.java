@@ -1,16 +1,21 @@
 package dev.primacy.cli.cluster;
 
+import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.SwitchoverCheck;
 import dev.primacy.api.v1.SwitchoverFinding;
 import dev.primacy.api.v1.SwitchoverRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
 import dev.primacy.cli.command.Poller;
+import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /**
@@ -21,6 +26,17 @@ public final class SwitchoverRequests {
 
   private static final Duration INTERVAL = Duration.ofMillis(250);
 
+  // These warnings tell of a loss that cannot be undone. Others come and go on a busy cluster.
+  private static final Set<String> COSTS =
+      Set.of(
+          "backup_running",
+          "long_transactions",
+          "unlogged_data",
+          "slots_missing",
+          "logical_slot_at_risk",
+          "unarchived_wal_not_kept");
+
+  private final Set<String> watchedCosts = new HashSet<>();
   private final ManagerClient managers;
   private final SwitchoverRequest request;
   private SwitchoverResponse last = SwitchoverResponse.getDefaultInstance();
@@ -78,6 +94,7 @@ public final class SwitchoverRequests {
       return first;
     }
     new PrewarmFollower(managers, request.getCluster(), first, progress).await();
+    requireNoNewCost(first.getTo());
     // Without a name, the managers might now choose another standby.
     SwitchoverResponse answer = send(request.toBuilder().setTo(first.getTo()).build(), limit);
     if (!request.getTo().isEmpty() || listObstacles(answer).isEmpty()) {
@@ -86,7 +103,67 @@ public final class SwitchoverRequests {
     progress.accept(
         "%s cannot take over now (%s); trying any standby, without prewarming"
             .formatted(first.getTo(), listObstacles(answer).getFirst().getFound()));
+    requireNoNewCost("");
     return send(limit);
+  }
+
+  /** From now on, a cost stops the switchover unless the plan has it or its code is accepted. */
+  void stopAtNewCosts(SwitchoverResponse plan, List<String> accepted) {
+    watchedCosts.addAll(COSTS);
+    plan.getWarningsList().forEach(shown -> watchedCosts.remove(shown.getCode()));
+    accepted.forEach(watchedCosts::remove);
+  }
+
+  /** Shows the present costs. From now on, any other one stops the switchover. */
+  void showCostsAndStopAtNewOnes(Consumer<String> progress) {
+    SwitchoverResponse plan = sendDryRun();
+    plan.getWarningsList().stream()
+        .filter(warning -> COSTS.contains(warning.getCode()))
+        .forEach(warning -> progress.accept("warning: " + Diagnostics.describe(warning)));
+    stopAtNewCosts(plan, List.of());
+  }
+
+  /** Waits for the end of the switchover, and cancels it if a new cost arises during the pacing. */
+  OperationRecord awaitOutcome(SwitchoverResponse begun, int seconds, Consumer<String> progress) {
+    return new RequestedOperation(managers, request.getCluster(), begun.getOperation())
+        .awaitOutcome(seconds, progress, () -> cancelAtNewCost(begun, progress));
+  }
+
+  private void cancelAtNewCost(SwitchoverResponse begun, Consumer<String> progress) {
+    try {
+      Optional<String> cost = findNewCost(begun.getTo());
+      if (cost.isPresent()) {
+        progress.accept("cancelling the switchover because of " + cost.get());
+        var _ =
+            managers.sendChange(
+                o -> o.switchover(request.toBuilder().setCancel(begun.getOperation()).build()));
+      }
+    } catch (CommandFailure e) {
+      // The managers may be electing a leader. The next check repeats both requests.
+    }
+  }
+
+  private void requireNoNewCost(String target) {
+    Optional<String> cost = findNewCost(target);
+    if (cost.isPresent()) {
+      throw new CommandFailure(
+          Exit.FAILED, "%s stays primary because of %s".formatted(request.getFrom(), cost.get()));
+    }
+  }
+
+  private Optional<String> findNewCost(String target) {
+    return managers
+        .query(o -> o.switchover(request.toBuilder().setTo(target).setDryRun(true).build()))
+        .getWarningsList()
+        .stream()
+        .filter(warning -> watchedCosts.contains(warning.getCode()))
+        .findFirst()
+        .map(this::describeNewCost);
+  }
+
+  private String describeNewCost(Diagnostic cost) {
+    return "a new warning: %s; try again later, or accept it with: primacy switchover %s --accept %s"
+        .formatted(cost.getMessage(), request.getCluster(), cost.getCode());
   }
 
   /** Returns the last answer. Its operation is 0 if no switchover was begun within the limit. */

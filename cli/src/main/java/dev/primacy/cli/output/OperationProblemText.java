@@ -49,6 +49,8 @@ public final class OperationProblemText {
       case OPERATION_PROBLEM_KIND_TARGET_LACKS_SLOTS ->
           target
               + " had no usable copy of a logical slot; to see which: primacy switchover --dry-run";
+      case OPERATION_PROBLEM_KIND_NEW_WARNING ->
+          "a backup or another cost arose that the operator had not accepted";
       case OPERATION_PROBLEM_KIND_RULE_CHANGING -> "the durability rule was being changed";
       case OPERATION_PROBLEM_KIND_POOLER_NOT_PAUSED ->
           "a pooler was not ready; run primacy check, and if it finds no problem with a pooler, terminate the long transactions on %s"

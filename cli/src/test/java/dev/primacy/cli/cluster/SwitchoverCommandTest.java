@@ -9,6 +9,7 @@ import dev.primacy.api.v1.Outcome;
 import dev.primacy.cli.command.CommandFixture;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -162,5 +163,37 @@ final class SwitchoverCommandTest extends CommandFixture {
     assertThat(err()).doesNotContain("prewarm");
     run("status");
     assertThat(out()).contains("n1 prewarms its cache");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "switchover --yes, false, 0",
+    "switchover --yes, true, 1",
+    "switchover --yes --accept backup_running, false, 1"
+  })
+  void stopsAfterPrewarmingForABackupThatWasNeitherShownNorAccepted(
+      String command, boolean wasShown, int begun) throws Exception {
+    if (wasShown) {
+      manager.warn("a backup will be aborted");
+    }
+    var cache = CacheStatus.newBuilder().setRequest(1).setTotalBytes(1L << 30);
+    manager.reportCache(cache.setWarming(true));
+    CompletableFuture<Integer> exit =
+        CompletableFuture.supplyAsync(() -> run(command.split(" ")), Thread::startVirtualThread);
+    await().until(() -> err().contains("n1 prewarms its cache"));
+    manager.warn("a backup will be aborted");
+    manager.reportCache(cache.setWarming(false));
+    assertThat(exit.get()).isEqualTo(1 - begun);
+    assertThat(manager.acceptedRequests()).isEqualTo(begun);
+  }
+
+  @Test
+  @Timeout(20)
+  void cancelsForABackupThatBeginsDuringThePacing() {
+    manager.beginBackupWhilePacing();
+    assertThat(run("switchover", "--yes")).isEqualTo(1);
+    assertThat(out()).contains("aborted");
+    assertThat(err())
+        .contains("a new warning: a backup will be aborted", "--accept backup_running");
   }
 }

@@ -34,6 +34,9 @@ public record OperationProblem(
     CHECKPOINT_TOO_SLOW,
     POOLER_NOT_PAUSED,
 
+    /** A cost arose that the operator had not accepted, such as a running backup. */
+    NEW_WARNING,
+
     /** An operator paused the cluster while the switchover was prepared. */
     PAUSED,
     /** An operator promoted the node during a pause, and let it stay primary. */

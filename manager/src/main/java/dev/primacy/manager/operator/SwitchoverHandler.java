@@ -18,6 +18,7 @@ import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.Defect.Weight;
 import dev.primacy.core.operation.Operation;
+import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.preflight.ExpectedTakeover;
 import dev.primacy.core.preflight.SickPrimary;
@@ -98,13 +99,20 @@ final class SwitchoverHandler {
     if (!request.getFrom().isEmpty() && !request.getFrom().equals(from.name())) {
       return buildResponse(from, from, List.of(), 0).build();
     }
+    if (request.getCancel() != 0) {
+      cancel(state, request);
+      return buildResponse(from, from, List.of(), 0).build();
+    }
     Optional<NodeId> next = findRunningSwitchoverTarget(state).filter(node -> !node.equals(from));
     NodeId to =
         request.getTo().isEmpty()
             ? next.orElseGet(() -> chooseBestTarget(view, from))
             : ReplicatedClusters.requireNode(state, request.getTo());
     if (next.filter(to::equals).isPresent()) {
-      return buildResponse(from, to, List.of(), state.history().getLast().id()).build();
+      boolean warns = request.getDryRun() && isCancellable(state);
+      return buildResponse(from, to, List.of(), state.history().getLast().id())
+          .addAllWarnings(warns ? collectWarnings(cluster, from, to) : List.of())
+          .build();
     }
     if (to.equals(from)) {
       return buildResponse(from, to, List.of(), 0).build();
@@ -149,6 +157,22 @@ final class SwitchoverHandler {
     }
     return buildResponse(from, to, findings, clear ? clusters.applyCommand(state, command) : 0)
         .build();
+  }
+
+  private void cancel(ClusterState state, SwitchoverRequest request) {
+    if (!request.getDryRun()
+        && isCancellable(state)
+        && state.history().getLast().id() == request.getCancel()) {
+      clusters.applyCommand(
+          state,
+          new ReplicatedCommand.CancelSwitchover(
+              OperationProblem.of(OperationProblem.Kind.NEW_WARNING)));
+    }
+  }
+
+  private static boolean isCancellable(ClusterState state) {
+    return state.operation() instanceof Operation.PreparingSwitchover preparing
+        && !preparing.request().isForShutdown();
   }
 
   /** Makes all checks of a request, whether it is a dry run or not. */

@@ -87,6 +87,18 @@ final class SwitchoverHandlerTest {
   }
 
   @Test
+  void aSwitchoverThatIsPreparedStillTellsItsCostsAndCanBeCancelled() {
+    long operation = request(false).getOperation();
+    assertThat(request(true).getWarningsList()).anyMatch(BACKUP_RUNNING::matches);
+    var cancel = SwitchoverRequest.newBuilder().setCluster("orders");
+    desk.handle(cancel.setCancel(operation + 1).build());
+    desk.handle(cancel.setCancel(operation).setDryRun(true).build());
+    assertThat(request(true).getOperation()).isEqualTo(operation);
+    desk.handle(cancel.setDryRun(false).build());
+    assertThat(request(true).getOperation()).isZero();
+  }
+
+  @Test
   void aTargetToWhichOthersCannotConnectIsRefused() {
     connection = Answer.TIMED_OUT;
     SwitchoverResponse answer = request(false);
