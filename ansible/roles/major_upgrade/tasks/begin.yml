@@ -53,16 +53,10 @@
   when: not primacy_problems
   run_once: true
 
-- name: Warn that PgBouncer may give up
-  ansible.builtin.debug:
-    msg: >-
-      warning  PgBouncer on {{ item }} gives its clients an error after {{ limit }} s, and the upgrade may take longer.
-      Set query_wait_timeout to {{ needed }} or more in primacy_pgbouncer_settings, and run the playbook site with the old version.
-  vars:
-    limit: "{{ hostvars[item].primacy_pgbouncer_settings.query_wait_timeout | default(120) }}"
-    needed: "{{ (2 * hostvars[primacy_old_primary].primacy_checked.wait | default(0)) | int }}"
-  loop: "{{ primacy_pgbouncers }}"
-  when: 0 < limit | int < needed | int
+# A standby may take 160 s to catch up and stop.
+- name: Limit how long clients wait for a step of a standby
+  ansible.builtin.set_fact:
+    primacy_standby_timeout: "{{ 180 + 2 * hostvars[primacy_old_primary].primacy_checked.wait | default(0) | int }}"
   run_once: true
 
 # One at a time, so that commits still find a standby with a free disk. A standby can only follow a checkpoint of the primary.
@@ -103,6 +97,7 @@
 - name: Let PgBouncer hold its clients
   primacy.postgresql.major_upgrade_pgbouncer:
     paused: true
+    seconds: "{{ 2 * primacy_standby_timeout | int }}" # also enough to go back
   delegate_to: "{{ item }}"
   loop: "{{ primacy_own_pgbouncers }}"
   register: primacy_held
@@ -125,6 +120,7 @@
       end: "{{ ends | first }}"
   vars:
     ends: "{{ ansible_play_hosts_all | map('extract', hostvars, 'primacy_stopped') | selectattr('end', 'defined') | map(attribute='end') }}"
+  timeout: "{{ 0 if primacy_is_old_primary else primacy_standby_timeout }}"
   register: primacy_converted
   ignore_errors: true
   ignore_unreachable: true
@@ -134,6 +130,7 @@
   primacy.postgresql.major_upgrade_step:
     step: "{{ 'choose' if primacy_is_old_primary else 'link' }}"
     given: "{{ {'stopped': primacy_stopped_standbys} | combine({} if primacy_is_old_primary else {'host': inventory_hostname}) }}"
+  timeout: "{{ 0 if primacy_is_old_primary else primacy_standby_timeout }}"
   register: primacy_linked
   ignore_errors: true
   ignore_unreachable: true

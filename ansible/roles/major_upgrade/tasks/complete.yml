@@ -4,10 +4,11 @@
     step: open
   when: primacy_is_old_primary
 
-# Only now, because a standby that misses its slot waits for 5 s. One that fails must not keep the clients waiting.
+# Only now, because a standby that misses its slot waits for 5 s. One that fails or hangs must not keep the clients waiting.
 - name: Start the standbys, replace lost statistics, and wait until commits reach a standby
   primacy.postgresql.major_upgrade_step:
     step: "{{ 'await_commits' if primacy_is_old_primary else 'open' }}"
+  timeout: "{{ 0 if primacy_is_old_primary else 10 }}" # the step goes on without Ansible
   register: primacy_ready
   ignore_errors: true
   ignore_unreachable: true
@@ -15,9 +16,19 @@
 - name: Resume PgBouncer
   ansible.builtin.import_tasks: resume.yml
 
+- name: Wait for the standbys that have not started yet
+  primacy.postgresql.major_upgrade_step:
+    step: open
+  timeout: 60
+  register: primacy_started
+  ignore_errors: true
+  ignore_unreachable: true
+  when: not primacy_is_old_primary and (primacy_ready is failed or primacy_ready is unreachable)
+
 - name: Give the agents of the standbys the new directories
   primacy.postgresql.major_upgrade_step:
     step: switch_agent
+  timeout: 60
   register: primacy_switched
   ignore_errors: true
   ignore_unreachable: true
@@ -35,6 +46,7 @@
     step: upgrade_stanza
   register: primacy_stanza
   ignore_errors: true # the adoption must not wait for a repository
+  when: primacy_switched is not failed # that standby may hang
 
 - name: Let Primacy manage the new cluster, and clone the standbys that were not kept
   ansible.builtin.import_tasks: adopt.yml

@@ -2,6 +2,7 @@
 - name: Remove the new data, and start the old servers that were stopped
   primacy.postgresql.major_upgrade_step:
     step: go_back
+  timeout: "{{ 0 if primacy_is_old_primary else 60 }}"
   register: primacy_gone_back
   ignore_errors: true
   ignore_unreachable: true

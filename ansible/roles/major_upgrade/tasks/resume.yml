@@ -5,6 +5,7 @@
     paused: false
   delegate_to: "{{ item }}"
   loop: "{{ primacy_own_pgbouncers }}"
+  timeout: 60
   register: primacy_resumed
   ignore_errors: true
   ignore_unreachable: true

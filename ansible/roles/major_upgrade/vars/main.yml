@@ -19,8 +19,8 @@ primacy_problems: >-
   {%- set lines = [] -%}
   {%- for host in ansible_play_hosts_all -%}
   {%- set variables = hostvars[host] -%}
-  {%- for step in ['checked', 'flushed', 'released', 'prepared', 'held', 'stopped', 'converted', 'linked', 'ready', 'switched',
-    'gone_back', 'resumed'] if 'primacy_' ~ step in variables -%}
+  {%- for step in ['checked', 'flushed', 'released', 'prepared', 'held', 'stopped', 'converted', 'linked',
+    'ready' if host == primacy_old_primary else 'started', 'switched', 'gone_back', 'resumed'] if 'primacy_' ~ step in variables -%}
   {%- set whole = variables['primacy_' ~ step] -%}
   {%- for result in whole.results | default([whole]) if result is failed or result is unreachable -%}
   {%- set said = result.stderr | default('') or result.stdout | default('') or result.module_stderr | default('') or result.msg | default('') or 'failed' -%}

@@ -2,11 +2,14 @@
 
 import os
 import shutil
+import subprocess
+import time
 import unittest
 from pathlib import Path
 
 from major_upgrade import steps
 from major_upgrade.host import Problem, become_postgres, delete, make_directory, read, run, write
+from major_upgrade.pgbouncer import PgBouncer
 from major_upgrade.server import AGENT_STATE, WORK, Server
 
 OLD, NEW = Path("/usr/lib/postgresql/15/bin"), Path("/opt/newest-postgresql/bin")
@@ -161,6 +164,28 @@ class Upgrade(unittest.TestCase):
         self.assertTrue((self.old_standby.data / "base").exists())
         run(steps.HOME / "delete-old-version", "--give-up-way-back")
         self.assertFalse((self.old_standby.data / "base").exists())
+
+    def test_pgbouncer_holds_clients_beyond_its_own_timeouts(self):
+        write(ROOT / "databases", f"primacy = host=/tmp port={self.old.port} user=postgres pool_size=1\n")
+        write(ROOT / "users", '"postgres" ""\n')
+        write(ROOT / "pgbouncer.ini", "\n".join([
+            "[databases]", f"%include {ROOT}/databases", "[pgbouncer]", "unix_socket_dir = /tmp", "auth_type = trust", f"auth_file = {ROOT}/users",
+            f"pidfile = {ROOT}/pid", f"logfile = {ROOT}/log", "pool_mode = transaction", ""]))
+        run("/usr/sbin/pgbouncer", "--daemon", ROOT / "pgbouncer.ini")
+        pgbouncer = PgBouncer("/tmp", 6432, ROOT / "databases")
+        while not pgbouncer.runs():
+            time.sleep(0.1)
+        psql = [OLD / "psql", "-X", "host=/tmp port=6432 user=postgres dbname=primacy", "-c"]
+        run(*psql, "select")  # PgBouncer needs a server for its first login
+        pgbouncer.ask("SET query_wait_timeout = 1")
+        pgbouncer.pause(600)
+        # They share one server, so the second one still waits after the pause.
+        clients = [subprocess.Popen([*psql, "select pg_sleep(1)"]) for _ in range(2)]
+        while sum(int(row["wait"]) >= 2 for row in pgbouncer.ask("SHOW CLIENTS")) < 2 and all(client.poll() is None for client in clients):
+            time.sleep(0.2)
+        pgbouncer.resume()
+        self.assertEqual([client.wait() for client in clients], [0, 0])
+        self.assertIn(("query_wait_timeout", "1"), [(row["key"], row["value"]) for row in pgbouncer.ask("SHOW CONFIG")])
 
     def test_the_check_finds_a_schema_that_the_new_version_refuses(self):
         (ROOT / "space").mkdir()

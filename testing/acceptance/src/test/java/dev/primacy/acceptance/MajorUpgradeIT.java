@@ -118,13 +118,13 @@ class MajorUpgradeIT extends OnFreshHosts {
   void clonesOnlyTheStandbyWithoutProofAndSurvivesAnInterruption()
       throws IOException, InterruptedException {
     pauseReplayAfterTheRelease(bad);
-    // The first run cannot start the converted standby, and is killed there.
+    // The start of the converted standby hangs. The first run gives it up, and is then killed.
     String _ =
         shell(
             """
             ssh %1$s 'mkfifo /run/gate; printf "#!/bin/sh\\ntouch /run/arrived; cat /run/gate; rm \\$0; exit 1" | install /dev/stdin /usr/local/bin/systemd-run'
-            setsid %2$s >first.log 2>&1 &
-            until ssh %1$s test -e /run/arrived; do kill -0 $! || { cat first.log; exit 1; }; sleep 2; done
+            PYTHONUNBUFFERED=1 setsid %2$s >first.log 2>&1 &
+            until ssh %1$s test -e /run/arrived && grep -q '^fatal: .%1$s' first.log; do kill -0 $! || { cat first.log; exit 1; }; sleep 2; done
             kill -KILL -$!
             ssh %1$s 'echo >/run/gate'
             ssh %3$s 'sudo -iu postgres psql -h /run/postgresql -c "create table first ()" shop >/dev/null 2>&1 &'
