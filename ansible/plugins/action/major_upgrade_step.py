@@ -15,6 +15,8 @@ QUICK_STEPS = ("prepare", "stop", "convert", "stop_standby", "choose", "link", "
 
 
 class ActionModule(ActionBase):
+    """Uses protected methods, as Ansible's own action `script` does. A module could carry the catalogs only in memory, as JSON."""
+
     def run(self, tmp=None, task_vars=None):
         super().run(tmp, task_vars)
         step, given = self._task.args["step"], dict(self._task.args.get("given", {}))
@@ -23,7 +25,7 @@ class ActionModule(ActionBase):
         if step in ("prepare", "convert", "link"):
             given["catalogs"] = os.path.join(self._make_tmp_path(), "catalogs.zip")
         if step == "link":
-            self._transfer_file(CATALOGS, given["catalogs"])
+            self._connection.put_file(CATALOGS, given["catalogs"])
         result = self._run_command(*task_vars["primacy_look"]["command"], step, json.dumps(given))
         if result.get("has_packed"):
             self._connection.fetch_file(given["catalogs"], CATALOGS)
