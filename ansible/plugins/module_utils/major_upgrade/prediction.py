@@ -4,11 +4,13 @@ import os
 
 from . import checks, statistics
 
-# What the check cannot try. These are round figures for a small machine.
-SECONDS_FOR_TASKS = 2.5
-SECONDS_TO_LINK_A_RELATION = SECONDS_TO_COMPARE_A_RELATION = 0.0001
-SECONDS_TO_ANALYZE_A_TABLE = 0.002
+# What the check cannot try, rounded from the measurement in docs/guides/major-upgrade.md.
+SECONDS_FOR_TASKS = 3.5
+SECONDS_TO_LINK_A_RELATION = 0.0003  # with the sync at the end of pg_upgrade
+SECONDS_TO_COMPARE_A_RELATION = 0.0001
 CATALOG_BYTES_PER_SECOND = 40 << 20
+# These are estimates, because that upgrade kept its statistics.
+SECONDS_TO_ANALYZE_A_TABLE = 0.002
 SAMPLED_PAGES_PER_SECOND = 10_000
 
 
