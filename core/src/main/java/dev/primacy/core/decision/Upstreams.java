@@ -78,7 +78,7 @@ public record Upstreams(ClusterView view) {
     boolean waits =
         lacksSyncStandbysFor(view.times().stuck())
             || ((mustDecideNow || lacksSyncStandbysFor(view.times().drop()))
-                && chooseFirstStandIns(last).contains(id));
+                && chooseFirstSubstitutes(last).contains(id));
     ZonePromise zones = new ZonePromise(view.state());
     boolean inRightZone = zones.allows(last.primary(), id);
     boolean weakened =
@@ -100,7 +100,7 @@ public record Upstreams(ClusterView view) {
   }
 
   /** Returns the W nodes that try first, so that a short fault does not move a whole site. */
-  private List<NodeId> chooseFirstStandIns(PrimaryEpoch last) {
+  private List<NodeId> chooseFirstSubstitutes(PrimaryEpoch last) {
     ZonePromise zones = new ZonePromise(view.state());
     return view.state().nodes().ids().stream()
         .filter(id -> view.state().hasUpstreamTag(id) && !last.newestRule().rule().includes(id))
@@ -112,7 +112,7 @@ public record Upstreams(ClusterView view) {
   }
 
   /**
-   * Counts the standbys that a rule could keep without a further stand-in. One whose agent is dead
+   * Counts the standbys that a rule could keep without a further substitute. One whose agent is dead
    * still acknowledges commits, but is no evidence in a failover.
    */
   private long countUsableStandbys(PrimaryEpoch last) {

@@ -78,7 +78,7 @@ final class UpstreamsTest {
   }
 
   @Test
-  void standsInWhenCommitsWouldWait() {
+  void substitutesWhenCommitsWouldWait() {
     streams("c", "b", STEADY);
     cluster.missing("b", 2000).missing("d", 2000).given(v -> v.shortFor(2000));
     assertThat(source("c")).isEqualTo("a");
@@ -91,7 +91,7 @@ final class UpstreamsTest {
   }
 
   @Test
-  void standsInForStandbysWhoseAgentsAreDead() {
+  void substitutesForStandbysWhoseAgentsAreDead() {
     streams("c", "b", STEADY);
     cluster.silent("b", STEADY - 1).silent("d", STEADY - 1);
     assertThat(source("c")).isEqualTo("b");
@@ -100,14 +100,14 @@ final class UpstreamsTest {
   }
 
   @Test
-  void standsInForStandbysThatShouldNotAcknowledge() {
+  void substitutesForStandbysThatShouldNotAcknowledge() {
     streams("c", "b", STEADY);
     cluster.neverAcknowledges("b").neverAcknowledges("d");
     assertThat(source("c")).isEqualTo("a");
   }
 
   @Test
-  void aDelayedNodeStandsInAtOnceForAFirstCommit() {
+  void aDelayedNodeSubstitutesAtOnceForAFirstCommit() {
     cluster.begin().choosePromotion("d", "1:100", "", 1).given(v -> v.operationMillis(0));
     assertThat(new Upstreams(cluster.view()).isNeededForCommits(node("c"))).isFalse();
 
@@ -116,7 +116,7 @@ final class UpstreamsTest {
   }
 
   @Test
-  void onlyAsManyAsNeededStandInAtFirst() {
+  void onlyAsManyAsNeededSubstituteAtFirst() {
     addTagged("e");
     streams("c", "b", STEADY);
     streams("e", "b", STEADY);
@@ -141,7 +141,7 @@ final class UpstreamsTest {
   }
 
   @Test
-  void neverStandsInWithAcknowledgeFalse() {
+  void neverSubstitutesWithAcknowledgeFalse() {
     cluster.neverAcknowledges("c").given(v -> v.shortFor(2000));
     assertThat(source("c")).isEqualTo("b");
   }

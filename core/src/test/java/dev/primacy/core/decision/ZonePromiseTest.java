@@ -237,7 +237,7 @@ final class ZonePromiseTest {
   }
 
   @Test
-  void aStandbyOutsideTheRuleStandsInForALostZoneIfManagersAreLeft() {
+  void aStandbyOutsideTheRuleSubstitutesForALostZoneIfManagersAreLeft() {
     ClusterBuilder cluster = cluster("x y z", ON).pendingRule(1, "b").activate().loaded(100);
     streams(cluster, "c");
 

@@ -43,7 +43,7 @@ class CascadeIT {
     try (ChaosWriter writer =
         ChaosWriter.start(cluster.connectionString(), Duration.ofMillis(20))) {
       showTheCascadeAndMoveItsSlots();
-      standInForTheUpstream(writer);
+      substituteForTheUpstream(writer);
       release();
       run(0, "adopt", "--yes");
       awaitCascade();
@@ -105,7 +105,7 @@ class CascadeIT {
     });
   }
 
-  private void standInForTheUpstream(ChaosWriter writer) {
+  private void substituteForTheUpstream(ChaosWriter writer) {
     sql(N1, "select pg_create_logical_replication_slot('cdc', 'test_decoding', failover => true)");
 
     cluster.killAgent(N2);
