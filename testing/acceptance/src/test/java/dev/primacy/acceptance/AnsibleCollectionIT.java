@@ -120,6 +120,13 @@ class AnsibleCollectionIT {
             cases);
   }
 
+  @Test
+  void aStandInsRefusalSkipsNoBackup(@TempDir Path directory)
+      throws IOException, InterruptedException {
+    String cases = Path.of("src/test/resources/backup_condition.py").toRealPath().toString();
+    String _ = run(directory, "unshare", "--net", "/usr/bin/python3", "-B", cases);
+  }
+
   private static String run(Path directory, String... command)
       throws IOException, InterruptedException {
     ProcessBuilder builder =
