@@ -12,6 +12,7 @@ import dev.primacy.manager.rpc.PortOpener;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.MetricsPage;
 import dev.primacy.ports.HttpListener;
+import dev.primacy.ports.HttpListener.Binding;
 import dev.primacy.ports.HttpPort;
 import dev.primacy.tls.CertificateLimits;
 import dev.primacy.tls.TlsFiles;
@@ -62,6 +63,7 @@ final class ManagerPages {
         () ->
             HttpPort.open(
                 new InetSocketAddress(address.host(), address.port()),
+                Binding.ALONE,
                 tls,
                 Thread::startVirtualThread,
                 HttpPort.guardAgainstRevoked(tls, pages)));

@@ -9,8 +9,11 @@ import java.io.OutputStream;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.net.StandardSocketOptions;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -32,12 +35,23 @@ import javax.net.ssl.SSLSocket;
  */
 public final class HttpListener implements AutoCloseable {
 
+  /** Whether another process may listen on the port already. */
+  public enum Binding {
+    /** Fails if the port is taken. */
+    ALONE,
+    /** Joins a listener that has called {@link HttpListener#share}. */
+    JOIN
+  }
+
   private static final int MAX_CONNECTIONS = 100;
   private static final int BACKLOG = 1024;
   private static final int SWEEP_MILLIS = 1000;
   private static final Duration FOR_REQUEST = Duration.ofSeconds(5);
   private static final Duration FOR_DOWNLOAD = Duration.ofMinutes(1);
   private static final Duration FOR_LAST_ANSWERS = Duration.ofMillis(100);
+  // Longer than a TCP handshake with a load balancer.
+  private static final int SILENCE_MILLIS = 100;
+  private static final Duration FOR_DRAIN = Duration.ofSeconds(5);
   private static final Duration PAUSE = Duration.ofMillis(10);
   private static final String NEEDS_TLS =
       """
@@ -59,9 +73,11 @@ public final class HttpListener implements AutoCloseable {
   // The connections that wait for their callers, with the time at which they are closed.
   private final Map<Socket, Deadline> idle = new ConcurrentHashMap<>();
   private final Thread acceptor;
+  private volatile boolean isDraining;
 
   HttpListener(
       InetSocketAddress address,
+      Binding binding,
       Optional<SSLContext> tls,
       boolean needsCertificate,
       Executor threads,
@@ -72,7 +88,10 @@ public final class HttpListener implements AutoCloseable {
     this.threads = threads;
     this.pages = pages;
     try {
-      listener.setSoTimeout(SWEEP_MILLIS);
+      listener.setSoTimeout(SILENCE_MILLIS);
+      if (binding == Binding.JOIN) {
+        share();
+      }
       listener.bind(address, BACKLOG);
     } catch (IOException e) {
       listener.close();
@@ -86,12 +105,22 @@ public final class HttpListener implements AutoCloseable {
     return new InetSocketAddress(listener.getInetAddress(), listener.getLocalPort());
   }
 
+  /** Lets another process of this user listen on the port too, with {@link Binding#JOIN}. */
+  public void share() throws IOException {
+    listener.setOption(StandardSocketOptions.SO_REUSEPORT, true);
+  }
+
   private void acceptAll() {
     while (!listener.isClosed()) {
+      boolean endsAtSilence = isDraining;
       try {
         admit(listener.accept());
+      } catch (SocketTimeoutException e) {
+        if (endsAtSilence) {
+          return;
+        }
       } catch (IOException e) {
-        LockSupport.parkNanos(PAUSE.toNanos()); // nobody has called, or no file can be opened
+        LockSupport.parkNanos(PAUSE.toNanos()); // no file can be opened
       } catch (InterruptedException e) {
         return;
       }
@@ -192,14 +221,40 @@ public final class HttpListener implements AutoCloseable {
     }
   }
 
+  /**
+   * Closes ports whose new callers go to another process. It first answers the earlier callers,
+   * because the kernel would reset those that are not accepted yet.
+   */
+  public static void drainAndClose(Collection<HttpListener> ports) {
+    Deadline end = Deadline.after(FOR_DRAIN);
+    ports.forEach(port -> port.isDraining = true);
+    for (HttpListener port : ports) {
+      try {
+        boolean _ = port.acceptor.join(end.remaining());
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+      port.close(end.remaining());
+    }
+  }
+
+  /** Calls {@link #drainAndClose} when this process ends or gets SIGTERM. */
+  public static void drainAtExit(Collection<HttpListener> ports) {
+    Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(() -> drainAndClose(ports)));
+  }
+
   /** Frees the port, and gives the requests that have begun a moment to finish. */
   @Override
   public void close() {
+    close(FOR_LAST_ANSWERS);
+  }
+
+  private void close(Duration forLastAnswers) {
     try {
       listener.close();
       acceptor.join();
       boolean _ =
-          room.tryAcquire(MAX_CONNECTIONS, FOR_LAST_ANSWERS.toMillis(), TimeUnit.MILLISECONDS);
+          room.tryAcquire(MAX_CONNECTIONS, forLastAnswers.toMillis(), TimeUnit.MILLISECONDS);
     } catch (IOException e) {
       // It is closed anyway.
     } catch (InterruptedException e) {

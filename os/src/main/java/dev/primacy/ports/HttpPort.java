@@ -3,6 +3,7 @@ package dev.primacy.ports;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpsExchange;
+import dev.primacy.ports.HttpListener.Binding;
 import dev.primacy.tls.CertificateLimits;
 import dev.primacy.tls.CertificateRole;
 import dev.primacy.tls.RevokedCertificates;
@@ -73,17 +74,25 @@ public final class HttpPort {
 
   /** Serves pages on a port. With TLS, it asks each caller for a certificate. */
   public static HttpListener open(
-      InetSocketAddress address, Optional<TlsFiles> tls, Executor threads, HttpHandler pages)
+      InetSocketAddress address,
+      Binding binding,
+      Optional<TlsFiles> tls,
+      Executor threads,
+      HttpHandler pages)
       throws IOException {
     Optional<SSLContext> context =
         tls.map(own -> own.createSslContext(EnumSet.allOf(CertificateRole.class)));
-    return new HttpListener(address, context, true, threads, pages);
+    return new HttpListener(address, binding, context, true, threads, pages);
   }
 
   /** Serves pages on a port that asks no caller for a certificate. */
   public static HttpListener openToAll(
-      InetSocketAddress address, Optional<SSLContext> tls, Executor threads, HttpHandler pages)
+      InetSocketAddress address,
+      Binding binding,
+      Optional<SSLContext> tls,
+      Executor threads,
+      HttpHandler pages)
       throws IOException {
-    return new HttpListener(address, tls, false, threads, pages);
+    return new HttpListener(address, binding, tls, false, threads, pages);
   }
 }

@@ -2,6 +2,7 @@ package dev.primacy.ports;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.ports.HttpListener.Binding;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateRole;
 import dev.primacy.tls.CredentialFiles;
@@ -44,6 +45,7 @@ final class HttpPortTest {
     HttpListener server =
         HttpPort.open(
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+            Binding.ALONE,
             Optional.of(tls),
             Thread::startVirtualThread,
             exchange -> exchange.sendResponseHeaders(200, -1));
@@ -75,6 +77,7 @@ final class HttpPortTest {
     HttpListener server =
         HttpPort.openToAll(
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+            Binding.ALONE,
             Optional.of(CredentialFiles.createSslContext(file, file)),
             Thread::startVirtualThread,
             exchange -> exchange.sendResponseHeaders(200, -1));
@@ -96,6 +99,7 @@ final class HttpPortTest {
     HttpListener server =
         HttpPort.openToAll(
             ANY_PORT,
+            Binding.ALONE,
             Optional.empty(),
             Thread::startVirtualThread,
             exchange -> exchange.sendResponseHeaders(200, -1));
@@ -122,6 +126,7 @@ final class HttpPortTest {
     try (HttpListener server =
             HttpPort.openToAll(
                 ANY_PORT,
+                Binding.ALONE,
                 Optional.empty(),
                 Thread::startVirtualThread,
                 exchange -> exchange.sendResponseHeaders(200, -1));

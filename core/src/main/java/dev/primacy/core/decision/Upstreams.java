@@ -112,8 +112,8 @@ public record Upstreams(ClusterView view) {
   }
 
   /**
-   * Counts the standbys that a rule could keep without a further substitute. One whose agent is dead
-   * still acknowledges commits, but is no evidence in a failover.
+   * Counts the standbys that a rule could keep without a further substitute. One whose agent is
+   * dead still acknowledges commits, but is no evidence in a failover.
    */
   private long countUsableStandbys(PrimaryEpoch last) {
     return new ZonePromise(view.state())

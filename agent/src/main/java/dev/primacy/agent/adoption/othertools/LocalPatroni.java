@@ -8,7 +8,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
  * The Patroni of one data directory. It is cheap enough to ask many times a second, from one
@@ -86,21 +85,8 @@ public final class LocalPatroni {
    * another address.
    */
   public void findListener(int number) {
-    Pattern listener = Pattern.compile(":%04X 0+:0000 0A(?: +\\S+){5} +(\\d+)".formatted(number));
     // A trial connection would make Patroni log an error, and a trial bind could make it fail.
-    List<String> files =
-        process.stream()
-            .flatMap(one -> ForeignFiles.list(one.resolve("fd"), ".*").stream())
-            .map(ForeignFiles::readLinkTarget)
-            .toList();
-    hasListened =
-        !files.isEmpty()
-            && Stream.of("tcp", "tcp6")
-                .flatMap(protocol ->
-                    listener
-                        .matcher(ForeignFiles.readText(Path.of("/proc/net", protocol)))
-                        .results())
-                .anyMatch(socket -> files.contains("socket:[" + socket.group(1) + "]"));
+    hasListened = process.stream().anyMatch(one -> ForeignFiles.isListening(one, number));
   }
 
   /** The port of its REST API, if the process or the unit that was found has told it. */

@@ -8,6 +8,7 @@ import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.MetricsPage;
 import dev.primacy.os.TaskSupervisor;
 import dev.primacy.ports.HttpListener;
+import dev.primacy.ports.HttpListener.Binding;
 import dev.primacy.ports.HttpPort;
 import dev.primacy.tls.TlsFiles;
 import java.io.IOException;
@@ -22,11 +23,17 @@ public final class AgentPages {
 
   /** Serves the metrics and Patroni's pages. */
   public static HttpListener serve(
-      Address address, Optional<TlsFiles> tls, ClusterId cluster, HttpHandler api, Metrics metrics)
+      Address address,
+      Binding binding,
+      Optional<TlsFiles> tls,
+      ClusterId cluster,
+      HttpHandler api,
+      Metrics metrics)
       throws IOException {
     HttpHandler metricsPage = new MetricsPage(metrics);
     return serve(
         address,
+        binding,
         tls,
         cluster,
         exchange ->
@@ -36,11 +43,16 @@ public final class AgentPages {
 
   /** Serves pages to the callers that may see this cluster. */
   static HttpListener serve(
-      Address address, Optional<TlsFiles> tls, ClusterId cluster, HttpHandler pages)
+      Address address,
+      Binding binding,
+      Optional<TlsFiles> tls,
+      ClusterId cluster,
+      HttpHandler pages)
       throws IOException {
     try {
       return HttpPort.open(
           new InetSocketAddress(address.host(), address.port()),
+          binding,
           tls,
           TaskSupervisor.current().executor(),
           HttpPort.guardAgainstRevoked(tls, HttpPort.restrictToCluster(cluster.name(), pages)));
@@ -50,11 +62,13 @@ public final class AgentPages {
   }
 
   /** Serves only Patroni's pages, to callers without a certificate. */
-  static HttpListener serveHealth(Address address, Optional<SSLContext> tls, HttpHandler api)
+  static HttpListener serveHealth(
+      Address address, Binding binding, Optional<SSLContext> tls, HttpHandler api)
       throws IOException {
     try {
       return HttpPort.openToAll(
           new InetSocketAddress(address.host(), address.port()),
+          binding,
           tls,
           TaskSupervisor.current().executor(),
           api);

@@ -12,8 +12,10 @@ import dev.primacy.metrics.Metrics;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.ports.HttpListener;
+import dev.primacy.ports.HttpListener.Binding;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.datadir.PostgresTls;
+import dev.primacy.postgres.process.Libc;
 import dev.primacy.tls.CredentialFiles;
 import dev.primacy.tls.TlsFiles;
 import java.io.IOException;
@@ -29,7 +31,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,7 +44,7 @@ import org.slf4j.LoggerFactory;
  * appears. Python needs some hundred milliseconds before it listens. A managed node keeps the port.
  *
  * <p>Between two agents, a {@link StandIn} has the ports. It keeps them until this agent can
- * answer.
+ * answer. At each change both listen for a moment, so that no check is refused.
  */
 public final class AgentPorts implements AutoCloseable {
 
@@ -56,10 +57,10 @@ public final class AgentPorts implements AutoCloseable {
   private static final Duration PATIENCE_WITH_STAND_IN = Duration.ofSeconds(15);
 
   private interface Opener {
-    HttpListener open() throws IOException;
+    HttpListener open(Binding binding) throws IOException;
   }
 
-  private record Port(Address address, boolean isRequired, List<Path> tlsFiles, Opener opener) {}
+  private record Port(Address address, boolean isRequired, StandInState.Tls tls, Opener opener) {}
 
   private final BackgroundTask task = BackgroundTask.create("health-port");
   private final Findings findings = new Findings();
@@ -106,8 +107,8 @@ public final class AgentPorts implements AutoCloseable {
         new Port(
             http,
             true,
-            tls.map(TlsFiles::file).stream().toList(),
-            () -> AgentPages.serve(http, tls, cluster, this::answer, metrics)));
+            tls.map(StandInState.Tls::mutual).orElse(StandInState.Tls.OFF),
+            binding -> AgentPages.serve(http, binding, tls, cluster, this::answer, metrics)));
     if (health.isPresent()) {
       add(createHealthPort(forChecks.address(), true));
     }
@@ -142,11 +143,12 @@ public final class AgentPorts implements AutoCloseable {
     }
   }
 
-  private synchronized void update() throws IOException {
+  private synchronized void update() {
     if (task.isShutDown() || (waitsForTakeOver && !tryToTakeOver())) {
       return;
     }
-    deferred.removeIf(port -> tryToOpen(port) || (!port.isRequired() && optionalUntil.hasPassed()));
+    deferred.removeIf(port ->
+        tryToOpen(port, Binding.ALONE) || (!port.isRequired() && optionalUntil.hasPassed()));
     if (!shared.isEmpty()) {
       updateSharedPorts();
     } else if (deferred.isEmpty()) {
@@ -154,33 +156,33 @@ public final class AgentPorts implements AutoCloseable {
     }
   }
 
-  private boolean tryToTakeOver() throws IOException {
+  private boolean tryToTakeOver() {
     if (standIn.isPreviousRunning()) {
       if (!checks.isInformed(PATIENCE_WITH_STAND_IN)) {
         return false;
       }
-      // The first commit and the first port are slow, so both come while the stand-in still
-      // answers.
+      // The first commit is slow, so it comes while the stand-in still answers.
       boolean _ = checks.passes(URI.create("/primary"));
-      AgentPages.serveHealth(new Address("127.0.0.1", 0), Optional.empty(), HttpExchange::close)
-          .close();
+      deferred.removeIf(this::tryToJoin);
+      if (checks.isManaged()) {
+        shared.forEach(this::tryToJoin);
+      }
+      Libc.preferSecondListeners();
       standIn.terminatePrevious();
-      await(
-          PATIENCE,
-          () ->
-              Stream.concat(deferred.stream(), shared.stream())
-                  .allMatch(port -> !port.isRequired() || isFree(port.address())));
     }
     waitsForTakeOver = false;
     optionalUntil = Deadline.after(PATIENCE);
     return true;
   }
 
+  /** Joins only this node's stand-in, because another agent's port may be shared too. */
+  private boolean tryToJoin(Port port) {
+    return standIn.isPreviousListening(port.address()) && tryToOpen(port, Binding.JOIN);
+  }
+
   private synchronized List<StandInState.Port> listOpenPorts() {
     return open.keySet().stream()
-        .map(port ->
-            new StandInState.Port(
-                port.address(), port.tlsFiles().stream().map(Path::toString).toList()))
+        .map(port -> new StandInState.Port(port.address(), port.tls()))
         .toList();
   }
 
@@ -192,8 +194,8 @@ public final class AgentPorts implements AutoCloseable {
     return new Port(
         address,
         isRequired,
-        files.map(own -> List.of(own.certificate(), own.key())).orElse(List.of()),
-        () -> AgentPages.serveHealth(address, tls, this::answer));
+        files.map(StandInState.Tls::serverOnly).orElse(StandInState.Tls.OFF),
+        binding -> AgentPages.serveHealth(address, binding, tls, this::answer));
   }
 
   private static SSLContext createSslContext(PostgresTls.KeyFiles files) throws IOException {
@@ -222,7 +224,7 @@ public final class AgentPorts implements AutoCloseable {
     } else if (waitsForTakeOver) {
       deferred.add(port);
     } else {
-      open.put(port, port.opener().open());
+      open.put(port, port.opener().open(Binding.ALONE));
     }
   }
 
@@ -272,16 +274,16 @@ public final class AgentPorts implements AutoCloseable {
 
   private void openSharedPorts() {
     for (Port port : shared) {
-      if (!open.containsKey(port) && !tryToOpen(port)) {
+      if (!open.containsKey(port) && !tryToOpen(port, Binding.ALONE)) {
         return;
       }
     }
   }
 
-  private boolean tryToOpen(Port port) {
+  private boolean tryToOpen(Port port, Binding binding) {
     Address address = port.address();
     try {
-      open.put(port, port.opener().open());
+      open.put(port, port.opener().open(binding));
       LOGGER.info("this agent now answers the health checks on {}", address);
       publishFindings(List.of());
       return true;
@@ -325,9 +327,22 @@ public final class AgentPorts implements AutoCloseable {
   @Override
   public void close() {
     task.cancel();
-    standIn.handOver();
+    List<HttpListener> listeners;
     synchronized (this) {
-      open.values().forEach(HttpListener::close);
+      listeners = List.copyOf(open.values());
+    }
+    try {
+      for (HttpListener listener : listeners) {
+        listener.share();
+      }
+    } catch (IOException e) {
+      LOGGER.debug("the stand-in gets the ports only once they are closed", e);
+    }
+    if (standIn.handOver()) {
+      Libc.preferSecondListeners();
+      HttpListener.drainAndClose(listeners);
+    } else {
+      listeners.forEach(HttpListener::close);
     }
   }
 }

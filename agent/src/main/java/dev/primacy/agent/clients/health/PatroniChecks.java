@@ -88,17 +88,28 @@ record PatroniChecks(
   }
 
   private boolean isPrimary() {
-    Goal goal = report.memory().goal();
     // A busy primary may miss one of its agent's checks.
     boolean runs =
         report.server() instanceof ObservedServer.Primary
             || report.server() instanceof ObservedServer.Unresponsive;
-    return runs
-        && (goal instanceof Goal.BePrimary
-            || goal instanceof Goal.PrepareSwitchover
-            || servesByRealRole()
-            || isPausedWith(Goal.Paused.Serving.WRITES))
-        && isCurrent.test(report.memory().accepted().epoch());
+    return runs && mayServeWrites() && isCurrent.test(report.memory().accepted().epoch());
+  }
+
+  private boolean mayServeWrites() {
+    Goal goal = report.memory().goal();
+    return goal instanceof Goal.BePrimary
+        || goal instanceof Goal.PrepareSwitchover
+        || servesByRealRole()
+        || isPausedWith(Goal.Paused.Serving.WRITES);
+  }
+
+  /** Whether the server may still run as a primary, but must get no writes. */
+  static boolean isFenced(AgentReport report) {
+    Goal goal = report.memory().goal();
+    return goal instanceof Goal.Stopped
+        || goal instanceof Goal.StopPrimary
+        || (report.server() instanceof ObservedServer.Primary
+            && !new PatroniChecks(report, Optional.empty(), _ -> false).mayServeWrites());
   }
 
   boolean isStandbyLeader() {

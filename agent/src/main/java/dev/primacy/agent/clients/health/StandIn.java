@@ -5,18 +5,18 @@ import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.os.Deadline;
 import dev.primacy.ports.HttpListener;
+import dev.primacy.ports.HttpListener.Binding;
 import dev.primacy.postgres.process.Postmaster;
-import dev.primacy.tls.CredentialFiles;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
  * A small process that answers the health checks between the end of an agent and the start of the
@@ -26,6 +26,7 @@ import java.util.Optional;
 final class StandIn {
 
   static final String READY = "ready";
+  static final String LISTENING = "listening";
 
   // TimeoutStartSec of the agent's unit. After that, the agent was stopped for good.
   private static final Duration LONGEST_RESTART = Duration.ofMinutes(5);
@@ -55,8 +56,9 @@ final class StandIn {
       var _ = checks.findManagedServer();
       for (StandInState.Port port : state.host().ports()) {
         try (HttpListener trial =
-                port.open(new Address("127.0.0.1", 0), state.host().cluster(), checks);
-            Socket caller = createCaller(port.tlsFiles())) {
+                port.open(
+                    new Address("127.0.0.1", 0), Binding.ALONE, state.host().cluster(), checks);
+            Socket caller = createCaller(port.tls())) {
           caller.setSoTimeout(FOR_TRIAL_MILLIS);
           caller.connect(trial.address());
           caller
@@ -70,29 +72,41 @@ final class StandIn {
     }
   }
 
-  private static Socket createCaller(List<String> files) throws IOException {
-    return files.isEmpty()
+  private static Socket createCaller(StandInState.Tls tls) throws IOException {
+    return tls.mode() == StandInState.TlsMode.OFF
         ? new Socket()
-        : CredentialFiles.createSslContext(Path.of(files.getFirst()), Path.of(files.getLast()))
-            .getSocketFactory()
-            .createSocket();
+        : tls.createSslContext().getSocketFactory().createSocket();
   }
 
   private static void serve(StandInState state) throws IOException, InterruptedException {
     StandInChecks checks = new StandInChecks(state);
     Optional<Postmaster> server = checks.findManagedServer();
     List<StandInState.Port> closed = new ArrayList<>(state.host().ports());
+    List<HttpListener> open = new CopyOnWriteArrayList<>();
+    HttpListener.drainAtExit(open);
+    ClusterId cluster = state.host().cluster();
+    if (server.isPresent()) {
+      closed.removeIf(port -> tryToOpen(port, state.binding(), cluster, checks, open));
+      System.out.println(LISTENING);
+    }
     Deadline soon = Deadline.after(Duration.ofSeconds(2));
     Deadline end = Deadline.after(LONGEST_RESTART);
     while (server.filter(Postmaster::isAlive).isPresent() && !end.hasPassed()) {
-      closed.removeIf(port -> tryToOpen(port, state.host().cluster(), checks));
+      closed.removeIf(port -> tryToOpen(port, Binding.ALONE, cluster, checks, open));
       Thread.sleep(closed.isEmpty() || soon.hasPassed() ? INTERVAL : RETRY);
     }
   }
 
-  private static boolean tryToOpen(StandInState.Port port, ClusterId cluster, HttpHandler checks) {
+  private static boolean tryToOpen(
+      StandInState.Port port,
+      Binding binding,
+      ClusterId cluster,
+      HttpHandler checks,
+      List<HttpListener> open) {
     try {
-      var _ = port.open(port.address(), cluster, checks);
+      HttpListener listener = port.open(port.address(), binding, cluster, checks);
+      open.add(listener);
+      listener.share();
       return true;
     } catch (IOException e) {
       return false; // the agent has not closed it yet

@@ -1,19 +1,23 @@
 package dev.primacy.agent.clients.health;
 
+import dev.primacy.agent.adoption.othertools.ForeignFiles;
 import dev.primacy.api.v1.ReportsReceived;
 import dev.primacy.api.v1.ServerDetails;
+import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.ProgramRunner;
+import dev.primacy.ports.HttpListener.Binding;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.process.RunningProcesses;
 import dev.primacy.wire.ReportMapper;
 import java.io.BufferedReader;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,6 +38,7 @@ public final class StandInProcess {
   private static final Duration BETWEEN_CHECKS = Duration.ofMinutes(1);
   private static final Duration BETWEEN_STARTS = Duration.ofSeconds(30);
   private static final Duration FOR_START = Duration.ofSeconds(20);
+  private static final Duration FOR_HANDOVER = Duration.ofSeconds(15);
   private static final String JVM_OPTIONS =
       "-Xms8m -Xmn2m -Xmx32m -Xss512k -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData"
           + " -XX:+ExitOnOutOfMemoryError --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow"
@@ -49,6 +54,8 @@ public final class StandInProcess {
   private volatile Optional<Process> process = Optional.empty();
   private volatile Deadline nextCheck = Deadline.after(Duration.ZERO);
   private volatile boolean isNeeded;
+  private volatile boolean isHandingOver;
+  private volatile boolean isListening;
   private Deadline nextStart = Deadline.after(Duration.ZERO);
 
   /** The caller must have locked the state directory, so that no other agent uses it. */
@@ -70,12 +77,24 @@ public final class StandInProcess {
     return previous.stream().anyMatch(this::isStandIn);
   }
 
+  boolean isPreviousListening(Address address) {
+    return previous.stream()
+        .anyMatch(one -> ForeignFiles.isListening(Path.of("/proc/" + one.pid()), address.port()));
+  }
+
+  /** Lets the previous stand-in answer the callers that it has, and end. */
   void terminatePrevious() {
+    previous.forEach(ProcessHandle::destroy);
+    task.schedule(FOR_HANDOVER, this::killPrevious);
+  }
+
+  private void killPrevious() {
     previous.forEach(ProcessHandle::destroyForcibly);
   }
 
   /** Takes each report of the agent. A busy server that misses one of its checks keeps its role. */
   public void onReport(AgentReport next) {
+    boolean wasFenced = report.filter(PatroniChecks::isFenced).isPresent();
     report =
         report
             .filter(last ->
@@ -83,6 +102,15 @@ public final class StandInProcess {
                     && last.facts().incarnation() == next.facts().incarnation())
             .map(last -> next.with(last.facts()))
             .or(() -> Optional.of(next));
+    if (!wasFenced && report.filter(PatroniChecks::isFenced).isPresent()) {
+      // A stand-in that listens gets no more reports, so it would go on passing the primary.
+      killPrevious();
+      if (isHandingOver) {
+        process.ifPresent(Process::destroyForcibly);
+      } else {
+        task.request(this::update);
+      }
+    }
   }
 
   /** Takes each confirmation of a manager. */
@@ -127,28 +155,37 @@ public final class StandInProcess {
             .start();
     process = Optional.of(started);
     sendState(started);
-    try (BufferedReader output = started.inputReader()) {
-      List<String> said = new ArrayList<>();
-      for (String line = output.readLine(); line != null; line = output.readLine()) {
-        if (line.equals(StandIn.READY)) {
-          LOGGER.info(
-              "a stand-in (process {}) will answer the health checks while this agent restarts",
-              started.pid());
-          return;
-        }
-        said.add(line);
+    if (awaitLine(started, StandIn.READY)) {
+      LOGGER.info(
+          "a stand-in (process {}) will answer the health checks while this agent restarts",
+          started.pid());
+    }
+  }
+
+  /** Returns false if the stand-in ends first. It does so silently if PostgreSQL has ended. */
+  private static boolean awaitLine(Process from, String wanted) throws IOException {
+    BufferedReader output = from.inputReader();
+    List<String> said = new ArrayList<>();
+    for (String line = output.readLine(); line != null; line = output.readLine()) {
+      if (line.equals(wanted)) {
+        return true;
       }
+      said.add(line);
+    }
+    if (wanted.equals(StandIn.READY) || !said.isEmpty()) {
       LOGGER.warn(
           "the stand-in has not started, so a load balancer may cut its clients if this agent restarts: {}",
           said);
     }
+    return false;
   }
 
   private void sendState(Process to) throws IOException {
     new StandInState(
             StandInState.Host.of(cluster, ports.get(), server),
             ReportMapper.write(report.orElseThrow(), ServerDetails.getDefaultInstance()),
-            confirmation)
+            confirmation,
+            isHandingOver ? Binding.JOIN : Binding.ALONE)
         .writeTo(new DataOutputStream(to.getOutputStream()));
   }
 
@@ -158,16 +195,19 @@ public final class StandInProcess {
     boolean _ = task.awaitIdle(FOR_START);
   }
 
-  /** Lets the stand-in take each port as soon as it is free. */
-  void handOver() {
+  /** Lets the stand-in join the shared ports. Returns whether it listens on them. */
+  boolean handOver() {
+    isHandingOver = true;
     task.enqueue(() -> {
+      update();
       if (process.isPresent()) {
-        sendState(process.get());
+        killPrevious(); // a port has at most two listeners
         process.get().getOutputStream().close();
+        isListening = awaitLine(process.get(), StandIn.LISTENING);
       }
     });
     task.shutDown();
-    boolean _ = task.awaitIdle(INTERVAL);
+    return task.awaitIdle(FOR_HANDOVER) && isListening;
   }
 
   /** Leaves no stand-in behind, because the managers have refused this agent. */
@@ -175,6 +215,6 @@ public final class StandInProcess {
     task.cancel();
     boolean _ = task.awaitIdle(INTERVAL);
     process.ifPresent(Process::destroyForcibly);
-    terminatePrevious();
+    killPrevious();
   }
 }

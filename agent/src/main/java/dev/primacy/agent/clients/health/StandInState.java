@@ -8,6 +8,7 @@ import dev.primacy.core.cluster.ClusterConfiguration;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.ports.HttpListener;
+import dev.primacy.ports.HttpListener.Binding;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.PostgresTls;
 import dev.primacy.tls.CredentialFiles;
@@ -19,35 +20,58 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import javax.net.ssl.SSLContext;
 
 /**
  * What an agent tells its {@link StandIn}, again and again. It replaces the configuration file,
  * which may have changed since the agent's start.
  *
  * @param confirmation what the managers last said about this node, and which nodes there are
+ * @param binding JOIN in the last message of an agent that keeps its ports until the stand-in
+ *     listens
  */
-record StandInState(Host host, AgentReport report, ReportsReceived confirmation) {
+record StandInState(Host host, AgentReport report, ReportsReceived confirmation, Binding binding) {
 
   private static final Gson GSON = new Gson();
 
-  /**
-   * An open port of the agent.
-   *
-   * @param tlsFiles none; or the agent's own file, if callers need a certificate too; or a
-   *     certificate and its key
-   */
-  record Port(Address address, List<String> tlsFiles) {
-    HttpListener open(Address at, ClusterId cluster, HttpHandler pages) throws IOException {
-      List<Path> files = tlsFiles.stream().map(Path::of).toList();
-      return switch (files.size()) {
-        case 0 -> AgentPages.serveHealth(at, Optional.empty(), pages);
-        case 1 ->
+  /** Who shows a certificate on a port. */
+  enum TlsMode {
+    OFF,
+    SERVER_ONLY,
+    MUTUAL
+  }
+
+  /** The TLS of a port, with the paths of its files. */
+  record Tls(TlsMode mode, String certificate, String key) {
+    static final Tls OFF = new Tls(TlsMode.OFF, "", "");
+
+    static Tls serverOnly(PostgresTls.KeyFiles files) {
+      return new Tls(TlsMode.SERVER_ONLY, files.certificate().toString(), files.key().toString());
+    }
+
+    static Tls mutual(TlsFiles own) {
+      return new Tls(TlsMode.MUTUAL, own.file().toString(), own.file().toString());
+    }
+
+    SSLContext createSslContext() throws IOException {
+      return CredentialFiles.createSslContext(Path.of(certificate), Path.of(key));
+    }
+  }
+
+  /** An open port of the agent. */
+  record Port(Address address, Tls tls) {
+    HttpListener open(Address at, Binding binding, ClusterId cluster, HttpHandler pages)
+        throws IOException {
+      return switch (tls.mode()) {
+        case OFF -> AgentPages.serveHealth(at, binding, Optional.empty(), pages);
+        case SERVER_ONLY ->
+            AgentPages.serveHealth(at, binding, Optional.of(tls.createSslContext()), pages);
+        case MUTUAL ->
             AgentPages.serve(
-                at, Optional.of(TlsFiles.open(files.getFirst(), _ -> {})), cluster, pages);
-        default ->
-            AgentPages.serveHealth(
                 at,
-                Optional.of(CredentialFiles.createSslContext(files.getFirst(), files.getLast())),
+                binding,
+                Optional.of(TlsFiles.open(Path.of(tls.certificate()), _ -> {})),
+                cluster,
                 pages);
       };
     }
@@ -106,6 +130,7 @@ record StandInState(Host host, AgentReport report, ReportsReceived confirmation)
       out.writeInt(message.length);
       out.write(message);
     }
+    out.writeUTF(binding.name());
     out.flush();
   }
 
@@ -116,7 +141,8 @@ record StandInState(Host host, AgentReport report, ReportsReceived confirmation)
           new StandInState(
               GSON.fromJson(in.readUTF(), Host.class),
               AgentReport.parseFrom(readMessage(in)),
-              ReportsReceived.parseFrom(readMessage(in))));
+              ReportsReceived.parseFrom(readMessage(in)),
+              Binding.valueOf(in.readUTF())));
     } catch (IOException e) {
       return Optional.empty();
     }

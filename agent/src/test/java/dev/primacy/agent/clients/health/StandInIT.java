@@ -2,6 +2,7 @@ package dev.primacy.agent.clients.health;
 
 import static dev.primacy.agent.local.TestCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.primacy.agent.config.HealthAddress;
 import dev.primacy.agent.local.OrdinaryUser;
@@ -20,6 +21,7 @@ import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.order.Goal;
 import dev.primacy.metrics.Metrics;
+import dev.primacy.ports.HttpListener.Binding;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateRole;
 import dev.primacy.tls.TestCa;
@@ -32,10 +34,13 @@ import java.net.Socket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -51,7 +56,8 @@ class StandInIT {
   private static final URI PRIMARY = URI.create("/primary");
   private static final ReportsReceived CONFIRMATION =
       ReportsReceived.newBuilder()
-          .setStanding(NodeStanding.newBuilder().setEpoch(1).setWriteLagBytes(0))
+          .setStanding(
+              NodeStanding.newBuilder().setEpoch(1).setSyncStandby(true).setWriteLagBytes(0))
           .putAllReplicationAddresses(Map.of("a", "", "b", ""))
           .build();
 
@@ -60,6 +66,8 @@ class StandInIT {
   private TestServer b;
   private TlsFiles tls;
   private int tlsPort;
+  private final List<Thread> callers = new ArrayList<>();
+  private final Queue<String> answers = new ConcurrentLinkedQueue<>();
 
   @BeforeEach
   void begin() throws IOException {
@@ -75,7 +83,8 @@ class StandInIT {
   }
 
   @AfterEach
-  void end() throws IOException {
+  void end() throws IOException, InterruptedException {
+    stopCallers();
     cluster.close();
   }
 
@@ -91,11 +100,19 @@ class StandInIT {
       assertThat(List.of(ask(port, "/"), ask(port, "/")))
           .containsOnly(HttpURLConnection.HTTP_ACCEPTED);
       first.awaitReady();
+      startCallers(port);
     }
-    await().ignoreExceptions().until(() -> ask(port, "/primary") == 200);
-    assertThat(List.of(ask(port, "/replica"), ask(port, "/liveness"), ask(port, "/metrics")))
+    assertThat(ask(port, "/primary")).isEqualTo(200);
+    assertThat(ask(port, "//primary")).isEqualTo(200);
+    assertThat(
+            List.of(
+                ask(port, "/replica"),
+                ask(port, "//replica"),
+                ask(port, "/liveness"),
+                ask(port, "/metrics")))
         .containsOnly(503);
-    await().ignoreExceptions().until(() -> askWithCertificate().startsWith("HTTP/1.1 200"));
+    assertThat(askWithCertificate()).startsWith("HTTP/1.1 200");
+    assertThatAnotherAgentIsRefused(port);
 
     checks = new HealthChecks(() -> {});
     StandInProcess second = new StandInProcess(CLUSTER, a.config);
@@ -103,14 +120,38 @@ class StandInIT {
       assertThat(ask(port, "/primary")).isEqualTo(200);
       second.onReport(report(a));
       checks.onReport(report(a));
-      await().ignoreExceptions().until(() -> ask(port, "/") == HttpURLConnection.HTTP_ACCEPTED);
-      assertThat(second.isPreviousRunning()).isFalse();
+      await().until(() -> ask(port, "/") == HttpURLConnection.HTTP_ACCEPTED);
+      await().until(() -> !second.isPreviousRunning());
+      assertThatAnotherAgentIsRefused(port);
       second.awaitReady();
     }
+    stopCallers();
+    assertThat(Set.copyOf(answers)).containsExactlyInAnyOrder("HTTP/1.1 200", "HTTP/1.1 202");
     StandInProcess third = new StandInProcess(CLUSTER, a.config);
     assertThat(third.isPreviousRunning()).isTrue();
     a.kill();
     await().until(() -> !third.isPreviousRunning());
+  }
+
+  @Test
+  void theNextAgentJoinsNoOtherProgramAndEndsTheStandInWhenItFences() throws Exception {
+    int port = TestPorts.reserve();
+    StandInProcess first = new StandInProcess(CLUSTER, a.config);
+    try (var _ = startPorts(port, new HealthChecks(() -> {}), first)) {
+      first.onReport(report(a));
+      first.onRoleCheck();
+      first.onRoleCheck();
+      first.awaitReady();
+    }
+    StandInProcess second = new StandInProcess(CLUSTER, a.config);
+    second.onReport(report(a));
+    assertThat(ask(port, "/health")).isEqualTo(200);
+    Address taken = new Address("127.0.0.1", TestPorts.reserve());
+    try (var _ = AgentPages.serveHealth(taken, Binding.JOIN, Optional.empty(), _ -> {})) {
+      assertThat(second.isPreviousListening(taken)).isFalse();
+    }
+    second.onReport(HealthChecksTest.report(new Goal.Stopped(), a.primary()).with(a.facts()));
+    await().until(() -> !second.isPreviousRunning());
   }
 
   @ParameterizedTest
@@ -131,6 +172,13 @@ class StandInIT {
       await().until(() -> ofA.passes(PRIMARY) && ofB.passes(URI.create("/replica?lag=1MB")));
       assertThat(ofB.passes(PRIMARY)).isFalse();
 
+      assertThat(ofB.passes(URI.create("/sync"))).isTrue();
+      b.execute("alter system set primary_conninfo = ''");
+      assertThat(b.sql("select pg_reload_conf()")).isEqualTo("t");
+      await().until(() -> b.sql("select count(*) from pg_stat_wal_receiver").equals("0"));
+      assertThat(ofB.passes(URI.create("/sync"))).as("without a stream").isFalse();
+      assertThat(ofB.passes(URI.create("/replica"))).isTrue();
+
       assertThat(b.sql("select pg_promote(false)")).isEqualTo("t");
       await().until(() -> b.sql("select pg_is_in_recovery()").equals("f"));
       assertThat(ofA.passes(PRIMARY)).isFalse();
@@ -143,7 +191,8 @@ class StandInIT {
         new StandInState(
             StandInState.Host.of(CLUSTER, List.of(), server.config),
             ReportMapper.write(report, ServerDetails.getDefaultInstance()),
-            CONFIRMATION));
+            CONFIRMATION,
+            Binding.ALONE));
   }
 
   private static AgentReport report(TestServer server) {
@@ -173,6 +222,45 @@ class StandInIT {
             Metrics.ofAgent("c", "a"));
     ports.start();
     return ports;
+  }
+
+  private void assertThatAnotherAgentIsRefused(int port) {
+    assertThatThrownBy(() ->
+            startPorts(port, new HealthChecks(() -> {}), new StandInProcess(CLUSTER, b.config)))
+        .hasMessageContaining("cannot listen on");
+  }
+
+  private void startCallers(int port) {
+    Runnable loop =
+        () -> {
+          while (!Thread.interrupted()) {
+            answers.add(askOnce(port));
+          }
+        };
+    for (int i = 0; i < 3; i++) {
+      callers.add(Thread.ofPlatform().start(loop));
+    }
+    await().until(() -> !answers.isEmpty());
+  }
+
+  private void stopCallers() throws InterruptedException {
+    for (Thread caller : callers) {
+      caller.interrupt();
+      caller.join();
+    }
+  }
+
+  /** HttpURLConnection would hide a reset by asking again. */
+  private static String askOnce(int port) {
+    try (Socket caller = new Socket(InetAddress.ofLiteral("127.0.0.1"), port)) {
+      caller.setSoTimeout(30_000);
+      caller.setSoLinger(true, 0); // as HAProxy does, so that no local ports stay in use
+      caller.getOutputStream().write("GET /health HTTP/1.0\n\n".getBytes(StandardCharsets.UTF_8));
+      return new String(
+          caller.getInputStream().readNBytes("HTTP/1.1 200".length()), StandardCharsets.UTF_8);
+    } catch (IOException e) {
+      return e.toString();
+    }
   }
 
   private String askWithCertificate() throws IOException {
