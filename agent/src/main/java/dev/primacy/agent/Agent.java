@@ -410,10 +410,10 @@ public final class Agent implements AutoCloseable {
   public void close() throws IOException {
     standIn.awaitReady();
     disarmWatchdog(FOR_RESTARTING_MANAGERS);
+    ports.close(); // may wait for the stand-in, so the lease must still be renewed
     awaitRenewal();
     loop.stop();
     links.close();
-    ports.close();
     commits.close();
     otherTools.close();
     volumes.close();
