@@ -58,7 +58,7 @@
     step: start_backup
   register: primacy_backup_begun
   ignore_errors: true # the other problems must be shown, and the statistics made
-  when: primacy_stanza is not failed
+  when: primacy_stanza is not failed and primacy_switched is not failed
 
 - name: Say what has failed since the last way back
   ansible.builtin.fail:
