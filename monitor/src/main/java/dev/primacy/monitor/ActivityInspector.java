@@ -34,7 +34,8 @@ public final class ActivityInspector {
         (select count(*) from pg_stat_progress_basebackup)
           + (select count(*) from pg_stat_activity
             where application_name = 'pgBackRest [backup]'
-              or (application_name <> 'primacy' and query ~* '(select|from) +(pg_catalog.)?pg_backup_start *[(]')
+              or (application_name <> 'primacy' and query ~* '(select|from) +(pg_catalog.)?pg_backup_start *[(]'
+                and has_function_privilege(usesysid, 'pg_backup_start(text, boolean)', 'execute'))
               or (state = 'active' and starts_with(query, 'select primacy.checkpoint()'))) as backups
       from pg_stat_activity
       where backend_type = 'client backend' and application_name !~ '^primacy($| )'

@@ -152,6 +152,9 @@ public final class SwitchoverRequests {
   }
 
   private Optional<String> findNewCost(String target) {
+    if (watchedCosts.isEmpty()) {
+      return Optional.empty();
+    }
     return managers
         .query(o -> o.switchover(request.toBuilder().setTo(target).setDryRun(true).build()))
         .getWarningsList()
