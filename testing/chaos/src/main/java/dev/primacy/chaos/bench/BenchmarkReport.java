@@ -29,14 +29,14 @@ record BenchmarkReport(
    *
    * @param command the command line of this run
    * @param isRehearsed whether managers and agents started with the results of a rehearsal
-   * @param patroni the versions of Patroni and etcd, if they were measured
+   * @param patroni the Patroni that was measured, if any
    * @param busy the database of the busy series, if there were any
    * @param chart the path of the chart, as seen from the report
    */
   record Setup(
       String command,
       boolean isRehearsed,
-      Optional<String> patroni,
+      Optional<PatroniProgram> patroni,
       Optional<BusyDatabase> busy,
       Optional<String> chart,
       MachineInfo machine) {}
@@ -137,7 +137,7 @@ record BenchmarkReport(
     return results.stream().filter(s -> s.tool() == tool).flatMap(s -> s.rates().stream()).toList();
   }
 
-  private static String aboutPatroni(String versions) {
+  private static String aboutPatroni(PatroniProgram patroni) {
     return """
     **%s** gets the same writer, faults and simulated hosts. Each host has a member of etcd in the place of a
     manager, and Patroni asks only that one. In these faults, neither etcd's leader nor the managers' is on the primary's host.
@@ -145,16 +145,17 @@ record BenchmarkReport(
 
     %s
 
-    `loop_wait` and `retry_timeout` are the lowest that Patroni's current documentation allows, and `ttl` is the lowest that
-    fits them: `loop_wait` + 2 × `retry_timeout`. That documentation asks for a `ttl` of at least 20, and the default is 30.
-    After a power loss, Patroni waits until `ttl` has run out. By default it also restarts a crashed primary in place.
-    It runs without `synchronous_mode_strict`, which is faster: a new primary acknowledges commits before any standby follows it.
-    Primacy's write gap includes the wait for a standby.
-    Under Primacy, either standby can confirm a commit; Patroni names one. A newer Patroni may raise `ttl` to 20 by itself: see its log.
+    The first three are the lowest that Patroni 4.1 allows. After a power loss, it waits until `ttl` has run out.
+    By default, `ttl` is 30 and a crashed primary is restarted in place. %s
+    Without `synchronous_mode_strict`, Patroni goes on writing if no standby is left; Primacy does not.
 
     """
         .formatted(
-            versions, PatroniHost.SETTINGS.stream().collect(Collectors.joining("`, `", "`", "`")));
+            patroni,
+            patroni.formatSettings(),
+            patroni.hasQuorumMode()
+                ? "Under both tools, either standby can confirm a commit."
+                : "This Patroni has no quorum mode, so it names one standby.");
   }
 
   private static String aboutFloor() {

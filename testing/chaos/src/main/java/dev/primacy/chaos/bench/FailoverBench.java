@@ -91,8 +91,13 @@ final class FailoverBench implements Callable<Integer> {
 
   @Option(
       names = "--patroni",
-      description = "Also measure crash, power_lost and switchover with Patroni and etcd.")
-  private boolean withPatroni;
+      arity = "0..1",
+      fallbackValue = PatroniProgram.INSTALLED,
+      paramLabel = "FILE",
+      description =
+          "Also measure crash, power_lost and switchover with Patroni and etcd. "
+              + PatroniProgram.HELP)
+  private @Nullable Path patroniPath;
 
   @Option(
       names = "--pgbench-scale",
@@ -129,13 +134,13 @@ final class FailoverBench implements Callable<Integer> {
 
   private final List<Series> results = new ArrayList<>();
   private MemoryUsage memory = MemoryUsage.NONE;
+  private Optional<PatroniProgram> patroni = Optional.empty();
   private Optional<BusyDatabase> busy = Optional.empty();
 
   @Override
   public Integer call() throws IOException, SQLException {
     checkOptions();
-    Optional<String> patroni =
-        withPatroni ? Optional.of(PatroniCluster.requireVersions()) : Optional.empty();
+    patroni = Optional.ofNullable(patroniPath).map(PatroniProgram::at);
     Path directory =
         dir == null ? Files.createTempDirectory("primacy-bench-") : dir.toAbsolutePath();
     requireNew(directory);
@@ -170,7 +175,7 @@ final class FailoverBench implements Callable<Integer> {
     if (scale != null) {
       OneClusterBench.requireAtMost("--pgbench-scale", scale, MOST_SCALE);
     }
-    if (scenarios(true).isEmpty() && (withPatroni || scale != null || chart != null)) {
+    if (scenarios(true).isEmpty() && (patroniPath != null || scale != null || chart != null)) {
       throw new CommandFailure(
           Exit.USAGE,
           "--patroni, --pgbench-scale and --chart need crash, power_lost or switchover in"
@@ -220,7 +225,7 @@ final class FailoverBench implements Callable<Integer> {
     // The tools take turns, so that a slow minute of the machine does not hit one alone.
     for (int i = 1; i <= clusters && !scenarios(true).isEmpty(); i++) {
       measurePrimacy(in("primacy-" + i, spec), scenarios(true));
-      if (withPatroni) {
+      if (patroni.isPresent()) {
         measurePatroni(in("patroni-" + i, spec));
       }
     }
@@ -233,7 +238,8 @@ final class FailoverBench implements Callable<Integer> {
 
   private void measurePrimacy(LocalClusterLayout.Spec spec, List<FaultScenario> faults)
       throws IOException, SQLException {
-    boolean onNetworks = withPatroni || faults.stream().anyMatch(FaultScenario::needsNetworks);
+    boolean onNetworks =
+        patroni.isPresent() || faults.stream().anyMatch(FaultScenario::needsNetworks);
     ClusterUnderTest hosts = ClusterUnderTest.prepare(spec, onNetworks);
     ClusterUnderTest testbed = hasDisks() ? hosts.withDisks(planDisks()) : hosts;
     Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(testbed::close));
@@ -251,7 +257,7 @@ final class FailoverBench implements Callable<Integer> {
   }
 
   private void measurePatroni(LocalClusterLayout.Spec spec) throws IOException, SQLException {
-    PatroniCluster cluster = new PatroniCluster(spec, planDisks(), "32MB");
+    PatroniCluster cluster = new PatroniCluster(patroni.orElseThrow(), spec, planDisks(), "32MB");
     Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(cluster::close));
     out.println("starting etcd and Patroni");
     cluster.start(START);

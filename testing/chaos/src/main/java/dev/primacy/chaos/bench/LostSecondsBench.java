@@ -73,6 +73,12 @@ final class LostSecondsBench implements Callable<Integer> {
   private List<Contender> tools = List.of(Contender.PRIMACY);
 
   @Option(
+      names = "--patroni",
+      paramLabel = "FILE",
+      description = "What --tool patroni runs. " + PatroniProgram.HELP)
+  private Path patroni = Path.of(PatroniProgram.INSTALLED);
+
+  @Option(
       names = "--launcher",
       paramLabel = "FILE",
       description =
@@ -130,7 +136,8 @@ final class LostSecondsBench implements Callable<Integer> {
     report.addNote(FailoverBench.DISKS);
     report.addNote(MachineInfo.here().toString());
     if (tools.contains(Contender.PATRONI)) {
-      report.addNote(PatroniCluster.requireVersions() + ", " + PatroniHost.SETTINGS);
+      PatroniProgram program = PatroniProgram.at(patroni);
+      report.addNote(program + ": " + program.formatSettings());
     }
     LocalClusterLayout.Spec spec = options.buildSpec(3, false);
     SetupCommand.require(List.of("chown", spec.user().name(), spec.directory().toString()), "");
@@ -155,6 +162,9 @@ final class LostSecondsBench implements Callable<Integer> {
     OneClusterBench.requireAtMost("--harmless-seconds", harmlessSeconds, 600);
     if (tools.contains(Contender.OTHER) != (launcher != null)) {
       throw new CommandFailure(Exit.USAGE, "give both --tool other and --launcher, or neither");
+    }
+    if (!tools.contains(Contender.PATRONI) && !patroni.equals(Path.of(PatroniProgram.INSTALLED))) {
+      throw new CommandFailure(Exit.USAGE, "--patroni needs --tool primacy,patroni");
     }
     if (launcher != null && Files.notExists(findOtherBuild().resolve("classpath"))) {
       throw new CommandFailure(
@@ -213,7 +223,7 @@ final class LostSecondsBench implements Callable<Integer> {
         FailoverBench.rehearse(spec, out);
         yield new PooledPrimacy(spec, disks, buffers);
       }
-      case PATRONI -> new PatroniCluster(spec, disks, buffers);
+      case PATRONI -> new PatroniCluster(PatroniProgram.at(patroni), spec, disks, buffers);
       case OTHER -> {
         System.setProperty(PROGRAM, findOtherBuild().toString());
         yield new PooledPrimacy(spec, disks, buffers);

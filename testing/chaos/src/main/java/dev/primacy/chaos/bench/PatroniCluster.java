@@ -7,7 +7,6 @@ import dev.primacy.chaos.FailoverCluster;
 import dev.primacy.chaos.FaultScenario;
 import dev.primacy.chaos.HostNetworkNamespaces;
 import dev.primacy.chaos.LoopDisks;
-import dev.primacy.chaos.OwnNetwork;
 import dev.primacy.chaos.PoolerProcesses;
 import dev.primacy.chaos.SetupCommand;
 import dev.primacy.chaos.load.PooledCluster;
@@ -16,11 +15,9 @@ import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.ConnectionString;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.os.Deadline;
-import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -44,6 +41,7 @@ final class PatroniCluster implements FailoverCluster, PooledCluster {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
   private static final Duration LIMIT = Duration.ofMinutes(1);
 
+  private final PatroniProgram patroni;
   private final LocalClusterLayout.Spec spec;
   private final HostNetworkNamespaces networks;
   private final LoopDisks disks;
@@ -55,46 +53,17 @@ final class PatroniCluster implements FailoverCluster, PooledCluster {
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
   /** Creates the hosts, but starts nothing on them. */
-  PatroniCluster(LocalClusterLayout.Spec spec, LoopDisks disks, String buffers) {
+  PatroniCluster(
+      PatroniProgram patroni, LocalClusterLayout.Spec spec, LoopDisks disks, String buffers) {
+    this.patroni = patroni;
     this.disks = disks;
     this.buffers = buffers;
     this.spec = spec;
     this.networks = HostNetworkNamespaces.make(spec.nodes());
     this.hosts =
         IntStream.range(0, spec.nodes())
-            .mapToObj(number -> new PatroniHost(spec, networks, number, http))
+            .mapToObj(number -> new PatroniHost(patroni, spec, networks, number, http))
             .toList();
-  }
-
-  /** Returns the versions of Patroni and etcd, or fails if they cannot run here. */
-  static String requireVersions() {
-    String versions = "Patroni %s with etcd %s".formatted(version("patroni"), version("etcd"));
-    var _ = require("tini");
-    OwnNetwork.obstacle()
-        .ifPresent(why -> {
-          throw new CommandFailure(Exit.CONFIGURATION, "--patroni cannot be used: " + why);
-        });
-    return versions;
-  }
-
-  private static String version(String program) {
-    ProgramRunner.Ended ended =
-        ProgramRunner.run(List.of(require(program).toString(), "--version"), "", LIMIT);
-    if (!ended.succeeded()) {
-      throw missing(program + " does not run (" + ended.lastLine() + ")");
-    }
-    return ended.output().lines().findFirst().orElse("").replaceFirst(".* ", "");
-  }
-
-  static Path require(String program) {
-    return ProgramRunner.find(program).orElseThrow(() -> missing(program + " is not installed"));
-  }
-
-  private static CommandFailure missing(String what) {
-    return new CommandFailure(
-        Exit.CONFIGURATION,
-        what
-            + ": sudo apt-get install patroni python3-etcd etcd-server tini, or leave out --patroni");
   }
 
   /** Starts all processes, and creates the application's role and database. */
@@ -164,7 +133,7 @@ final class PatroniCluster implements FailoverCluster, PooledCluster {
     awaitSteady(limit);
     PatroniHost primary = withRole("primary");
     if (primary.leadsEtcd()) {
-      primary.transferEtcdLeadership(withRole("asynchronous"));
+      primary.transferEtcdLeadership(withRole("replica"));
       awaitSteady(limit);
     }
   }
@@ -179,7 +148,7 @@ final class PatroniCluster implements FailoverCluster, PooledCluster {
       }
       case POWER_LOST -> cutPower(primary.number());
       case SWITCHOVER -> {
-        primary.switchover(withRole("synchronous"));
+        primary.switchover(withRole(synchronousRole()));
         yield () -> {};
       }
       default -> throw new IllegalArgumentException("no such fault for Patroni: " + scenario);
@@ -211,9 +180,19 @@ final class PatroniCluster implements FailoverCluster, PooledCluster {
             () ->
                 statusOfPrimary()
                     .filter(status -> streaming(status) == hosts.size() - 1)
-                    .filter(
-                        _ -> find("synchronous").isPresent() && find("asynchronous").isPresent())
+                    .filter(_ -> hasSynchronousStandbys())
                     .filter(_ -> hosts.stream().allMatch(host -> host.etcd().isPresent())));
+  }
+
+  private String synchronousRole() {
+    return patroni.hasQuorumMode() ? "quorum" : "synchronous";
+  }
+
+  private boolean hasSynchronousStandbys() {
+    return patroni.hasQuorumMode()
+        ? hosts.stream().filter(host -> host.check("quorum").isPresent()).count()
+            == hosts.size() - 1
+        : find("synchronous").isPresent() && find("asynchronous").isPresent();
   }
 
   private static long streaming(JsonObject primary) {

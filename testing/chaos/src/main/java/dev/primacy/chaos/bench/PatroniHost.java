@@ -32,17 +32,6 @@ final class PatroniHost {
 
   static final String SUPERUSER = "postgres";
 
-  /** The settings that decide how soon Patroni acts, and what it may lose. */
-  static final List<String> SETTINGS =
-      List.of(
-          "ttl: 7",
-          "loop_wait: 1",
-          "retry_timeout: 3",
-          "primary_start_timeout: 0",
-          "synchronous_mode: true",
-          // A synchronous standby has every commit, so its lag should never hold up a failover.
-          "maximum_lag_on_failover: 1073741824");
-
   private static final int POSTGRES = 15_431;
   private static final int REST = 8008;
   private static final int ETCD_CLIENTS = 2379;
@@ -51,13 +40,20 @@ final class PatroniHost {
   private static final Duration ANSWER = Duration.ofSeconds(2);
   private static final Duration ORDER = Duration.ofMinutes(1);
 
+  private final PatroniProgram patroni;
   private final LocalClusterLayout.Spec spec;
   private final HostPlacement placement;
   private final int number;
   private final HttpClient http;
   private final List<Process> daemons = new ArrayList<>(); // guarded by this
 
-  PatroniHost(LocalClusterLayout.Spec spec, HostPlacement placement, int number, HttpClient http) {
+  PatroniHost(
+      PatroniProgram patroni,
+      LocalClusterLayout.Spec spec,
+      HostPlacement placement,
+      int number,
+      HttpClient http) {
+    this.patroni = patroni;
     this.spec = spec;
     this.placement = placement;
     this.number = number;
@@ -167,7 +163,7 @@ final class PatroniHost {
             name(),
             placement.address(number, REST),
             placement.address(number, ETCD_CLIENTS),
-            String.join(", ", SETTINGS),
+            String.join(", ", patroni.settings()),
             spec.binDir(),
             file("disk/data"),
             file("pgpass"),
@@ -188,13 +184,14 @@ final class PatroniHost {
    * may need seconds for that, so tini does it at once, as systemd would.
    */
   void startPatroni() {
-    start(
-        "patroni",
-        List.of(program("tini"), "-s", "--", program("patroni"), file("patroni.yaml").toString()));
+    List<String> command = new ArrayList<>(List.of(program("tini"), "-s", "--"));
+    command.addAll(patroni.command());
+    command.add(file("patroni.yaml").toString());
+    start("patroni", command);
   }
 
   private static String program(String name) {
-    return PatroniCluster.require(name).toString();
+    return PatroniProgram.require(name).toString();
   }
 
   private synchronized void start(String program, List<String> words) {

@@ -41,7 +41,7 @@ final class FailoverBenchTest {
 
   @Test
   void aMissingProgramOfPatroniNamesItsPackages() {
-    assertThatThrownBy(() -> PatroniCluster.require("no-such-patroni"))
+    assertThatThrownBy(() -> PatroniProgram.require("no-such-patroni"))
         .isInstanceOf(CommandFailure.class)
         .hasMessageStartingWith("no-such-patroni is not installed: sudo apt-get install patroni");
   }
@@ -50,6 +50,7 @@ final class FailoverBenchTest {
   @CsvSource({
     "--pgbench-scale=0, --pgbench-scale takes a number",
     "--scenario=FREEZE --patroni, need crash",
+    "--patroni=no/patroni.py, no/patroni.py is not a file",
     "--chart=no/such/chart.svg, create its directory"
   })
   void refusesWrongOptionsBeforeItMeasures(String options, String message) {
