@@ -20,10 +20,12 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
-import java.util.ArrayList;
+import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -101,6 +103,13 @@ final class LostSecondsBench implements Callable<Integer> {
   private boolean hasOneVolume;
 
   @Option(
+      names = "--give-up-seconds",
+      paramLabel = "N",
+      description =
+          "How long to wait for a new primary or a whole cluster. The next scenario then gets a new cluster. Default: 600.")
+  private int giveUpSeconds = 600;
+
+  @Option(
       names = "--warm-up-seconds",
       paramLabel = "N",
       description = "How long the clients run before each scenario. Default: 15.")
@@ -143,7 +152,7 @@ final class LostSecondsBench implements Callable<Integer> {
     SetupCommand.require(List.of("chown", spec.user().name(), spec.directory().toString()), "");
     // The other build comes last, because this process then stays with it.
     for (Contender tool : new TreeSet<>(tools)) {
-      measure(tool, FailoverBench.in(tool.name().toLowerCase(Locale.ROOT), spec), profile, report);
+      measure(tool, spec, profile, report);
     }
     out.println("the report is " + page);
     if (!report.hasPassed()) {
@@ -157,6 +166,7 @@ final class LostSecondsBench implements Callable<Integer> {
   private void checkOptions() {
     OneClusterBench.requireAtMost("--scale", scale, 10_000);
     OneClusterBench.requireAtMost("--rate", rate, 10_000);
+    OneClusterBench.requireAtMost("--give-up-seconds", giveUpSeconds, 3600);
     OneClusterBench.requireAtMost("--warm-up-seconds", warmUpSeconds, 600);
     OneClusterBench.requireAtMost("--fault-seconds", faultSeconds, 600);
     OneClusterBench.requireAtMost("--harmless-seconds", harmlessSeconds, 600);
@@ -181,13 +191,44 @@ final class LostSecondsBench implements Callable<Integer> {
     return Objects.requireNonNull(launcher).toAbsolutePath().resolveSibling("cli/target");
   }
 
+  /** After a trial that breaks its cluster, the other scenarios go on in a new one. */
   private void measure(
       Contender tool, LocalClusterLayout.Spec spec, LoadProfile profile, LoadReport report)
+      throws IOException {
+    Queue<LoadScenario> left = new ArrayDeque<>(scenarios);
+    if (tool == Contender.PATRONI && left.removeAll(List.of(LoadScenario.TARGET_LOST))) {
+      report.addNote(
+          "Patroni: target_lost is left out, because the benchmark does not choose its target");
+    }
+    for (int number = 1; !left.isEmpty(); number++) {
+      List<LoadScenario> planned = List.copyOf(left);
+      String name = tool.name().toLowerCase(Locale.ROOT) + "-" + number;
+      try {
+        measureInNewCluster(tool, FailoverBench.in(name, spec), profile, left, report);
+      } catch (IOException | SQLException | RuntimeException e) {
+        int begun = planned.size() - left.size();
+        report.addFailure(
+            "%s, %s: %s"
+                .formatted(tool.title, begun == 0 ? "at the start" : planned.get(begun - 1), e));
+        if (begun == 0) {
+          return;
+        }
+      }
+    }
+  }
+
+  private void measureInNewCluster(
+      Contender tool,
+      LocalClusterLayout.Spec spec,
+      LoadProfile profile,
+      Queue<LoadScenario> left,
+      LoadReport report)
       throws IOException, SQLException {
+    Duration limit = Duration.ofSeconds(giveUpSeconds);
     try (PooledCluster cluster = prepare(tool, spec, profile.formatBuffers())) {
       Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(cluster::close));
       out.printf("starting %s in %s%n", tool.title, spec.directory());
-      cluster.startWithPooler(LoadTrials.LIMIT);
+      cluster.startWithPooler(limit);
       out.println("filling pgbench's tables");
       Pgbench filled =
           Pgbench.fill(spec.binDir(), cluster.failoverCluster().connectionString(), scale);
@@ -204,12 +245,7 @@ final class LostSecondsBench implements Callable<Integer> {
                   tool == Contender.PATRONI || StartupCacheTraining.isInUse()
                       ? ""
                       : ", without start-up caches"));
-      List<LoadScenario> possible = new ArrayList<>(scenarios);
-      if (tool == Contender.PATRONI && possible.removeAll(List.of(LoadScenario.TARGET_LOST))) {
-        report.addNote(
-            "Patroni: target_lost is left out, because the benchmark does not choose its target");
-      }
-      new LoadTrials(tool.title, cluster, profile, spec.binDir()).run(possible, report);
+      new LoadTrials(tool.title, cluster, profile, spec.binDir(), limit).run(left, report);
     }
     if (report.hasPassed()) {
       DurableFiles.deleteTree(spec.directory());

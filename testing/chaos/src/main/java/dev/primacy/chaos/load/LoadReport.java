@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 
 /** Prints each result, and keeps a page in Markdown and its chart up to date. */
 public final class LoadReport {
+  private static final String FAILED = "FAILED: ";
   private static final String HEADER =
       """
       | scenario | tool | lost seconds | of these, after the repair or move | lost in the 5 s before | new primary at | % served in its first 5 s | first reported at | whole at | write gaps | counted: without commits, unobserved | rows acknowledged | missing | result |
@@ -41,8 +42,13 @@ public final class LoadReport {
   void add(LoadResult result) throws IOException {
     out.print(formatDetails(result) + "\n" + HEADER + formatRow(result));
     results.add(result);
-    results.sort(Comparator.comparing(LoadResult::scenario));
+    List<LoadScenario> order = results.stream().map(LoadResult::scenario).toList();
+    results.sort(Comparator.comparingInt(each -> order.indexOf(each.scenario())));
     Files.writeString(chart, ThroughputChart.draw(results));
+    writePage();
+  }
+
+  private void writePage() throws IOException {
     Files.writeString(
         page,
         "# Lost seconds\n\n- %s\n\nAll times are seconds since the fault or the command.\n\n%s%s\n![Throughput over time](%s)\n%s"
@@ -54,8 +60,15 @@ public final class LoadReport {
                 join(LoadReport::formatDetails)));
   }
 
+  /** Notes that a cluster was given up. */
+  public void addFailure(String why) throws IOException {
+    addNote(FAILED + why);
+    writePage();
+  }
+
   public boolean hasPassed() {
-    return results.stream().allMatch(result -> result.failures().isEmpty());
+    return notes.stream().noneMatch(note -> note.startsWith(FAILED))
+        && results.stream().allMatch(result -> result.failures().isEmpty());
   }
 
   private String join(Function<LoadResult, String> part) {
@@ -82,9 +95,7 @@ public final class LoadReport {
                     .flatMap(rise -> Stream.of(rise.unavailable(), rise.unobserved()))),
             Integer.toString(log.copyAcknowledged().cardinality()),
             Integer.toString(result.missingRows()),
-            result.failures().isEmpty()
-                ? "passed"
-                : "FAILED: " + String.join("; ", result.failures()))
+            result.failures().isEmpty() ? "passed" : FAILED + String.join("; ", result.failures()))
         .collect(Collectors.joining(" | ", "| ", " |\n"));
   }
 

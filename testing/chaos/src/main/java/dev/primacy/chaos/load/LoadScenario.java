@@ -9,22 +9,22 @@ import java.util.function.Consumer;
 
 /** What happens to a cluster while its clients offer requests at a fixed rate. */
 public enum LoadScenario {
-  VACUUM_FULL(Kind.HARMLESS),
-  BACKUP(Kind.HARMLESS),
-  CHECKPOINT(Kind.HARMLESS),
-  HEAVY_READS(Kind.HARMLESS),
-  BUSY_CORES(Kind.HARMLESS),
-  SLOW_STANDBY(Kind.HARMLESS),
-  ALL_DISKS_SLOW(Kind.HARMLESS),
+  VACUUM_FULL(Kind.HARMLESS, "VACUUM FULL rewrites a table"),
+  BACKUP(Kind.HARMLESS, "A backup reads all data"),
+  CHECKPOINT(Kind.HARMLESS, "Bulk updates and checkpoints take turns"),
+  HEAVY_READS(Kind.HARMLESS, "Readers use up the primary's disk"),
+  BUSY_CORES(Kind.HARMLESS, "All cores are busy"),
+  SLOW_STANDBY(Kind.HARMLESS, "A standby's disk becomes slow"),
+  ALL_DISKS_SLOW(Kind.HARMLESS, "All disks become slow"),
   /** A switchover to a standby that was just rebooted. No further move may follow. */
-  COLD_CACHE(Kind.HARMLESS),
-  HUNG_VOLUME(Kind.FAULT),
-  SLOW_DISK(Kind.FAULT),
-  LOSSY_CABLE(Kind.FAULT),
-  SWITCHOVER(Kind.MOVE),
+  COLD_CACHE(Kind.HARMLESS, "A switchover to a host that was just rebooted"),
+  HUNG_VOLUME(Kind.FAULT, "The primary's disk hangs"),
+  SLOW_DISK(Kind.FAULT, "The primary's disk becomes very slow"),
+  LOSSY_CABLE(Kind.FAULT, "A fifth of the packets to the primary is lost"),
+  SWITCHOVER(Kind.MOVE, "A planned switchover"),
   /** A switchover whose target loses power as the old primary begins to stop. */
-  TARGET_LOST(Kind.MOVE),
-  POWER_LOST(Kind.MOVE);
+  TARGET_LOST(Kind.MOVE, "A switchover's target loses power"),
+  POWER_LOST(Kind.MOVE, "The primary's host loses power");
 
   static final int SLOW_IOPS = 5;
 
@@ -39,9 +39,11 @@ public enum LoadScenario {
   }
 
   final Kind kind;
+  final String title;
 
-  LoadScenario(Kind kind) {
+  LoadScenario(Kind kind, String title) {
     this.kind = kind;
+    this.title = title;
   }
 
   /**

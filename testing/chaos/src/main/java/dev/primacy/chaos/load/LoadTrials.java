@@ -8,6 +8,7 @@ import dev.primacy.os.Deadline;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -15,6 +16,7 @@ import java.time.Duration;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
@@ -32,12 +34,19 @@ public final class LoadTrials {
   private final PooledCluster cluster;
   private final FailoverCluster nodes;
   private final LoadProfile profile;
+  private final Duration limit;
   private final List<BenchHost> hosts;
   private final BitSet acknowledged = new BitSet();
   private final List<String> failures = new CopyOnWriteArrayList<>();
   private int nextRow;
+  private boolean isBroken;
 
-  public LoadTrials(String tool, PooledCluster cluster, LoadProfile profile, Path binDir) {
+  /**
+   * @param limit how long to wait for a new primary, or for a whole cluster
+   */
+  public LoadTrials(
+      String tool, PooledCluster cluster, LoadProfile profile, Path binDir, Duration limit) {
+    this.limit = limit;
     this.tool = tool;
     this.cluster = cluster;
     this.nodes = cluster.failoverCluster();
@@ -48,16 +57,23 @@ public final class LoadTrials {
             .toList();
   }
 
-  /** Adds each result to the report as soon as it is known. */
-  public void run(List<LoadScenario> scenarios, LoadReport report)
+  /**
+   * Takes each scenario from the queue, and adds its result to the report at once. After an
+   * exception, the rest of the queue needs a new cluster.
+   */
+  public void run(Queue<LoadScenario> scenarios, LoadReport report)
       throws IOException, SQLException {
-    nodes.awaitSteady(LIMIT);
+    nodes.awaitSteady(limit);
     findPrimary()
         .execute(
             "create extension pg_prewarm; set role app; create table acknowledged_writes (id integer primary key, written_at timestamptz default now())");
-    for (LoadScenario scenario : scenarios) {
+    while (!scenarios.isEmpty()) {
+      LoadScenario scenario = scenarios.remove();
       prepare(scenario);
       report.add(measure(scenario));
+      if (isBroken) {
+        throw new CommandFailure(Exit.FAILED, "the cluster did not become whole");
+      }
     }
   }
 
@@ -82,7 +98,7 @@ public final class LoadTrials {
         awaitWhole();
       }
     }
-    cluster.prepareTrial(LIMIT);
+    cluster.prepareTrial(limit);
   }
 
   private LoadResult measure(LoadScenario scenario) throws IOException, SQLException {
@@ -150,7 +166,13 @@ public final class LoadTrials {
       }
       double repaired = clients.now();
       await("a commit after the repair", () -> clients.log.hasCommitAfter(repaired));
-      awaitWhole();
+      try {
+        awaitWhole();
+      } catch (CommandFailure e) {
+        // Clients commit again, so their losses until now are still worth a report.
+        isBroken = true;
+        failures.add("never whole: " + e.getMessage());
+      }
       return new LoadResult.Course(began, repaired, clients.now(), use, watch.listSightings());
     }
   }
@@ -174,12 +196,12 @@ public final class LoadTrials {
    * Waits until the tool finds all well, and all standbys have replayed what the primary had then.
    */
   private void awaitWhole() throws IOException, SQLException {
-    Deadline deadline = Deadline.after(LIMIT);
+    Deadline deadline = Deadline.after(limit);
     while (true) {
-      nodes.awaitSteady(LIMIT);
+      nodes.awaitSteady(limit);
       try {
         awaitReplay();
-        nodes.awaitSteady(LIMIT);
+        nodes.awaitSteady(limit);
         return;
       } catch (CommandFailure e) {
         // The tool may not have noticed yet that a server is down.
@@ -218,8 +240,12 @@ public final class LoadTrials {
   private int countMissingRows(FixedRateClients clients) throws SQLException {
     clients.log.copyAcknowledged().stream().forEach(request -> acknowledged.set(nextRow + request));
     nextRow += clients.countRequests();
+    // The driver finds the primary even if another server is down.
+    String url =
+        nodes.connectionString().toJdbcUrl()
+            + "&loginTimeout=60&connectTimeout=60&socketTimeout=600";
     BitSet missing = (BitSet) acknowledged.clone();
-    try (Connection connection = findPrimary().connect();
+    try (Connection connection = DriverManager.getConnection(url);
         Statement statement = connection.createStatement();
         ResultSet rows = statement.executeQuery("select id from acknowledged_writes")) {
       while (rows.next()) {
@@ -246,11 +272,10 @@ public final class LoadTrials {
     return Stream.concat(Stream.of(findPrimary()), hosts.stream()).distinct().toList();
   }
 
-  private static void await(String what, Deadline.Condition condition)
-      throws IOException, SQLException {
-    if (!Deadline.after(LIMIT).await(INTERVAL, condition)) {
+  private void await(String what, Deadline.Condition condition) throws IOException, SQLException {
+    if (!Deadline.after(limit).await(INTERVAL, condition)) {
       throw new CommandFailure(
-          Exit.FAILED, "gave up after waiting %d s for %s".formatted(LIMIT.toSeconds(), what));
+          Exit.FAILED, "gave up after waiting %d s for %s".formatted(limit.toSeconds(), what));
     }
   }
 }

@@ -20,7 +20,6 @@ final class RequestLog {
   private final int rate;
   private final BitSet inTime = new BitSet();
   private final BitSet acknowledged = new BitSet();
-  private final List<Double> answers = new ArrayList<>();
   private final List<Double> commits = new ArrayList<>();
   private final SortedMap<Long, Double> firstCommitByTimeline = new TreeMap<>();
 
@@ -34,7 +33,6 @@ final class RequestLog {
 
   synchronized void addAnswer(int request, double time) {
     inTime.set(request, time - computeDueTime(request) <= LONGEST_LATENCY);
-    answers.add(time);
   }
 
   synchronized void addCommit(int request, double time, long timeline) {
@@ -59,11 +57,6 @@ final class RequestLog {
    */
   double computeServedPercent(double move) {
     return 100 - 100 * computeLostSeconds(move, move + FIRST_SECONDS) / FIRST_SECONDS;
-  }
-
-  /** Counts all answers that arrived in this time, also late ones, and divides by the rate. */
-  synchronized double computeAnsweredSeconds(double from, double to) {
-    return (double) answers.stream().filter(time -> from <= time && time < to).count() / rate;
   }
 
   /** Adds up all times of at least a second in which no commit was acknowledged. */

@@ -3,93 +3,133 @@ package dev.primacy.chaos.load;
 import java.util.List;
 import java.util.function.DoubleUnaryOperator;
 
-/** Draws each trial's throughput over time as SVG, in colours that suit light and dark pages. */
+/**
+ * Draws what the clients saw as SVG: a panel for each scenario, with a strip for each tool. The
+ * colours suit light and dark pages.
+ */
 final class ThroughputChart {
-  private static final List<String> COLOURS = List.of("#2f81f7", "#c26a12", "#8b6fd6");
-  private static final int LEFT = 170;
-  private static final int WIDTH = 760;
-  private static final int FULL_RATE = 44;
-  private static final int ROW = 84;
-  private static final int TOP = 30;
+  private static final String TEXT = "#737d89";
+  private static final String SERVED = "fill='#2f81f7' opacity='.35'";
+  private static final String LOST = "fill='#e5484d'";
+  private static final int COLUMN = 374;
+  private static final int LEFT = 76;
+  private static final int WIDTH = 268;
+  private static final int TOP = 84;
+  private static final int FULL_RATE = 30;
+  private static final int STRIP = 42;
+  private static final int TITLE_AND_AXIS = 58;
   private static final int SECONDS_BEFORE = 5;
 
   private final StringBuilder shapes = new StringBuilder();
   private final double longest;
 
-  private ThroughputChart(List<LoadResult> results) {
+  private ThroughputChart(List<LoadResult> ofOneScenario) {
     longest =
-        1
-            + results.stream()
-                .map(LoadResult::course)
-                .mapToDouble(course -> course.whole() - course.began())
-                .max()
-                .orElse(0);
+        ofOneScenario.stream()
+            .map(LoadResult::course)
+            .mapToDouble(course -> Math.ceil(course.whole() - course.began()))
+            .max()
+            .orElse(0);
   }
 
   static String draw(List<LoadResult> results) {
-    ThroughputChart chart = new ThroughputChart(results);
-    List<String> tools = results.stream().map(LoadResult::tool).distinct().toList();
-    int base = TOP;
-    for (LoadResult result : results) {
-      base += ROW;
-      chart.drawTrial(result, COLOURS.get(tools.indexOf(result.tool())), base);
+    List<LoadScenario> scenarios = results.stream().map(LoadResult::scenario).distinct().toList();
+    long height =
+        TITLE_AND_AXIS + STRIP * results.stream().map(LoadResult::tool).distinct().count();
+    StringBuilder panels = new StringBuilder();
+    for (int i = 0; i < scenarios.size(); i++) {
+      LoadScenario scenario = scenarios.get(i);
+      List<LoadResult> trials =
+          results.stream().filter(each -> each.scenario() == scenario).toList();
+      panels.append(
+          "<g transform='translate(%d %d)'>\n<text font-size='14' font-weight='bold'>%s</text>\n%s</g>\n"
+              .formatted(
+                  i % 2 * COLUMN,
+                  TOP + i / 2 * height,
+                  scenario.title,
+                  new ThroughputChart(trials).drawPanel(trials)));
     }
     return """
-    <svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 960 %d" role="img" font-family="sans-serif" font-size="12" fill="#737d89">
-    <title>Throughput over time</title>
-    <text y="16" font-size="14" font-weight="bold">Throughput, until the cluster is whole</text>
-    <text y="34">Grey: requests offered. Colour: answered within 100 ms. Line: all answers. Red: from the fault or the command to its end. Dashed: a new primary.</text>
-    %s</svg>
+    <svg xmlns="http://www.w3.org/2000/svg" width="720" height="%1$d" viewBox="0 0 720 %1$d" role="img" font-family="Helvetica, Arial, sans-serif" font-size="13" fill="%2$s">
+    <title>What an application sees</title>
+    <text y='16'><tspan font-size='16' font-weight='bold'>What an application sees</tspan> of its requests, second by second, until all standbys have caught up</text>
+    <path %3$s d='M0 32h14v14h-14z'/><text x='20' y='44'>answered within 100 ms</text>
+    <path %4$s d='M190 32h14v14h-14z'/><text x='210' y='44'>lost: failed or slower</text>
+    %5$s<text x='390' y='44'>new primary</text>
+    %6$s<text x='516' y='44'>the test ends the fault</text>
+    %7$s</svg>
     """
-        .formatted(base + TOP, chart.shapes);
+        .formatted(
+            TOP + Math.ceilDiv(scenarios.size(), 2) * height - FULL_RATE,
+            TEXT,
+            SERVED,
+            LOST,
+            formatMove(379, 43),
+            formatRepair(505, 43),
+            panels);
   }
 
-  private void drawTrial(LoadResult result, String colour, int base) {
+  private String drawPanel(List<LoadResult> trials) {
+    int base = 4;
+    for (LoadResult trial : trials) {
+      base += STRIP;
+      drawStrip(trial, base);
+    }
+    int step = longest <= 25 ? 5 : 10 * (int) Math.ceil(longest / 50);
+    // The last label must fit into the panel.
+    for (int second = 0; toX(second) < LEFT + WIDTH - 14; second += step) {
+      shapes.append(
+          "<path d='M%1$d %2$dh1v4h-1z'/><text x='%1$d' y='%3$d' font-size='12' text-anchor='middle'>%4$d s</text>\n"
+              .formatted(toX(second), base, base + 16, second));
+    }
+    return shapes.toString();
+  }
+
+  private void drawStrip(LoadResult result, int base) {
     LoadResult.Course course = result.course();
-    RequestLog log = result.log();
+    DoubleUnaryOperator served = time -> 1 - result.log().computeLostSeconds(time, time + 1);
     shapes.append(
         """
-        <text y='%d' font-weight='bold'>%s</text><text y='%d' fill='%s'>%s</text><text y='%d'>%s lost seconds</text>
-        <path fill='#8883' d='%s'/>
-        <path fill='%4$s' opacity='.6' d='%s'/>
-        <path fill='none' stroke='%4$s' d='%s'/>
-        <path stroke='#d1434b' stroke-width='3' d='M%d %dH%d'/>
+        <text y='%d'>%s</text><text y='%d' font-weight='bold' %s>%s s lost</text>
+        <path %s d='%s'/>
+        <path %4$s d='%s'/>
         """
             .formatted(
-                base - 32,
-                result.scenario(),
-                base - 16,
-                colour,
+                base - 18,
                 result.tool(),
-                base,
+                base - 2,
+                LOST,
                 LoadReport.format(result.computeLostSeconds()),
-                formatSteps(course, base, _ -> 1),
-                formatSteps(course, base, time -> 1 - log.computeLostSeconds(time, time + 1)),
-                formatSteps(course, base, time -> log.computeAnsweredSeconds(time, time + 1)),
-                toX(0),
-                base + 3,
-                toX(course.repaired() - course.began())));
-    for (double move : log.listMoves()) {
-      shapes.append(
-          "<path stroke='#737d89' stroke-dasharray='3' d='M%d %dv-56'/>\n"
-              .formatted(toX(move - course.began()), base));
+                SERVED,
+                formatSteps(course, base, base, served),
+                formatSteps(course, base, base - FULL_RATE, served)));
+    for (double move : result.log().listMoves()) {
+      shapes.append(formatMove(toX(move - course.began()), base - FULL_RATE));
     }
-    for (int second = 0; second <= longest; second += 10 * (int) Math.ceil(longest / 150)) {
-      shapes.append(
-          "<text x='%d' y='%d' text-anchor='middle'>%d s</text>"
-              .formatted(toX(second), base + 17, second));
+    if (result.scenario().kind == LoadScenario.Kind.FAULT) {
+      shapes.append(formatRepair(toX(course.repaired() - course.began()), base - FULL_RATE));
     }
   }
 
-  /** Returns a path with one step for each second. A burst after a gap is cut off. */
-  private String formatSteps(LoadResult.Course course, int base, DoubleUnaryOperator shareOfRate) {
+  private static String formatMove(long x, int bottom) {
+    return "<path d='M%d %dl-5 -8h10z'/>".formatted(x, bottom);
+  }
+
+  private static String formatRepair(long x, int bottom) {
+    return "<circle cx='%d' cy='%d' r='3.5' fill='none' stroke='%s' stroke-width='1.5'/>"
+        .formatted(x, bottom - 4, TEXT);
+  }
+
+  /** Returns the area between an edge of the strip and a curve with one step for each second. */
+  private String formatSteps(
+      LoadResult.Course course, int base, int edge, DoubleUnaryOperator shareOfRate) {
     int first = -Math.min(SECONDS_BEFORE, (int) course.began());
-    StringBuilder path = new StringBuilder("M%d %d".formatted(toX(first), base));
+    StringBuilder path = new StringBuilder("M%d %d".formatted(toX(first), edge));
     for (int second = first; course.began() + second < course.whole(); second++) {
-      double share = Math.min(1.25, shareOfRate.applyAsDouble(course.began() + second));
+      double share = shareOfRate.applyAsDouble(course.began() + second);
       path.append("V%dH%d".formatted(base - Math.round(FULL_RATE * share), toX(second + 1)));
     }
-    return path + "V" + base;
+    return path + "V" + edge;
   }
 
   private long toX(double second) {

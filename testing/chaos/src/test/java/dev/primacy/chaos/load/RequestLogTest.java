@@ -14,7 +14,6 @@ class RequestLogTest {
     log.addAnswer(2, 0.71); // quick, but it has waited behind the one before
     log.addAnswer(3, 0.76);
 
-    assertThat(log.computeAnsweredSeconds(0, 1)).isEqualTo(1);
     assertThat(log.computeLostSeconds(0, 1)).isEqualTo(0.5);
     assertThat(log.computeServedPercent(0)).isEqualTo(10);
     assertThat(log.computeLostSeconds(1, 3)).as("never sent").isEqualTo(2);
