@@ -11,6 +11,7 @@ import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.ConnectionString;
 import dev.primacy.operatorclient.Exit;
+import dev.primacy.os.Deadline;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -124,6 +125,20 @@ public record ClusterUnderTest(
   /** Separates the leader from the primary without a switchover, which would warm the JVMs up. */
   public void moveLeaderAwayFromPrimary() {
     if (isLeaderBesidePrimary()) {
+      cluster.replaceLeader(leader());
+    }
+  }
+
+  /**
+   * Holds elections until the leader is where the scenario needs it. No switchover warms the JVMs
+   * up.
+   */
+  public void placeLeaderFor(FaultScenario scenario, Duration limit) {
+    Deadline deadline = Deadline.after(limit);
+    while (isLeaderBesidePrimary() != scenario.needsLeaderBesidePrimary()) {
+      if (deadline.hasPassed()) {
+        throw new CommandFailure(Exit.FAILED, "no election gave the leader that this fault needs");
+      }
       cluster.replaceLeader(leader());
     }
   }

@@ -163,6 +163,10 @@ public enum FaultScenario {
     this.stage = stage;
   }
 
+  boolean needsLeaderBesidePrimary() {
+    return stage == Stage.LEADER_BESIDE_PRIMARY || stage == Stage.NETWORKS_AND_LEADER;
+  }
+
   public boolean needsNetworks() {
     return stage == Stage.NETWORKS || stage == Stage.NETWORKS_AND_LEADER;
   }
@@ -172,7 +176,7 @@ public enum FaultScenario {
    * longer if the leader is lost with the primary.
    */
   void arrange(ClusterUnderTest testbed) {
-    boolean together = stage == Stage.LEADER_BESIDE_PRIMARY || stage == Stage.NETWORKS_AND_LEADER;
+    boolean together = needsLeaderBesidePrimary();
     if (testbed.isLeaderBesidePrimary() != together) {
       var leader = testbed.leader();
       Repair _ =

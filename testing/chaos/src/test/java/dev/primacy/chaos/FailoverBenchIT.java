@@ -37,12 +37,10 @@ class FailoverBenchIT {
     }
 
     assertThat(Files.readAllLines(page))
-        .filteredOn(line -> line.matches(".*\\| write gap \\| 1( \\| [1-9]\\d*){4} \\| 0 \\|"))
-        .map(line -> line.substring(0, line.indexOf(" | write gap")))
-        .containsExactly("| at rest | switchover | Primacy", "| at rest | switchover | Patroni");
-    assertThat(Files.readAllLines(page))
-        .filteredOn(line -> line.matches(".*\\| (first gap|redundancy) \\| 1 \\|.*"))
-        .hasSize(4);
+        .filteredOn(
+            line -> line.matches(".*\\| 1( \\| [*\\d.]+ \\(.*\\)){2} \\| [1-9]\\d* \\| 0 \\|"))
+        .map(line -> line.substring(0, line.indexOf(" | 1 |")))
+        .containsExactly("| switchover | Primacy", "| switchover | Patroni");
     assertThat(page).content().contains("](../chart.svg)");
     assertThat(Files.readAllLines(chart)).filteredOn(line -> line.startsWith("<rect")).hasSize(2);
   }

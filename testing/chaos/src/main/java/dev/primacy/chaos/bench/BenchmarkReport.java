@@ -3,16 +3,13 @@ package dev.primacy.chaos.bench;
 import static dev.primacy.chaos.bench.Series.median;
 
 import dev.primacy.chaos.FaultScenario;
-import dev.primacy.chaos.MemoryUsage;
 import dev.primacy.chaos.Trial;
 import dev.primacy.chaos.bench.Series.Load;
 import dev.primacy.chaos.bench.Series.Tool;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -20,9 +17,10 @@ import java.util.stream.Stream;
  * The results of one benchmark run, which it prints as tables in Markdown.
  *
  * @param floor write gaps after the same crash without managers; empty if they were not measured
+ * @param failures the trials that gave no result
  */
 record BenchmarkReport(
-    Setup setup, List<Series> results, List<Duration> floor, MemoryUsage memory) {
+    Setup setup, List<Series> results, List<Duration> floor, List<String> failures) {
 
   /**
    * How the run was set up.
@@ -52,39 +50,28 @@ record BenchmarkReport(
     return """
     # How long writes stop
 
-    The write gap is the time between the last commit acknowledged before a fault and the first one after it. One writer
-    commits row after row, over a connection string that names every node. After each fault, the benchmark looks for every
-    acknowledged row; the last column counts the missing ones. "New leader" is the time until another manager leads.
+    Each trial is the **first failover of a new cluster**. A real failover is nearly always the first since its processes started, and a JVM is slowest then.
+    All times are seconds: the median, with the range in brackets.
 
-    %s| load | scenario | tool | measured | trials | min ms | median ms | max ms | acknowledged | lost |
-    | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- |
+    %s| fault | tool | trials | write gap | time to redundancy | rows acknowledged | rows lost |
+    | --- | --- | --- | --- | --- | --- | --- |
     %s%s
-    | load | scenario | Primacy's median time of each phase, in ms after the suspicion or the order to stop the primary |
-    | --- | --- | --- |
-    %s
-    ## The first failover, and the time to full redundancy
+    %s- The **write gap** lasts from the last commit acknowledged before the fault to the first one after it.
+    - The **time to redundancy** begins there, which is also when a lost host gets its power back.
+      It ends when both standbys stream, commits are synchronous, and all managers or members of etcd are back.
 
-    The *first gap* is the write gap of the first change of primary in a new cluster, whose processes have never made one.
-    *Redundancy* is the time until both standbys stream, the tool has its synchronous standbys, and all managers or members of etcd are back.
-    It counts from the end of the write gap, which is also when a lost host gets its power back.
+    The database is small. With large buffers or a replay backlog, any tool needs longer: see [lost seconds](lost-seconds.md).
 
-    | load | scenario | tool | measured | trials | min ms | median ms | max ms |
-    | --- | --- | --- | --- | --- | --- | --- | --- |
-    %s
     ## How it was measured
 
-    One machine runs three nodes, three managers and the clients. One standby must confirm each commit. Primacy has its
-    default times, and PostgreSQL has 32 MB of shared buffers. %s
-
-    At rest, the benchmark waits before each fault until the restarted processes have warmed up, at most 5 s. The trials
-    then wait for different parts of a second, so that the faults do not keep step with a tool's timers.
-    A JVM's first failovers are its slowest. The busy trials follow those at rest in the same cluster, so its JVMs are warmer then.
+    One machine runs three nodes, three managers and one writer, whose connection string names every node. One standby must confirm each commit.
+    Primacy has its default times, and PostgreSQL has 32 MB of shared buffers. %s
+    A crash kills only the postmaster. The leader of the managers or of etcd is on a standby's host, unless the fault says "with leader".
 
     %s%s%sThis command generated the page:
 
     `%s`
 
-    Resident memory: a manager at most %d MiB, an agent at most %d MiB.
     Machine: %s.
     """
         .formatted(
@@ -94,12 +81,10 @@ record BenchmarkReport(
                 .orElse(""),
             lines(results.stream().map(BenchmarkReport::row)),
             floorRow(),
-            lines(
-                results.stream()
-                    .filter(s -> !s.trials().getFirst().phases().isEmpty())
-                    .map(s -> "| %s | %s | %s |".formatted(s.load(), s.scenario(), phases(s)))),
-            formatRows("first gap", s -> s.firsts().stream().map(Trial.Result::figure))
-                + formatRows("redundancy", s -> s.trials().stream().map(Trial.Result::healing)),
+            failures.isEmpty()
+                ? ""
+                : "**These trials failed, and are not in the table:** %s.\n\n"
+                    .formatted(String.join("; ", failures)),
             setup.isRehearsed()
                 ? "Managers and agents start with the JVM cache that\n`primacy rehearse`"
                     + " makes, as they should in production."
@@ -109,8 +94,6 @@ record BenchmarkReport(
             setup.patroni().map(BenchmarkReport::aboutPatroni).orElse(""),
             floor.isEmpty() ? "" : aboutFloor(),
             setup.command(),
-            memory.managers(),
-            memory.agents(),
             setup.machine());
   }
 
@@ -118,7 +101,6 @@ record BenchmarkReport(
     return """
     **Busy** means that pgbench runs beside the writer, with %d clients and no limit on their rate, at scale %d (%s).
     It runs from at least %d s before each fault until the writer commits again, and is restarted whenever it loses its server.
-    So little is left to write or to replay at a fault. A server with large buffers or a replay backlog needs longer, with any tool.
     Its median rate before the faults, in transactions per second: %s.
 
     """
@@ -140,14 +122,13 @@ record BenchmarkReport(
   private static String aboutPatroni(PatroniProgram patroni) {
     return """
     **%s** gets the same writer, faults and simulated hosts. Each host has a member of etcd in the place of a
-    manager, and Patroni asks only that one. In these faults, neither etcd's leader nor the managers' is on the primary's host.
-    Patroni is set for speed, without a watchdog:
+    manager, and Patroni asks only that one. Patroni is set for speed, without a watchdog:
 
     %s
 
     The first three are the lowest that Patroni 4.1 allows. After a power loss, it waits until `ttl` has run out.
     By default, `ttl` is 30 and a crashed primary is restarted in place. %s
-    Without `synchronous_mode_strict`, Patroni goes on writing if no standby is left; Primacy does not.
+    Without `synchronous_mode_strict`, Patroni goes on writing if no standby is left; by default, Primacy does not.
 
     """
         .formatted(
@@ -160,8 +141,8 @@ record BenchmarkReport(
 
   private static String aboutFloor() {
     return """
-    **The physical floor** is the same crash without a failover manager. The benchmark kills the postmaster itself, detaches both
-    standbys at once, promotes the one with more WAL and lets the other follow it. No failover manager can be faster.
+    **No tool** is the same crash on disks without limits, with nothing to detect or agree on. The benchmark itself detaches both
+    standbys at once, promotes the one with more WAL and lets the other follow it.
 
     """;
   }
@@ -171,72 +152,34 @@ record BenchmarkReport(
   }
 
   private static String row(Series series) {
-    return "| %s | %s | %s | %s | %s | %d | %d |"
+    return "| %s%s | %s | %d | %s%s | %s | %d | %d |"
         .formatted(
-            series.load(),
             series.scenario(),
+            series.load() == Load.BUSY ? ", busy" : "",
             series.tool(),
-            series.scenario().measured(),
-            spread(series.millis()),
+            series.trials().size(),
+            series.scenario().measured() == FaultScenario.Measured.NEW_LEADER
+                ? "not measured; a new leader after "
+                : "",
+            spread(series.trials().stream().map(Trial.Result::figure)),
+            spread(series.trials().stream().map(Trial.Result::healing)),
             series.acknowledged(),
             series.lost());
   }
 
-  /** Returns a row for each series that has such times. */
-  private String formatRows(String measured, Function<Series, Stream<Duration>> times) {
-    return lines(
-        results.stream()
-            .filter(s -> times.apply(s).findAny().isPresent())
-            .map(s ->
-                "| %s | %s | %s | %s | %s |"
-                    .formatted(
-                        s.load(),
-                        s.scenario(),
-                        s.tool(),
-                        measured,
-                        spread(times.apply(s).map(Duration::toMillis).toList()))));
-  }
-
   private String floorRow() {
-    List<Long> gaps = floor.stream().map(Duration::toMillis).toList();
-    if (gaps.isEmpty()) {
-      return "";
-    }
-    return "| at rest | physical floor of a crash | none | write gap | %s | | |\n"
-            .formatted(spread(gaps))
-        + results.stream()
-            .filter(s -> s.scenario() == FaultScenario.CRASH)
-            .filter(s -> s.load() == Load.AT_REST && s.tool() == Tool.PRIMACY)
-            .findFirst()
-            .map(crash -> (double) median(crash.millis()) / median(gaps))
-            .map(times ->
-                String.format(
-                    Locale.ROOT,
-                    "%nAt rest, a crash with Primacy takes %.1f times as long as this floor.%n",
-                    times))
-            .orElse("");
+    return floor.isEmpty()
+        ? ""
+        : "| crash | no tool | %d | %s | | | |\n".formatted(floor.size(), spread(floor.stream()));
   }
 
-  private static String spread(List<Long> figures) {
-    List<Long> sorted = figures.stream().sorted().toList();
-    return "%d | %d | %d | %d"
-        .formatted(sorted.size(), sorted.getFirst(), median(sorted), sorted.getLast());
-  }
-
-  private static String phases(Series series) {
-    List<Trial.Result> trials = series.trials();
-    return trials.getFirst().phases().keySet().stream()
-        .map(phase ->
-            "%s %d".formatted(phase.toLowerCase(Locale.ROOT).replace('_', ' '), at(phase, trials)))
-        .collect(Collectors.joining(", "));
-  }
-
-  private static long at(String phase, List<Trial.Result> trials) {
-    return median(
-        trials.stream()
-            .flatMap(trial -> trial.phases().entrySet().stream())
-            .filter(entry -> entry.getKey().equals(phase))
-            .map(Map.Entry::getValue)
-            .toList());
+  private static String spread(Stream<Duration> times) {
+    List<Long> millis = times.map(Duration::toMillis).sorted().toList();
+    return String.format(
+        Locale.ROOT,
+        "**%.1f** (%.1f to %.1f)",
+        median(millis) / 1e3,
+        millis.getFirst() / 1e3,
+        millis.getLast() / 1e3);
   }
 }

@@ -4,7 +4,6 @@ import dev.primacy.chaos.ClusterUnderTest;
 import dev.primacy.chaos.FailoverCluster;
 import dev.primacy.chaos.FaultScenario;
 import dev.primacy.chaos.LoopDisks;
-import dev.primacy.chaos.MemoryUsage;
 import dev.primacy.chaos.OwnNetwork;
 import dev.primacy.chaos.SetupCommand;
 import dev.primacy.chaos.Trial;
@@ -27,12 +26,13 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.locks.LockSupport;
-import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -58,8 +58,6 @@ final class FailoverBench implements Callable<Integer> {
   private static final int MOST_TRIALS = 1000;
   private static final int MOST_SCALE = 10_000;
   private static final int NODES = 3;
-  // Each failover leaves a timeline, and hundreds of them would distort the later trials.
-  private static final int FAULTS_PER_CLUSTER = 50;
   // Patroni looks at its server once in this time.
   private static final Duration LONGEST_TIMER = Duration.ofSeconds(1);
 
@@ -76,15 +74,8 @@ final class FailoverBench implements Callable<Integer> {
   @Option(
       names = "--trials",
       paramLabel = "N",
-      description = "How often to repeat each fault in one cluster. Default: 20.")
-  private int trials = 20;
-
-  @Option(
-      names = "--clusters",
-      paramLabel = "N",
-      description =
-          "In how many new clusters to measure crash, power_lost and switchover. Each has one first failover. Default: 1.")
-  private int clusters = 1;
+      description = "How often to repeat each fault, each time in a new cluster. Default: 5.")
+  private int trials = 5;
 
   @Option(names = "--without-floor", description = "Do not measure the same crash without Primacy.")
   private boolean withoutFloor;
@@ -133,7 +124,7 @@ final class FailoverBench implements Callable<Integer> {
       new PrintStream(System.out, true, StandardCharsets.UTF_8); // UTF-8 in any locale
 
   private final List<Series> results = new ArrayList<>();
-  private MemoryUsage memory = MemoryUsage.NONE;
+  private final List<String> failures = new ArrayList<>();
   private Optional<PatroniProgram> patroni = Optional.empty();
   private Optional<BusyDatabase> busy = Optional.empty();
 
@@ -152,13 +143,11 @@ final class FailoverBench implements Callable<Integer> {
     rehearse(in("rehearsal", spec), out);
     List<Duration> floor =
         withoutFloor ? List.of() : PlainPostgresFailover.measure(spec, trials, out);
-    measureAll(spec);
-    BenchmarkReport.Setup setup =
-        new BenchmarkReport.Setup(
-            command(), StartupCacheTraining.isInUse(), patroni, busy, linkToChart(), machine);
-    publish(
-        new BenchmarkReport(setup, results, floor, memory).markdown()
-            + (hasDisks() ? "\n" + DISKS + "\n" : ""));
+    for (PlannedTrial trial : planTrials()) {
+      measure(trial, in(trial.toString().replaceAll("\\W+", "-").toLowerCase(Locale.ROOT), spec));
+      publish(formatPage(floor, machine)); // an interrupted run keeps its results
+    }
+    out.print("\n" + formatPage(floor, machine));
     if (!isGood()) {
       return Exit.FAILED.code();
     }
@@ -168,14 +157,14 @@ final class FailoverBench implements Callable<Integer> {
 
   private void checkOptions() {
     OneClusterBench.requireAtMost("--trials", trials, MOST_TRIALS);
-    OneClusterBench.requireAtMost("--clusters", clusters, MOST_TRIALS);
     if (busyTrials != null) {
       OneClusterBench.requireAtMost("--busy-trials", busyTrials, MOST_TRIALS);
     }
     if (scale != null) {
       OneClusterBench.requireAtMost("--pgbench-scale", scale, MOST_SCALE);
     }
-    if (scenarios(true).isEmpty() && (patroniPath != null || scale != null || chart != null)) {
+    if (scenarios.stream().noneMatch(PatroniCluster.SCENARIOS::contains)
+        && (patroniPath != null || scale != null || chart != null)) {
       throw new CommandFailure(
           Exit.USAGE,
           "--patroni, --pgbench-scale and --chart need crash, power_lost or switchover in"
@@ -209,121 +198,118 @@ final class FailoverBench implements Callable<Integer> {
     return planDisks(scale == null ? 0 : scale, false);
   }
 
-  /** Returns the chosen scenarios that are compared between tools and loads, or the others. */
-  private List<FaultScenario> scenarios(boolean compared) {
-    return scenarios.stream()
-        .distinct()
-        .filter(scenario -> PatroniCluster.SCENARIOS.contains(scenario) == compared)
-        .toList();
-  }
-
   private boolean isGood() {
-    return results.stream().allMatch(series -> series.lost() == 0);
+    return failures.isEmpty() && results.stream().allMatch(series -> series.lost() == 0);
   }
 
-  private void measureAll(LocalClusterLayout.Spec spec) throws IOException, SQLException {
-    // The tools take turns, so that a slow minute of the machine does not hit one alone.
-    for (int i = 1; i <= clusters && !scenarios(true).isEmpty(); i++) {
-      measurePrimacy(in("primacy-" + i, spec), scenarios(true));
-      if (patroni.isPresent()) {
-        measurePatroni(in("patroni-" + i, spec));
+  /** One fault in a new cluster. Rounds count from 0. */
+  private record PlannedTrial(Tool tool, Load load, FaultScenario scenario, int round) {
+    @Override
+    public String toString() {
+      return "%s, %s, %s, trial %d".formatted(tool, scenario, load, round + 1);
+    }
+  }
+
+  private int countRounds(Load load) {
+    if (load == Load.AT_REST) {
+      return trials;
+    }
+    return scale == null ? 0 : Objects.requireNonNullElse(busyTrials, trials);
+  }
+
+  /** Tools and faults take turns, so that a slow minute of the machine does not hit one alone. */
+  private List<PlannedTrial> planTrials() {
+    List<PlannedTrial> plan = new ArrayList<>();
+    for (Load load : Load.values()) {
+      for (int round = 0; round < countRounds(load); round++) {
+        for (FaultScenario scenario : new LinkedHashSet<>(scenarios)) {
+          boolean isCompared = PatroniCluster.SCENARIOS.contains(scenario);
+          if (isCompared || load == Load.AT_REST) {
+            plan.add(new PlannedTrial(Tool.PRIMACY, load, scenario, round));
+          }
+          if (isCompared && patroni.isPresent()) {
+            plan.add(new PlannedTrial(Tool.PATRONI, load, scenario, round));
+          }
+        }
       }
     }
-    int perCluster = Math.max(1, FAULTS_PER_CLUSTER / trials);
-    for (List<FaultScenario> some :
-        scenarios(false).stream().gather(Gatherers.windowFixed(perCluster)).toList()) {
-      measurePrimacy(in(some.getFirst().name().toLowerCase(Locale.ROOT), spec), some);
+    return plan;
+  }
+
+  /** A trial that fails keeps its logs, and does not end the run. */
+  private void measure(PlannedTrial trial, LocalClusterLayout.Spec spec) {
+    out.println(trial + ": starting a cluster");
+    try {
+      Series result =
+          trial.tool() == Tool.PRIMACY ? measurePrimacy(trial, spec) : measurePatroni(trial, spec);
+      results.add(result);
+      out.println(trial + ": " + result.trials().getFirst());
+      if (result.lost() == 0) {
+        DurableFiles.deleteTree(spec.directory());
+      }
+    } catch (IOException | SQLException | RuntimeException e) {
+      failures.add(trial.toString());
+      out.printf("%s FAILED, and keeps its files in %s: %s%n", trial, spec.directory(), e);
     }
   }
 
-  private void measurePrimacy(LocalClusterLayout.Spec spec, List<FaultScenario> faults)
+  private Series measurePrimacy(PlannedTrial trial, LocalClusterLayout.Spec spec)
       throws IOException, SQLException {
-    boolean onNetworks =
-        patroni.isPresent() || faults.stream().anyMatch(FaultScenario::needsNetworks);
-    ClusterUnderTest hosts = ClusterUnderTest.prepare(spec, onNetworks);
-    ClusterUnderTest testbed = hasDisks() ? hosts.withDisks(planDisks()) : hosts;
-    Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(testbed::close));
-    if (testbed.disks().isPresent()) {
-      testbed.disks().get().build(testbed.cluster());
-    }
-    testbed.cluster().start(START, out::println);
-    testbed.moveLeaderAwayFromPrimary();
-    measure(Tool.PRIMACY, testbed, faults, spec.binDir());
-    memory = memory.orMore(MemoryUsage.of(testbed.cluster()));
-    testbed.close();
-    if (isGood()) {
-      DurableFiles.deleteTree(spec.directory()); // otherwise the logs are needed
+    ClusterUnderTest hosts =
+        ClusterUnderTest.prepare(spec, patroni.isPresent() || trial.scenario().needsNetworks());
+    try (ClusterUnderTest testbed = hasDisks() ? hosts.withDisks(planDisks()) : hosts) {
+      Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(testbed::close));
+      if (testbed.disks().isPresent()) {
+        testbed.disks().get().build(testbed.cluster());
+      }
+      testbed.cluster().start(START, _ -> {});
+      testbed.placeLeaderFor(trial.scenario(), START);
+      return causeFault(trial, testbed, spec.binDir());
     }
   }
 
-  private void measurePatroni(LocalClusterLayout.Spec spec) throws IOException, SQLException {
-    PatroniCluster cluster = new PatroniCluster(patroni.orElseThrow(), spec, planDisks(), "32MB");
-    Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(cluster::close));
-    out.println("starting etcd and Patroni");
-    cluster.start(START);
-    measure(Tool.PATRONI, cluster, scenarios(true), spec.binDir());
-    cluster.close();
-    if (isGood()) {
-      DurableFiles.deleteTree(spec.directory());
-    }
-  }
-
-  /** Measures the faults at rest, and then in the same cluster under load. */
-  private void measure(Tool tool, FailoverCluster cluster, List<FaultScenario> faults, Path binDir)
+  private Series measurePatroni(PlannedTrial trial, LocalClusterLayout.Spec spec)
       throws IOException, SQLException {
+    try (var cluster = new PatroniCluster(patroni.orElseThrow(), spec, planDisks(), "32MB")) {
+      Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(cluster::close));
+      cluster.start(START);
+      return causeFault(trial, cluster, spec.binDir());
+    }
+  }
+
+  private Series causeFault(PlannedTrial planned, FailoverCluster cluster, Path binDir)
+      throws IOException, SQLException {
+    Optional<Pgbench> pgbench =
+        planned.load() == Load.BUSY ? Optional.of(fill(cluster, binDir)) : Optional.empty();
     try (Trial trial = Trial.prepare(cluster)) {
-      for (FaultScenario scenario : faults) {
-        results.add(series(tool, cluster, trial, scenario, Optional.empty()));
-      }
-      if (scale == null || !PatroniCluster.SCENARIOS.containsAll(faults)) {
-        return;
-      }
-      out.println("filling pgbench's tables");
-      Pgbench pgbench = Pgbench.fill(binDir, cluster.connectionString(), scale);
-      Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(pgbench::stop));
-      busy = Optional.of(new BusyDatabase(scale, pgbench.databaseSize()));
-      for (FaultScenario scenario : faults) {
-        results.add(series(tool, cluster, trial, scenario, Optional.of(pgbench)));
-      }
-    }
-  }
-
-  private Series series(
-      Tool tool,
-      FailoverCluster cluster,
-      Trial trial,
-      FaultScenario scenario,
-      Optional<Pgbench> pgbench)
-      throws IOException, SQLException {
-    Load load = pgbench.isPresent() ? Load.BUSY : Load.AT_REST;
-    List<Trial.Result> measured = new ArrayList<>();
-    List<Trial.Result> firsts = new ArrayList<>();
-    List<Long> rates = new ArrayList<>();
-    int count = pgbench.isPresent() && busyTrials != null ? busyTrials : trials;
-    long earlierClusters =
-        results.stream()
-            .filter(s -> s.tool() == tool && s.load() == load && s.scenario() == scenario)
-            .count();
-    for (int i = 0; i < count; i++) {
-      trial.arrange(scenario);
-      boolean isFirst =
-          cluster.epoch() == 1 && scenario.measured() == FaultScenario.Measured.WRITE_GAP;
-      if (pgbench.isPresent()) {
-        rates.add(pgbench.get().start());
-      } else {
-        IdleMachineWait.await();
-      }
+      trial.arrange(planned.scenario());
+      IdleMachineWait.await();
+      List<Long> rates = pgbench.isPresent() ? List.of(pgbench.get().start()) : List.of();
       // Otherwise each fault would hit the tool's timers at the same point.
       LockSupport.parkNanos(
-          LONGEST_TIMER.toNanos() * (i * (long) clusters + earlierClusters) / count / clusters);
+          LONGEST_TIMER.toNanos() * planned.round() / countRounds(planned.load()));
       // Under load, the rewind of the old primary would take several times as long.
-      measured.add(trial.run(scenario, () -> pgbench.ifPresent(Pgbench::stop)));
-      if (isFirst) {
-        firsts.add(measured.getLast());
-      }
-      out.printf("%s %s, %s %2d: %s%n", tool, load, scenario, i + 1, measured.getLast());
+      Trial.Result result = trial.run(planned.scenario(), () -> pgbench.ifPresent(Pgbench::stop));
+      return new Series(planned.scenario(), planned.load(), planned.tool(), List.of(result), rates);
+    } finally {
+      pgbench.ifPresent(Pgbench::stop);
     }
-    return new Series(scenario, load, tool, measured, firsts, rates);
+  }
+
+  private Pgbench fill(FailoverCluster cluster, Path binDir) throws IOException, SQLException {
+    int size = Objects.requireNonNull(scale);
+    Pgbench pgbench = Pgbench.fill(binDir, cluster.connectionString(), size);
+    Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(pgbench::stop));
+    busy = Optional.of(new BusyDatabase(size, pgbench.databaseSize()));
+    return pgbench;
+  }
+
+  private String formatPage(List<Duration> floor, MachineInfo machine) {
+    var setup =
+        new BenchmarkReport.Setup(
+            command(), StartupCacheTraining.isInUse(), patroni, busy, linkToChart(), machine);
+    return new BenchmarkReport(setup, results, floor, failures).markdown()
+        + (hasDisks() ? DISKS + "\n" : "");
   }
 
   private Optional<String> linkToChart() {
@@ -334,8 +320,6 @@ final class FailoverBench implements Callable<Integer> {
   }
 
   private void publish(String page) throws IOException {
-    out.println();
-    out.print(page);
     if (report != null) {
       Files.writeString(report, page);
     }

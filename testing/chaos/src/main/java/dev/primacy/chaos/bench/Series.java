@@ -13,16 +13,10 @@ import java.util.stream.Stream;
 /**
  * All trials of one fault, with one failover tool and one load.
  *
- * @param firsts those trials that were the first change of primary in their cluster
  * @param rates pgbench's transactions per second before each fault; empty at rest
  */
 record Series(
-    FaultScenario scenario,
-    Load load,
-    Tool tool,
-    List<Trial.Result> trials,
-    List<Trial.Result> firsts,
-    List<Long> rates) {
+    FaultScenario scenario, Load load, Tool tool, List<Trial.Result> trials, List<Long> rates) {
 
   static final Comparator<Series> ORDER =
       Comparator.comparing(Series::load)
@@ -60,12 +54,7 @@ record Series(
 
   private Series withTrialsOf(Series other) {
     return new Series(
-        scenario,
-        load,
-        tool,
-        concat(trials, other.trials),
-        concat(firsts, other.firsts),
-        concat(rates, other.rates));
+        scenario, load, tool, concat(trials, other.trials), concat(rates, other.rates));
   }
 
   private static <T> List<T> concat(List<T> one, List<T> other) {

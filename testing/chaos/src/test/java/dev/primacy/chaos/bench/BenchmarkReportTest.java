@@ -3,7 +3,6 @@ package dev.primacy.chaos.bench;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.chaos.FaultScenario;
-import dev.primacy.chaos.MemoryUsage;
 import dev.primacy.chaos.Trial;
 import java.time.Duration;
 import java.util.List;
@@ -13,30 +12,24 @@ import org.junit.jupiter.api.Test;
 
 class BenchmarkReportTest {
   @Test
-  void showsTheFirstFailoverApartAndTheTimeToFullRedundancy() {
+  void givesOneRowForEachFaultAndNamesTheFailedTrials() {
     List<Trial.Result> trials = List.of(trial(900, 3000), trial(400, 2000), trial(500, 1000));
     var series =
         new Series(
-            FaultScenario.POWER_LOST,
-            Series.Load.AT_REST,
-            Series.Tool.PRIMACY,
-            trials,
-            trials.subList(0, 1),
-            List.of());
+            FaultScenario.POWER_LOST, Series.Load.AT_REST, Series.Tool.PRIMACY, trials, List.of());
     var setup =
         new BenchmarkReport.Setup(
             "", true, Optional.empty(), Optional.empty(), Optional.empty(), MachineInfo.here());
 
     String page =
-        new BenchmarkReport(setup, List.of(series), List.of(), MemoryUsage.NONE).markdown();
+        new BenchmarkReport(setup, List.of(series), List.of(), List.of("Patroni, crash"))
+            .markdown();
 
     assertThat(page.lines())
-        .containsSubsequence(
-            "| at rest | power lost | Primacy | write gap | 3 | 400 | 500 | 900 | 3 | 0 |",
-            "## The first failover, and the time to full redundancy",
-            "| at rest | power lost | Primacy | first gap | 1 | 900 | 900 | 900 |",
-            "| at rest | power lost | Primacy | redundancy | 3 | 1000 | 2000 | 3000 |",
-            "## How it was measured");
+        .filteredOn(line -> line.contains("power lost"))
+        .containsExactly(
+            "| power lost | Primacy | 3 | **0.5** (0.4 to 0.9) | **2.0** (1.0 to 3.0) | 3 | 0 |");
+    assertThat(page).contains("are not in the table:** Patroni, crash.");
   }
 
   private static Trial.Result trial(long gap, long healing) {

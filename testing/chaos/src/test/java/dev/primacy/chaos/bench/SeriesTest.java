@@ -21,7 +21,7 @@ class SeriesTest {
   }
 
   @Test
-  void joinsTheClustersOfEachToolAndKeepsTheirFirstFailovers() {
+  void joinsTheClustersOfEachTool() {
     List<Series> joined =
         Series.joinClusters(
             List.of(
@@ -32,7 +32,6 @@ class SeriesTest {
     assertThat(joined)
         .map(Series::millis)
         .containsExactly(List.of(400L, 500L, 800L, 900L), List.of(600L, 700L));
-    assertThat(joined.getFirst().firsts()).containsExactly(trial(900), trial(800));
   }
 
   private static Series crashes(Series.Tool tool, long first, long second) {
@@ -41,7 +40,6 @@ class SeriesTest {
         Series.Load.AT_REST,
         tool,
         List.of(trial(first), trial(second)),
-        List.of(trial(first)),
         List.of());
   }
 

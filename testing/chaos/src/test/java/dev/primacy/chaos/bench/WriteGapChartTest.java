@@ -43,6 +43,6 @@ class WriteGapChartTest {
                 new Trial.Result(
                     Duration.ofMillis(gap), Duration.ZERO, 1, 0, "", List.of(), Map.of()))
             .toList();
-    return new Series(FaultScenario.CRASH, load, tool, trials, List.of(), List.of());
+    return new Series(FaultScenario.CRASH, load, tool, trials, List.of());
   }
 }
