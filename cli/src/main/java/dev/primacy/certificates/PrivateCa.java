@@ -66,7 +66,7 @@ public final class PrivateCa {
   private static final String DOMAIN = "local";
   private static final int SERIAL_BITS = 128;
   private static final Pattern DNS_NAME =
-      Pattern.compile("(?![0-9.]+$)[\\p{Alnum}*][\\p{Alnum}-]*(\\.\\p{Alnum}[\\p{Alnum}-]*)*");
+      Pattern.compile("(?![0-9.]+$)[\\p{Alnum}*][\\w-]*(\\.\\w[\\w-]*)*");
 
   private final Path directory;
 

@@ -4,10 +4,12 @@ import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.Topology;
 import dev.primacy.api.v1.TopologyNode;
 import dev.primacy.core.id.Address;
+import java.net.InetAddress;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /**
@@ -28,12 +30,21 @@ public record ConnectionString(
       FIND_PRIMARY
           + " keepalives_idle=4 keepalives_interval=2 keepalives_count=3 tcp_user_timeout=10000";
   // The JDBC driver spends one connectTimeout on all hosts together, and waits for ever for a
-  // frozen
-  // server. So an attempt must end, and the next one must begin with another host.
+  // frozen server. So an attempt must end, and the next one must begin with another host.
   private static final String JDBC =
       "targetServerType=primary&connectTimeout=2&hostRecheckSeconds=1&loadBalanceHosts=true"
           + "&loginTimeout=5&tcpKeepAlive=true";
   private static final Pattern BARE = Pattern.compile("[A-Za-z0-9_.,:%/-]+");
+
+  /** The drivers, each with its own form of a connection string. */
+  public enum Driver {
+    LIBPQ,
+    URI,
+    JDBC,
+    SQLALCHEMY,
+    GO,
+    NODE
+  }
 
   public ConnectionString {
     addresses = List.copyOf(addresses);
@@ -55,59 +66,84 @@ public record ConnectionString(
     return new ConnectionString(addresses, newUser, newDatabase, newPassword);
   }
 
+  /**
+   * Returns the form that a driver reads.
+   *
+   * @param caFile the CAs with which the driver verifies its server; empty for no verification
+   */
+  public String format(Driver driver, String caFile) {
+    String keywords =
+        caFile.isEmpty() ? "" : " sslmode=verify-full" + formatKeyValue("sslrootcert", caFile);
+    String parameters =
+        caFile.isEmpty() ? "" : "&sslmode=verify-full&sslrootcert=" + urlEncode(caFile);
+    return switch (driver) {
+      case LIBPQ, NODE -> toString() + keywords;
+      // pgx would send libpq's keepalive options to the server, which refuses them. Go cannot
+      // parse a URI that mixes IPv6 addresses with other hosts.
+      case GO -> formatKeywords() + FIND_PRIMARY + keywords;
+      case URI -> toUri() + parameters;
+      case JDBC -> toJdbcUrl() + parameters;
+      case SQLALCHEMY -> toSqlAlchemyUrl() + parameters;
+    };
+  }
+
   @Override
   public String toString() {
-    return "host="
-        + String.join(",", addresses.stream().map(Address::host).toList())
-        + " port="
-        + String.join(",", addresses.stream().map(a -> Integer.toString(a.port())).toList())
+    return formatKeywords() + REST;
+  }
+
+  private String formatKeywords() {
+    return "host=%s port=%s".formatted(join(Address::host), join(Address::port))
         + formatKeyValue("dbname", database)
         + formatKeyValue("user", user)
-        + formatKeyValue("password", password)
-        + REST;
+        + formatKeyValue("password", password);
   }
 
   /** Returns a URL for the PostgreSQL JDBC driver. */
   public String toJdbcUrl() {
-    return "jdbc:postgresql://%s/%s?%s".formatted(joinHosts(","), urlEncode(database), JDBC)
+    return "jdbc:postgresql://%s/%s?%s"
+            .formatted(join(ConnectionString::expandIpv6), urlEncode(database), JDBC)
         + formatLogin();
   }
 
-  /**
-   * Returns a URI for Go's pgx. It would send libpq's keepalive options to the server, which
-   * refuses them.
-   */
-  public String toPgxUri() {
-    return toUri(FIND_PRIMARY);
+  /** The JDBC driver compares the host with a certificate's addresses as text, in Java's form. */
+  private static Address expandIpv6(Address address) {
+    if (!address.host().contains(":") || address.host().contains("%")) {
+      return address;
+    }
+    try {
+      return new Address(InetAddress.ofLiteral(address.host()).getHostAddress(), address.port());
+    } catch (IllegalArgumentException _) {
+      return address; // the driver reports it
+    }
   }
 
   /** Returns a URI for libpq. */
   public String toUri() {
-    return toUri(REST);
-  }
-
-  private String toUri(String options) {
     return "postgresql://%s/%s?%s"
-            .formatted(joinHosts(","), urlEncode(database), options.strip().replace(' ', '&'))
+            .formatted(
+                escapeZones(join(Address::toString)),
+                urlEncode(database),
+                REST.strip().replace(' ', '&'))
         + formatLogin();
   }
 
-  /** Returns a URL for SQLAlchemy, which takes several hosts only as parameters. */
-  public String toSqlAlchemyUrl() {
-    return "postgresql+psycopg2:///%s?host=%s%s"
-            .formatted(urlEncode(database), joinHosts("&host="), REST.replace(' ', '&'))
+  /** SQLAlchemy splits {@code host=HOST:PORT} at any colon, and does not decode a URL's path. */
+  private String toSqlAlchemyUrl() {
+    return "postgresql+psycopg2:///?host=%s&port=%s"
+            .formatted(escapeZones(join(Address::host)), join(Address::port))
+        + (database.isEmpty() ? "" : "&dbname=" + urlEncode(database))
+        + REST.replace(' ', '&')
         + formatLogin();
   }
 
-  /** Returns what to append so that a driver verifies its server. All use the same keys. */
-  public static String formatTlsOptions(String caFile, boolean forUrl) {
-    return forUrl
-        ? "&sslmode=verify-full&sslrootcert=" + urlEncode(caFile)
-        : " sslmode=verify-full" + formatKeyValue("sslrootcert", caFile);
+  private String join(Function<Address, ?> part) {
+    return String.join(",", addresses.stream().map(a -> part.apply(a).toString()).toList());
   }
 
-  private String joinHosts(String separator) {
-    return String.join(separator, addresses.stream().map(Address::toString).toList());
+  /** A percent sign begins the zone of an IPv6 address, as in {@code fe80::1%eth0}. */
+  private static String escapeZones(String hosts) {
+    return hosts.replace("%", "%25");
   }
 
   private String formatLogin() {

@@ -3,6 +3,7 @@ package dev.primacy.operatorclient;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.id.Address;
+import dev.primacy.operatorclient.ConnectionString.Driver;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -31,8 +32,10 @@ final class ConnectionStringTest {
   void givesKeepalivesOnlyToDriversThatKnowThem() {
     ConnectionString dsn = new ConnectionString(TWO, "", "", "");
 
-    assertThat(List.of(dsn.toUri(), dsn.toSqlAlchemyUrl()))
+    assertThat(List.of(dsn.toUri(), dsn.format(Driver.SQLALCHEMY, "")))
         .allMatch(s -> s.contains("&keepalives_idle="));
-    assertThat(dsn.toPgxUri()).doesNotContain("keepalives", "tcp_user_timeout");
+    assertThat(dsn.format(Driver.GO, ""))
+        .startsWith("host=::1,pg2.example port=5432,5433 ")
+        .doesNotContain("keepalives", "tcp_user_timeout");
   }
 }

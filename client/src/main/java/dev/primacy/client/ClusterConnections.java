@@ -1,6 +1,8 @@
 package dev.primacy.client;
 
+import java.net.InetAddress;
 import java.net.URLEncoder;
+import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -139,7 +141,7 @@ final class ClusterConnections implements AutoCloseable {
     String database =
         URLEncoder.encode(
             login.getProperty(PGProperty.PG_DBNAME.getName(), ""), StandardCharsets.UTF_8);
-    String url = "jdbc:postgresql://" + address + "/" + database;
+    String url = "jdbc:postgresql://" + expandIpv6(address) + "/" + database;
     return CompletableFuture.supplyAsync(
         () -> {
           try {
@@ -149,6 +151,22 @@ final class ClusterConnections implements AutoCloseable {
           }
         },
         THREADS);
+  }
+
+  /** The driver compares the host with a certificate's addresses as text, in Java's form. */
+  @SuppressWarnings(
+      "AddressSelection") // a literal in brackets is one address, and is not looked up
+  private static String expandIpv6(String address) {
+    if (!address.startsWith("[") || address.contains("%")) {
+      return address;
+    }
+    int colon = address.lastIndexOf(':');
+    try {
+      String host = InetAddress.getByName(address.substring(0, colon)).getHostAddress();
+      return (host.contains(":") ? "[" + host + "]" : host) + address.substring(colon);
+    } catch (UnknownHostException e) {
+      return address; // the driver reports it
+    }
   }
 
   /** Waits for an attempt to connect, but only as long as its server is wanted. */

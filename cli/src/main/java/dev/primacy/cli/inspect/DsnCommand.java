@@ -8,6 +8,7 @@ import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
 import dev.primacy.localcluster.PlaygroundDiscoveryFile;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.ConnectionString;
+import dev.primacy.operatorclient.ConnectionString.Driver;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
 import java.util.Optional;
@@ -22,16 +23,6 @@ import picocli.CommandLine.Option;
 public final class DsnCommand extends RemoteCommand {
 
   @Mixin private final ClusterParameter cluster = new ClusterParameter();
-
-  /** The drivers, each with its own form of a connection string. */
-  enum Driver {
-    LIBPQ,
-    URI,
-    JDBC,
-    SQLALCHEMY,
-    GO,
-    NODE
-  }
 
   @Option(
       names = "--for",
@@ -83,7 +74,8 @@ public final class DsnCommand extends RemoteCommand {
   private String formatForDriver(ConnectionString dsn) {
     if (driver == Driver.NODE) {
       context.printMessage(
-          "node-postgres takes several hosts only with pg-native; without it, connect through a pooler");
+          "node-postgres needs pg-native for this, as new pg.native.Pool({nativeConnectionString});"
+              + " without it, connect through a pooler");
     }
     if (driver == Driver.JDBC) {
       context.printMessage(
@@ -94,19 +86,7 @@ public final class DsnCommand extends RemoteCommand {
       context.printMessage(
           "pgx waits long for a silent host: give each query a context with a deadline");
     }
-    String text =
-        switch (driver) {
-          case LIBPQ, NODE -> dsn.toString();
-          case JDBC -> dsn.toJdbcUrl();
-          case SQLALCHEMY -> dsn.toSqlAlchemyUrl();
-          case URI -> dsn.toUri();
-          case GO -> dsn.toPgxUri();
-        };
-    return caFile.isEmpty()
-        ? text
-        : text
-            + ConnectionString.formatTlsOptions(
-                caFile, driver != Driver.LIBPQ && driver != Driver.NODE);
+    return dsn.format(driver, caFile);
   }
 
   private ConnectionString addPlaygroundLogin(

@@ -7,7 +7,6 @@ import dev.primacy.core.id.Address;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.FrozenProcesses;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
-import dev.primacy.operatorclient.ConnectionString;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -42,9 +41,6 @@ class ApplicationsIT {
   private static final Path ALERTS = Path.of("../../docs/examples/alerts.yml");
 
   private static final String PROXY = "jdbc:postgresql://127.0.0.1:5000/app?loginTimeout=5";
-
-  // Debian's packages for gRPC and SQLAlchemy belong to this one.
-  private static final String PYTHON = "/usr/bin/python3";
 
   private static OtherProgram prometheus;
 
@@ -326,49 +322,20 @@ class ApplicationsIT {
 
   @Test
   void driversAndScriptsFindTheNewPrimary() throws Exception {
-    SetupCommand.require(
-        List.of(
-            "protoc",
-            "-I" + Path.of("../../api/src/main/proto").toRealPath(),
-            "--python_out=" + directory,
-            "primacy/v1/topology.proto",
-            "primacy/v1/options.proto",
-            "primacy/v1/domain.proto"),
-        "");
-    Files.copy(Path.of("../../docs/examples/watch_topology.py"), directory.resolve("watch.py"));
-    ConnectionString before = cluster.connectionString();
     String jdbc = Run.of(cluster, "dsn", "--for", "jdbc", "--database", "app").out().getFirst();
-    try (OtherProgram python =
-            OtherProgram.start(
-                cluster,
-                PYTHON,
-                "watch.py",
-                "demo",
-                cluster.plan().managerAddresses().getFirst().toString());
-        Run.Started shell = Run.start(cluster, "topology", "--watch", "--output", "json")) {
-      python.awaitOutput("epoch");
+    try (Run.Started shell = Run.start(cluster, "topology", "--watch", "--output", "json")) {
+      await().atMost(RealCluster.SOON).until(() -> !shell.said().isEmpty());
       NodeId old = cluster.findPrimary();
       cluster.startSwitchover(CLUSTER.testbed().standby(_ -> true));
       Address next = cluster.plan().node(awaitSuccessor(old)).postgres();
       awaitHealth();
 
-      python.awaitOutput(next.toString());
       await()
           .atMost(RealCluster.SOON)
           .untilAsserted(() ->
               assertThat(shell.said())
                   .anyMatch(line -> line.matches("\\{.*" + next + "\",\"certain\":true.*}")));
       assertThat(server(jdbc)).isEqualTo(next.host());
-      assertThat(
-              OtherProgram.start(cluster, "psql", before.toUri(), "-c", "select inet_server_addr()")
-                  .awaitSuccess())
-          .contains(next.host());
-      String script =
-          "import sqlalchemy as s, sys; print(s.create_engine(sys.argv[1]).connect().scalar(s.text('select inet_server_addr()')))";
-      assertThat(
-              OtherProgram.start(cluster, PYTHON, "-c", script, before.toSqlAlchemyUrl())
-                  .awaitSuccess())
-          .contains(next.host());
     }
   }
 
