@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The output of the {@code history} command: one line for each recorded change of primary, for each
+ * The output of the {@code history} command: one row for each recorded change of primary, for each
  * rebuild of a node, and for each request, oldest first.
  */
 public final class HistoryText {
@@ -29,37 +29,40 @@ public final class HistoryText {
   public static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss xxx", Locale.ROOT);
 
+  private static final int WIDTH = 100;
+
   private HistoryText() {}
 
   public static List<String> format(
       HistoryResponse history, TerminalCapabilities style, ZoneId zone) {
-    List<String> lines = new ArrayList<>(formatOperations(history, style, zone));
+    List<String> lines = new ArrayList<>(formatOperations(history, style, zone, ""));
     if (history.getRebuildsCount() > 0) {
       lines.add("");
       lines.addAll(formatRebuilds(history, style, zone));
     }
     if (history.getRequestsCount() > 0) {
-      Columns columns = new Columns(style, "").addHeader("REQUESTED", "BY", "REQUEST", "ANSWER");
+      Columns columns = new Columns(style, "").addHeader("REQUESTED", "REQUEST", "ANSWER", "BY");
       for (RequestRecord request : history.getRequestsList()) {
         columns.addRow(
             Cell.of(TIME.format(Instant.ofEpochMilli(request.getAtMillis()).atZone(zone))),
-            Cell.of(request.getBy()),
             Cell.of(request.getRequest()),
-            Cell.of(request.getAnswer()));
+            Cell.of(request.getAnswer()),
+            Cell.of(request.getBy()));
       }
       lines.add("");
-      lines.addAll(columns.render());
+      lines.addAll(columns.render(WIDTH));
     }
     return List.copyOf(lines);
   }
 
-  private static List<String> formatOperations(
-      HistoryResponse history, TerminalCapabilities style, ZoneId zone) {
+  static List<String> formatOperations(
+      HistoryResponse history, TerminalCapabilities style, ZoneId zone, String indent) {
     if (history.getOperationsCount() == 0) {
       return List.of(history.getCluster() + ": no change of primary is recorded");
     }
     Columns columns =
-        new Columns(style, "").addHeader("OPERATION", "EPOCH", "BEGUN", "TOOK", "WHY", "OUTCOME");
+        new Columns(style, indent)
+            .addHeader("OPERATION", "EPOCH", "BEGUN", "TOOK", "WHY", "OUTCOME");
     for (OperationRecord operation : history.getOperationsList()) {
       columns.addRow(
           Cell.ofNumber("" + operation.getId()),
@@ -69,7 +72,7 @@ public final class HistoryText {
           Cell.of(describeCause(operation, style)),
           Cell.of(describeOutcome(operation, style)));
     }
-    return columns.render();
+    return columns.render(WIDTH);
   }
 
   private static List<String> formatRebuilds(
@@ -83,7 +86,7 @@ public final class HistoryText {
           Cell.of(describeGivenUp(rebuild)),
           Cell.of(describeGround(rebuild.getGround())));
     }
-    return columns.render();
+    return columns.render(WIDTH);
   }
 
   private static String describeGivenUp(RebuildRecord rebuild) {

@@ -81,12 +81,15 @@ public record PlaygroundView(
   }
 
   private void addEvents(List<String> lines, TerminalCapabilities style, ZoneId zone) {
-    List<String> events = HistoryText.format(history, style, zone);
-    int from = Math.max(1, events.size() - EVENTS);
-    if (history.getOperationsCount() > 0) {
+    int count = history.getOperationsCount();
+    if (count > 0) {
+      HistoryResponse latest =
+          HistoryResponse.newBuilder()
+              .addAllOperations(
+                  history.getOperationsList().subList(Math.max(0, count - EVENTS), count))
+              .build();
       lines.add("");
-      lines.add("  " + events.getFirst());
-      events.subList(from, events.size()).forEach(event -> lines.add("  " + event));
+      lines.addAll(HistoryText.formatOperations(latest, style, zone, "  "));
     }
   }
 

@@ -4,6 +4,9 @@ import dev.primacy.cli.terminal.TerminalCapabilities.Tone;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** A text table. Each column is as wide as its widest cell, with two spaces between columns. */
 public final class Columns {
@@ -55,6 +58,64 @@ public final class Columns {
       }
     }
     return rows.stream().map(row -> renderRow(row, widths, numbers)).toList();
+  }
+
+  /**
+   * Renders a table with a header in at most {@code width} characters a line. The cells that do not
+   * fit into their row follow below it, each after its column's title. Nothing is cut off.
+   */
+  public List<String> render(int width) {
+    List<List<Cell>> fitting = selectFittingCells(width);
+    Columns narrow = new Columns(style, indent);
+    narrow.rows.addAll(fitting);
+    List<String> firstLines = narrow.render();
+    List<String> lines = new ArrayList<>(List.of(firstLines.getFirst()));
+    for (int row = 1; row < rows.size(); row++) {
+      lines.add(firstLines.get(row));
+      for (int column = fitting.get(row).size(); column < rows.get(row).size(); column++) {
+        lines.addAll(renderBelow(rows.getFirst().get(column), rows.get(row).get(column), width));
+      }
+    }
+    return lines;
+  }
+
+  /**
+   * Returns the first cells of each row, as many as fit. A column without cells loses its title.
+   */
+  private List<List<Cell>> selectFittingCells(int width) {
+    List<List<Cell>> fitting = rows.stream().<List<Cell>>map(_ -> new ArrayList<>()).toList();
+    int room = width - indent.length();
+    for (int column = 0; column < rows.getFirst().size(); column++) {
+      Cell title = rows.getFirst().get(column);
+      int widest = 0;
+      for (int row = 1; row < rows.size(); row++) {
+        Cell cell = rows.get(row).get(column);
+        int needed = Math.max(title.text().length(), cell.text().length());
+        if (fitting.get(row).size() == column && needed <= room && !cell.text().contains("\n")) {
+          fitting.get(row).add(cell);
+          widest = Math.max(widest, needed);
+        }
+      }
+      if (widest > 0) {
+        fitting.getFirst().add(title);
+      }
+      room -= widest + GAP.length();
+    }
+    return fitting;
+  }
+
+  private List<String> renderBelow(Cell title, Cell cell, int width) {
+    String label = indent + "%11s".formatted(title.text().toLowerCase(Locale.ROOT)) + GAP;
+    // Breaks at a space. Only a word that is longer than a line is split.
+    Pattern piece =
+        Pattern.compile("\\S.{0,%1$d}(?!\\S)|\\S.{0,%1$d}".formatted(width - label.length() - 1));
+    List<String> lines = new ArrayList<>();
+    for (Matcher found = piece.matcher(cell.text()); found.find(); ) {
+      String start =
+          lines.isEmpty() ? style.colorize(Tone.FAINT, label) : " ".repeat(label.length());
+      lines.add(start + style.colorize(cell.tone(), found.group().stripTrailing()));
+    }
+    return lines;
   }
 
   private String renderRow(List<Cell> row, int[] widths, boolean[] numbers) {

@@ -177,8 +177,9 @@ final class TextTest {
                 + " has");
     HistoryResponse history =
         HistoryResponse.newBuilder().setCluster("orders").addOperations(forced).build();
-    assertThat(HistoryText.format(history, TerminalCapabilities.PLAIN, ZoneOffset.UTC).getLast())
-        .contains("failover to n2 by ada  confirmed -> n2, 72 bytes lost");
+    assertThat(HistoryText.format(history, TerminalCapabilities.PLAIN, ZoneOffset.UTC))
+        .anyMatch(line -> line.endsWith("failover to n2 by ada"))
+        .endsWith("    outcome  confirmed -> n2, 72 bytes lost");
   }
 
   @Test

@@ -15,6 +15,7 @@ import dev.primacy.api.v1.RemoveNodeResponse;
 import dev.primacy.api.v1.RestartServerResponse;
 import dev.primacy.api.v1.ResumeResponse;
 import dev.primacy.api.v1.SiteChangeResponse;
+import dev.primacy.api.v1.SwitchoverResponse;
 import dev.primacy.core.units.Units;
 import dev.primacy.wire.EnumMapping;
 import java.time.Duration;
@@ -97,6 +98,7 @@ final class RequestText {
           "successor",
           "source_hosts",
           "end_drill",
+          "prewarm",
           "source_end",
           "failover_slots" ->
           "";
@@ -114,6 +116,8 @@ final class RequestText {
       case AdoptResponse adoption ->
           EnumMapping.toWords(adoption.getOutcome()).replace("under way", "begun");
       case ReleaseResponse release -> release.getChanged() ? "released" : "nothing to do";
+      case SwitchoverResponse switchover when switchover.getPrewarmRequest() != 0 ->
+          "prewarming " + switchover.getTo() + " first";
       case PauseResponse _ -> "paused";
       case SiteChangeResponse site -> site.getChanged() ? "begun" : "nothing to do";
       case ResumeResponse resume when resume.getRefused() -> "refused: the pause goes on";

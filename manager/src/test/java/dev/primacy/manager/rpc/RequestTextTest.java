@@ -13,6 +13,8 @@ import dev.primacy.api.v1.RestartServerRequest;
 import dev.primacy.api.v1.RestartServerResponse;
 import dev.primacy.api.v1.ResumeRequest;
 import dev.primacy.api.v1.ResumeResponse;
+import dev.primacy.api.v1.SwitchoverRequest;
+import dev.primacy.api.v1.SwitchoverResponse;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -54,5 +56,14 @@ final class RequestTextTest {
         .map(answer -> RequestText.formatAnswer(answer.build()))
         .containsExactly(
             "resumed", "refused: the pause goes on", "removed", "accepted", "nothing was begun");
+  }
+
+  @Test
+  void theFirstStepOfASwitchoverDoesNotReadAsAFailure() {
+    var request = SwitchoverRequest.newBuilder().setTo("b").setPrewarm(true).build();
+    var answer = SwitchoverResponse.newBuilder().setTo("b").setPrewarmRequest(7).build();
+
+    assertThat(RequestText.formatRequest(request)).isEqualTo("switchover --to b");
+    assertThat(RequestText.formatAnswer(answer)).isEqualTo("prewarming b first");
   }
 }

@@ -53,7 +53,7 @@ class ConfigCommandsIT {
         .atMost(RealCluster.SOON)
         .untilAsserted(() ->
             assertThat(String.join("\n", Run.of(CLUSTER.cluster(), "history").out()))
-                .contains("+ parameters.work_mem: 64MB", "app.key")
+                .containsIgnoringWhitespaces("+ parameters.work_mem: 64MB", "app.key")
                 .doesNotContain("hunter2"));
     assertThat(config("unset", "failover.delay")).contains("+ failover.delay: 1200ms");
   }

@@ -74,8 +74,8 @@ class ForcedFailoverIT {
     await()
         .atMost(SOON)
         .untilAsserted(() ->
-            assertThat(Run.of(cluster, "history").out())
-                .anyMatch(line -> line.matches(".*failover to .* bytes lost.*")));
+            assertThat(String.join(" ", Run.of(cluster, "history").out()))
+                .containsPattern("failover to .* bytes +lost"));
   }
 
   /** The words of the command that the program offers, and some more. */

@@ -214,7 +214,7 @@ class HungStorageIT {
     assertThat(Run.of(CLUSTER.cluster(), "explain").out())
         .anyMatch(line -> line.strip().equals("why         " + old + ": storage hung"))
         .anyMatch(line -> line.contains("the " + content + " volume ("));
-    assertThat(Run.of(CLUSTER.cluster(), "history").out())
-        .anyMatch(line -> line.contains(old + " storage hung") && line.contains("confirmed"));
+    assertThat(String.join(" ", Run.of(CLUSTER.cluster(), "history").out()))
+        .containsPattern(old + " storage hung +(outcome +)?confirmed");
   }
 }

@@ -210,10 +210,10 @@ class TlsIT {
     await()
         .atMost(RealCluster.SOON)
         .untilAsserted(() ->
-            assertThat(String.join("\n", Run.of(cluster, "history").out()))
+            assertThat(String.join(" ", Run.of(cluster, "history").out()).replaceAll(" +", " "))
                 .containsPattern(
-                    "operator local at 127.0.0.1, serial \\w+ +cluster create.* created")
-                .containsPattern("remove-node n. +refused: .* it is the primary"));
+                    "cluster create.* created.* operator local at 127.0.0.1, serial \\w+")
+                .containsPattern("remove-node n. (answer )?refused: .* it is the primary"));
   }
 
   @Test

@@ -1,0 +1,60 @@
+package dev.primacy.cli.output;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.primacy.api.v1.HistoryResponse;
+import dev.primacy.api.v1.RebuildGround;
+import dev.primacy.cli.terminal.TerminalCapabilities;
+import java.time.ZoneOffset;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+final class HistoryTextTest {
+
+  private static final String CALLER =
+      "operator alice at 10.0.0.11, serial 5C0F31A95C0F31A95C0F31A95C0F31A9";
+
+  @Test
+  void whatDoesNotFitFollowsBelowItsRow() {
+    var history = HistoryResponse.newBuilder();
+    history.addRequestsBuilder().setRequest("pause").setAnswer("paused").setBy(CALLER);
+
+    assertThat(format(history))
+        .endsWith(
+            "REQUESTED                   REQUEST  ANSWER",
+            "1970-01-01 00:00:00 +00:00  pause    paused",
+            "         by  " + CALLER);
+  }
+
+  @Test
+  void textsOfAnyLengthFit100ColumnsAndLoseNothing() {
+    for (int length = 1; length < 200; length++) {
+      String node = "n".repeat(length);
+      String change = "+ parameters.work_mem: 64MB, ".repeat(length);
+      var history = HistoryResponse.newBuilder().addOperations(Answers.failover());
+      history.addOperationsBuilder().getPlannedBuilder().setTo(node).setRequestedBy("ada");
+      history.addRebuildsBuilder().setNode(node).setGround(RebuildGround.REBUILD_GROUND_REINIT);
+      history.addRequestsBuilder().setRequest("reinit " + node).setAnswer("accepted").setBy("bob");
+      history.addRequestsBuilder().setRequest("config apply").setAnswer(change).setBy(CALLER);
+
+      List<String> lines = format(history);
+
+      assertThat(lines).allMatch(line -> line.length() <= 100);
+      assertThat(String.join("\n", lines))
+          .containsIgnoringWhitespaces(
+              "n1 crashed",
+              "confirmed -> n2",
+              "switchover to " + node + " by ada",
+              "consent: primacy reinit",
+              "reinit " + node,
+              "accepted",
+              "bob",
+              change,
+              CALLER);
+    }
+  }
+
+  private static List<String> format(HistoryResponse.Builder history) {
+    return HistoryText.format(history.build(), TerminalCapabilities.PLAIN, ZoneOffset.UTC);
+  }
+}
