@@ -300,4 +300,36 @@ final class LauncherTest {
     assertThat(sandbox.run("primacy", "status", "-w").out().strip())
         .isEqualTo(Long.toString(ProcessHandle.current().pid()));
   }
+
+  @ParameterizedTest
+  @CsvSource({
+    "primacy playground, true",
+    "primacy playground --no-install, false",
+    "primacy playground --help, false",
+    "primacy version, false",
+    "primacy status playground, false",
+    "primacy, false"
+  })
+  void onlyThePlaygroundInstallsAMissingMaven(String command, boolean installs) throws Exception {
+    sandbox.sources().java("jvm/java-25", "25.0.1");
+    Files.delete(sandbox.home().resolve("bin/mvn"));
+    sandbox.limitPathTo("dirname", "readlink");
+    sandbox.script("bin/id", "echo 0");
+    sandbox.script("bin/apt-get", "echo \"$@\" >> installed");
+
+    Outcome outcome = sandbox.run(command.split(" ", -1));
+
+    assertThat(outcome.err()).contains("apt-get install maven");
+    assertThat(sandbox.lines("installed")).hasSize(installs ? 2 : 0);
+  }
+
+  @Test
+  void aSilentBuildShowsItsProgress() throws Exception {
+    sandbox.sources().java("jvm/java-25", "25.0.1");
+    // Time passes at once, and the build ends when the second interval begins.
+    sandbox.script("bin/sleep", "[ ! -e first ] || : > second; : > first");
+    sandbox.maven("timeout 20 sh -c 'until [ -e second ]; do :; done'; exit 1");
+
+    assertThat(sandbox.run("primacy", "version").err()).contains("s so far");
+  }
 }

@@ -95,6 +95,14 @@ final class Sandbox {
     script("bin/mvn", script);
   }
 
+  /** Leaves only these programs of the machine on the path. */
+  void limitPathTo(String... programs) throws IOException {
+    for (String program : programs) {
+      script("bin/" + program, "PATH=/usr/bin:/bin exec " + program + " \"$@\"");
+    }
+    environment.put("PATH", folder.resolve("bin").toString());
+  }
+
   Sandbox installation() throws IOException {
     copyLauncher("");
     file("lib/classpath", "primacy-cli.jar:bcprov-jdk18on-1.jar:a.jar");
@@ -153,7 +161,7 @@ final class Sandbox {
     return new Outcome(process.exitValue(), Files.readString(out), Files.readString(err));
   }
 
-  private void script(String at, String text) throws IOException {
+  void script(String at, String text) throws IOException {
     Path file = file(at, text.startsWith("#!") ? text : "#!/bin/sh\n" + text + "\n");
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
   }
