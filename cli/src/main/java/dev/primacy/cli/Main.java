@@ -63,6 +63,7 @@ public final class Main {
   private static CommandLine buildCommandLine(CommandContext shell, List<Class<?>> subcommands) {
     CommandLine line = new CommandLine(new RootCommand(), new CommandFactory(shell));
     subcommands.forEach(line::addSubcommand);
+    HelpLayout.install(line);
     line.setOut(new PrintWriter(shell.out(), true, shell.out().charset()));
     line.setErr(new PrintWriter(shell.err(), true, shell.err().charset()));
     line.setCaseInsensitiveEnumValuesAllowed(true);

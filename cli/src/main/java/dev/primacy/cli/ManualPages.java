@@ -94,21 +94,35 @@ final class ManualPages implements Runnable {
                     help.createDefaultOptionRenderer()
                         .render(option, help.parameterLabelRenderer(), help.colorScheme()))
                 .map(ManualPages::formatArgument)));
-    appendSection(
-        page,
-        "COMMANDS",
-        listVisibleSubcommands(command).stream()
-            .map(part -> part.getCommandSpec())
-            .map(part ->
-                formatEntry(
-                    part.qualifiedName("-") + "(1)",
-                    extractSummary(List.of(escapeRoff(part.usageMessage().description()[0]))))));
+    appendSection(page, "COMMANDS", formatSubcommands(command));
+    String examples = escapeRoff(String.join("\n", CommandExamples.list(spec)));
+    appendSection(page, "EXAMPLES", Stream.of(".nf", examples.replace("'", "\\(aq"), ".fi"));
     appendSection(
         page,
         "EXIT STATUS",
         spec.root().usageMessage().exitCodeList().entrySet().stream()
             .map(code -> formatEntry(code.getKey(), escapeRoff(code.getValue()))));
     return page.toString();
+  }
+
+  private static Stream<String> formatSubcommands(CommandLine command) {
+    if (command.getParent() == null) {
+      return RootCommand.GROUPS.stream().flatMap(ManualPages::formatGroup);
+    }
+    return listVisibleSubcommands(command).stream()
+        .map(CommandLine::getCommandSpec)
+        .map(part ->
+            formatEntry(
+                part.qualifiedName("-") + "(1)",
+                extractSummary(List.of(escapeRoff(part.usageMessage().description()[0])))));
+  }
+
+  private static Stream<String> formatGroup(RootCommand.Group group) {
+    return Stream.concat(
+        Stream.of(".SS " + group.title()),
+        group.entries().stream()
+            .map(entry ->
+                formatEntry("primacy-" + entry.name() + "(1)", escapeRoff(entry.summary()))));
   }
 
   private static void appendSection(StringBuilder page, String title, Stream<String> contents) {

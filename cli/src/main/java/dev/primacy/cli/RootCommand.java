@@ -34,6 +34,7 @@ import dev.primacy.cli.playground.RehearseCommand;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import java.util.List;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 
 /** The command {@code primacy} itself. Without a subcommand, it only refers to the help. */
@@ -55,43 +56,98 @@ import picocli.CommandLine.Command;
     })
 final class RootCommand implements Runnable {
 
-  /** In the order of the help. */
-  static final List<Class<?>> SUBCOMMANDS =
+  /** The commands for one task. */
+  record Group(String title, List<Entry> entries) {}
+
+  /** A command, and its one line in the list of commands. */
+  record Entry(Class<?> type, String summary) {
+    String name() {
+      return type.getAnnotation(Command.class).name();
+    }
+  }
+
+  static final List<Group> GROUPS =
       List.of(
-          PlaygroundCommand.class,
-          ManagerCommand.class,
-          AgentCommand.class,
-          PoolerCommand.class,
-          VirtualIpCommand.class,
-          RehearseCommand.class,
-          ClusterCommand.class,
-          AdoptCommand.class,
-          ReleaseCommand.class,
-          ConfigCommand.class,
-          ImportCommand.class,
-          StatusCommand.class,
-          CheckCommand.class,
-          CheckConfigCommand.class,
-          ManagersCommand.class,
-          TopologyCommand.class,
-          SwitchoverCommand.class,
-          FailoverCommand.class,
-          SiteCommand.class,
-          ReloadCommand.class,
-          RestartCommand.class,
-          PauseCommand.class,
-          ResumeCommand.class,
-          ReinitCommand.class,
-          RemoveNodeCommand.class,
-          BackupCommand.class,
-          ExplainCommand.class,
-          HistoryCommand.class,
-          PageCommand.class,
-          DsnCommand.class,
-          CertCommand.class,
-          CompletionCommand.class,
-          ManualPages.class,
-          VersionCommand.class);
+          new Group(
+              "Try it",
+              List.of(
+                  new Entry(
+                      PlaygroundCommand.class,
+                      "Run three managers and a cluster on this computer"))),
+          new Group(
+              "See what happens",
+              List.of(
+                  new Entry(
+                      StatusCommand.class, "Show clusters, nodes and managers, with any problem"),
+                  new Entry(
+                      CheckCommand.class,
+                      "Check whether commits work now, and whether a failover would"),
+                  new Entry(
+                      ExplainCommand.class, "Show why the primary changed, or why it does not"),
+                  new Entry(
+                      HistoryCommand.class,
+                      "List changes of primary, rebuilds, and who requested what"),
+                  new Entry(PageCommand.class, "Serve the status page on this computer"))),
+          new Group(
+              "Change the primary",
+              List.of(
+                  new Entry(
+                      SwitchoverCommand.class,
+                      "Make a standby the primary, without losing a commit"),
+                  new Entry(
+                      FailoverCommand.class,
+                      "Make a node primary when there is no automatic failover"),
+                  new Entry(SiteCommand.class, "Move the writes to another site"))),
+          new Group(
+              "Maintain a cluster",
+              List.of(
+                  new Entry(ConfigCommand.class, "Show or change the configuration of a cluster"),
+                  new Entry(
+                      ReloadCommand.class, "Read the hosts' files again, and reload PostgreSQL"),
+                  new Entry(
+                      RestartCommand.class, "Restart PostgreSQL on one node, or on each in turn"),
+                  new Entry(
+                      PauseCommand.class, "Only observe a cluster or a node, for work by hand"),
+                  new Entry(ResumeCommand.class, "End a pause"),
+                  new Entry(ReinitCommand.class, "Replace the data of a standby by a new copy"),
+                  new Entry(RemoveNodeCommand.class, "Remove a standby from its cluster"),
+                  new Entry(BackupCommand.class, "Find out whether a restore would work"),
+                  new Entry(ManagersCommand.class, "Show, add, remove or repair managers"))),
+          new Group(
+              "Connect applications",
+              List.of(
+                  new Entry(DsnCommand.class, "Print a connection string that reaches the primary"),
+                  new Entry(TopologyCommand.class, "Show where writes and reads go"))),
+          new Group(
+              "Set up, or leave",
+              List.of(
+                  new Entry(CertCommand.class, "Make, list or revoke certificates"),
+                  new Entry(CheckConfigCommand.class, "Check the configuration file of this host"),
+                  new Entry(ClusterCommand.class, "Create or delete a cluster"),
+                  new Entry(ImportCommand.class, "Turn Patroni's configuration into Primacy's"),
+                  new Entry(AdoptCommand.class, "Take over running servers, without a restart"),
+                  new Entry(
+                      ReleaseCommand.class,
+                      "Stop managing a cluster, and leave PostgreSQL running"))),
+          new Group(
+              "Run as a service",
+              List.of(
+                  new Entry(ManagerCommand.class, "Run the manager of this host"),
+                  new Entry(AgentCommand.class, "Run the agents of this host"),
+                  new Entry(PoolerCommand.class, "Make PgBouncer or HAProxy follow the primary"),
+                  new Entry(VirtualIpCommand.class, "Keep an IP address on the primary's host"))),
+          new Group(
+              "This program",
+              List.of(
+                  new Entry(CompletionCommand.class, "Print a completion script for bash and zsh"),
+                  new Entry(VersionCommand.class, "Print the version"))));
+
+  /** In the order of the help, and then the hidden ones. */
+  static final List<Class<?>> SUBCOMMANDS =
+      Stream.<Class<?>>concat(
+              GROUPS.stream().flatMap(group -> group.entries().stream()).map(Entry::type),
+              Stream.of(RehearseCommand.class, ManualPages.class))
+          .toList();
 
   /**
    * Returns the subcommand that the arguments name, or else all. Reading the options of all would

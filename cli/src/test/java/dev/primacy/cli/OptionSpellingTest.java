@@ -42,7 +42,7 @@ final class OptionSpellingTest {
         .isEmpty();
   }
 
-  private static Stream<CommandLine> listCommands(CommandLine command) {
+  static Stream<CommandLine> listCommands(CommandLine command) {
     return Stream.concat(
         Stream.of(command),
         command.getSubcommands().values().stream().flatMap(OptionSpellingTest::listCommands));

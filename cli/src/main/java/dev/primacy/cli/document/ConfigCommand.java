@@ -79,12 +79,7 @@ public final class ConfigCommand implements Runnable {
     }
   }
 
-  @Command(
-      name = "set",
-      description = {
-        "Changes some keys, and keeps all others.",
-        "Example: primacy config set orders failover.delay=10s parameters.work_mem=64MB"
-      })
+  @Command(name = "set", description = "Changes some keys, and keeps all others.")
   static final class SetKeys extends ChangeCommand {
 
     @Parameters(
