@@ -45,7 +45,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -68,6 +67,7 @@ public final class ManagerClient implements AutoCloseable {
   private static final Duration LONG_INTERVAL = Duration.ofSeconds(1);
   private static final int LARGEST_ANSWER = 64 << 20;
   private static final int MOST_NAMES = 20;
+  private static final String UNANSWERED = "waiting for the managers";
 
   private final List<Address> addresses;
   private final Duration timeout;
@@ -78,7 +78,7 @@ public final class ManagerClient implements AutoCloseable {
   private final List<Address> askingOrder;
   // gRPC's shared threads outlive their channels, and an exiting JVM would wait 300 ms for them.
   private final EventLoopGroup network;
-  private Consumer<String> progress = _ -> {};
+  private Progress progress = Progress.none();
   private Duration oneTry = FIRST_TRY;
   // Of the present request, with all its attempts.
   private Deadline deadline = Deadline.after(Duration.ZERO);
@@ -135,10 +135,15 @@ public final class ManagerClient implements AutoCloseable {
     return this;
   }
 
-  /** Sets the listener that is told why a request waits. */
-  public ManagerClient withProgress(Consumer<String> listener) {
-    progress = listener;
+  /** Sets where to say why a request waits. */
+  public ManagerClient withProgress(Progress shown) {
+    progress = shown;
     return this;
+  }
+
+  /** Where the command that uses this client says why it waits. */
+  public Progress progress() {
+    return progress;
   }
 
   public List<Address> addresses() {
@@ -166,9 +171,12 @@ public final class ManagerClient implements AutoCloseable {
 
   private <T> T askLeader(Function<ManagedChannel, T> asked) {
     deadline = Deadline.after(timeout);
-    return findLeaderAddress()
-        .flatMap(address -> extractAnswer(ask(address, asked, Kind.QUESTION)))
-        .orElseGet(() -> askUntilDeadline(asked, Kind.QUESTION));
+    return progress.await(
+        UNANSWERED,
+        () ->
+            findLeaderAddress()
+                .flatMap(address -> extractAnswer(ask(address, asked, Kind.QUESTION)))
+                .orElseGet(() -> askUntilDeadline(asked, Kind.QUESTION)));
   }
 
   private StatusResponse fetchStatus(ManagedChannel channel) {
@@ -312,7 +320,7 @@ public final class ManagerClient implements AutoCloseable {
 
   private <T> T ask(Function<ManagedChannel, T> question, Kind kind) {
     deadline = Deadline.after(timeout);
-    return askUntilDeadline(question, kind);
+    return progress.await(UNANSWERED, () -> askUntilDeadline(question, kind));
   }
 
   private <T> T askUntilDeadline(Function<ManagedChannel, T> question, Kind kind) {
@@ -386,7 +394,7 @@ public final class ManagerClient implements AutoCloseable {
                     : describeRefusal(refusal))
             .filter(said::add)
             .ifPresent(why ->
-                progress.accept("waiting for up to %d s: %s".formatted(timeout.toSeconds(), why)));
+                progress.print("waiting for up to %d s: %s".formatted(timeout.toSeconds(), why)));
       }
 
       sleep(isEarly(notNow) ? LONG_INTERVAL : INTERVAL);

@@ -47,7 +47,9 @@ final class CommandFactoryTest {
   }
 
   private int run(String... arguments) {
-    return Main.run(arguments, shell(out));
+    CommandContext shell = shell(out);
+    shell.progress().hideWaits(); // otherwise the output would depend on the load of the machine
+    return Main.run(arguments, shell);
   }
 
   private CommandContext shell(OutputStream to) {

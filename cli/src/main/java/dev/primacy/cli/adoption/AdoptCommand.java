@@ -108,7 +108,7 @@ public final class AdoptCommand extends FormattedCommand {
     context.printMessage(
         "waiting for up to %d s: no answer yet from %s"
             .formatted(seconds, String.join(", ", first.getSilentNodesList())));
-    return new Poller(Duration.ofSeconds(seconds))
+    return new Poller(managers.progress(), "all agents to answer", Duration.ofSeconds(seconds))
         .pollUntil(() ->
             Optional.of(fetchPlan(managers, request))
                 .filter(plan -> plan.getSilentNodesCount() == 0))

@@ -22,7 +22,7 @@ record RequestProgress(CommandContext context, AwaitedStatus status, long revisi
   /** Returns the first status in which nothing is missing; empty if the time is over. */
   Optional<ClusterStatus> await(Function<ClusterStatus, List<String>> missing) {
     Set<String> said = new TreeSet<>();
-    return new Poller(status.limit())
+    return new Poller(context.progress(), "the agents to finish", status.limit())
         .pollUntil(() ->
             fetchStatus()
                 .filter(now -> {

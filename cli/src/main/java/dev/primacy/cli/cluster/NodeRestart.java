@@ -94,7 +94,11 @@ record NodeRestart(
   private void awaitAcceptance(NodeStatus node) {
     AtomicReference<String> obstacle = new AtomicReference<>("no manager answers");
     var _ =
-        new Poller(Duration.ofSeconds(seconds), REPEAT)
+        new Poller(
+                managers.progress(),
+                "a safe moment to restart " + node.getName(),
+                Duration.ofSeconds(seconds),
+                REPEAT)
             .pollUntil(() ->
                 requestIfAllowed(node)
                     .filter(answer -> {
@@ -193,7 +197,11 @@ record NodeRestart(
   private long beginRestart(NodeStatus primary) {
     AtomicReference<String> obstacle =
         new AtomicReference<>("its agent or the managers do not answer");
-    return new Poller(Duration.ofSeconds(seconds), REPEAT)
+    return new Poller(
+            managers.progress(),
+            "the restart of " + primary.getName() + " to begin",
+            Duration.ofSeconds(seconds),
+            REPEAT)
         .pollUntil(() -> {
           RestartServerResponse answer =
               requestRestart(primary, false).orElse(RestartServerResponse.getDefaultInstance());
@@ -251,7 +259,7 @@ record NodeRestart(
 
   /** Reads the status until {@code wanted} finds something in it. */
   private <T> T await(String name, String otherwise, Function<ClusterStatus, Optional<T>> wanted) {
-    return new Poller(Duration.ofSeconds(seconds))
+    return new Poller(managers.progress(), name + ": " + otherwise, Duration.ofSeconds(seconds))
         .pollUntil(() -> fetchStatus().flatMap(wanted))
         .orElseThrow(() ->
             new CommandFailure(

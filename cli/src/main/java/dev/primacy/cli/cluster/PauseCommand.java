@@ -109,7 +109,7 @@ public final class PauseCommand extends FormattedCommand {
     if (!isReady(before)) {
       context.printMessage(
           "waiting for up to %d s until the running operation has ended".formatted(wait));
-      before = status.pollUntil(this::isReady);
+      before = status.pollUntil("the running operation to end", this::isReady);
     }
     if (before.getPrimary().equals(node)) {
       var _ = managers.query(o -> o.pause(request.toBuilder().setDryRun(true).build()));
@@ -162,17 +162,21 @@ public final class PauseCommand extends FormattedCommand {
     context.printMessage(next + " is primary now");
     // The pause would leave the old primary stopped, and it would fall behind.
     var _ =
-        status.pollUntil(s ->
-            s.getNodesList().stream()
-                .anyMatch(
-                    n -> n.getName().equals(primary) && n.getState() == NODE_STATE_STREAMING));
+        status.pollUntil(
+            primary + " to stream",
+            s ->
+                s.getNodesList().stream()
+                    .anyMatch(
+                        n -> n.getName().equals(primary) && n.getState() == NODE_STATE_STREAMING));
   }
 
   private static ClusterStatus awaitAgents(AwaitedStatus status, Pause pause) {
     ClusterStatus last =
-        status.pollUntil(s ->
-            s.getPausesList().contains(pause)
-                && PauseDiagnostics.listUnconfirmedNodes(s, pause).isEmpty());
+        status.pollUntil(
+            "the agents to confirm the pause",
+            s ->
+                s.getPausesList().contains(pause)
+                    && PauseDiagnostics.listUnconfirmedNodes(s, pause).isEmpty());
     if (last.getPausesList().stream().noneMatch(p -> p.getNode().equals(pause.getNode()))) {
       throw new CommandFailure(
           Exit.FAILED, "the pause has ended already; to see why: primacy history");

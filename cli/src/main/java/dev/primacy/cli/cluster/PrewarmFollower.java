@@ -43,7 +43,10 @@ final class PrewarmFollower {
   /** Returns when the pass has ended in any way, or makes no progress. */
   void await() {
     boolean hasEnded =
-        new Poller(PrewarmPass.TIME_LIMIT.plus(PATIENCE))
+        new Poller(
+                managers.progress(),
+                begun.getTo() + " to prewarm",
+                PrewarmPass.TIME_LIMIT.plus(PATIENCE))
             .pollUntil(() -> Optional.of(poll()).filter(ended -> ended || patience.hasPassed()))
             .orElse(false);
     if (!hasEnded) {

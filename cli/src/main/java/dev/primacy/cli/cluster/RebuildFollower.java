@@ -63,7 +63,9 @@ final class RebuildFollower {
    */
   void follow(NodeStatus before, Duration limit) {
     patience = Deadline.after(PATIENCE);
-    if (new Poller(limit, INTERVAL).pollUntil(() -> checkWhetherStreaming(before)).isEmpty()) {
+    if (new Poller(managers.progress(), "the rebuild of " + node, limit, INTERVAL)
+        .pollUntil(() -> checkWhetherStreaming(before))
+        .isEmpty()) {
       throw buildTimeoutFailure();
     }
   }

@@ -30,6 +30,16 @@ record RequestedOperation(ManagerClient managers, String cluster, long operation
 
   /** Also runs {@code whilePaced} every few seconds while the checkpoints are paced. */
   OperationRecord awaitOutcome(int seconds, Consumer<String> onProgress, Runnable whilePaced) {
+    return managers
+        .progress()
+        .await("waiting for " + describeGoal(), () -> follow(seconds, onProgress, whilePaced));
+  }
+
+  private String describeGoal() {
+    return "operation " + operation + " to end";
+  }
+
+  private OperationRecord follow(int seconds, Consumer<String> onProgress, Runnable whilePaced) {
     long began = System.nanoTime();
     Deadline nextLine = Deadline.after(Duration.ZERO);
     while (true) {
@@ -59,7 +69,7 @@ record RequestedOperation(ManagerClient managers, String cluster, long operation
   private Optional<ExplainResponse> poll(Duration limit, Predicate<ExplainResponse> isWanted) {
     ExplainRequest request =
         ExplainRequest.newBuilder().setCluster(cluster).setOperation(operation).build();
-    return new Poller(limit)
+    return new Poller(managers.progress(), describeGoal(), limit)
         .pollUntil(() -> Optional.of(managers.query(o -> o.explain(request))).filter(isWanted));
   }
 

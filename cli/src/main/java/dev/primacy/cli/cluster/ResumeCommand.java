@@ -118,7 +118,7 @@ public final class ResumeCommand extends FormattedCommand {
         s ->
             PauseDiagnostics.isPaused(s)
                 || s.getWaiting() == NoActionReason.NO_ACTION_REASON_NOBODY_COULD_REPLACE_IT;
-    if (!works.test(status.pollUntil(works.or(needsOperator)))) {
+    if (!works.test(status.pollUntil("the nodes to return to service", works.or(needsOperator)))) {
       context.printMessage(
           "not all nodes are back in service yet; see: primacy status " + status.cluster());
     }

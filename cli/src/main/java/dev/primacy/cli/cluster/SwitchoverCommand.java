@@ -172,7 +172,7 @@ public final class SwitchoverCommand extends FormattedCommand {
     int seconds = Math.min(wait, SECONDS_FOR_OBSTACLES);
     context.printMessage(
         "waiting for up to %d s: another failover or switchover is under way".formatted(seconds));
-    if (new Poller(Duration.ofSeconds(seconds))
+    if (new Poller(managers.progress(), "the other operation to end", Duration.ofSeconds(seconds))
         .pollUntil(() -> Optional.of(name).filter(_ -> isSteady(managers, name)))
         .isEmpty()) {
       throw new CommandFailure(

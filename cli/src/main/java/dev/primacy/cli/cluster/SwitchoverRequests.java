@@ -82,7 +82,7 @@ public final class SwitchoverRequests {
 
   /** Like {@link #send}, but begins nothing. */
   SwitchoverResponse sendDryRun(Duration limit) {
-    return new Poller(limit, INTERVAL)
+    return new Poller(managers.progress(), "the switchover to become possible", limit, INTERVAL)
         .pollUntil(() -> Optional.of(sendDryRun()).filter(a -> !isWorthWaiting(a)))
         .orElseGet(this::sendDryRun);
   }
@@ -177,7 +177,7 @@ public final class SwitchoverRequests {
   private SwitchoverResponse send(SwitchoverRequest wanted, Duration limit) {
     last = SwitchoverResponse.getDefaultInstance();
     var _ =
-        new Poller(limit, INTERVAL)
+        new Poller(managers.progress(), "the switchover to become possible", limit, INTERVAL)
             .pollUntil(() -> sendOnce(wanted).filter(a -> !isWorthWaiting(a)));
     if (last.getOperation() == 0 && last.getPrewarmRequest() == 0 && unanswered.isPresent()) {
       throw unanswered.get(); // that request may have begun one

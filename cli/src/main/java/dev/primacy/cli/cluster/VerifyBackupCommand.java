@@ -162,7 +162,11 @@ final class VerifyBackupCommand extends FormattedCommand {
             .setPhase(VERIFICATION_PHASE_RUNNING)
             .build();
     silence = Deadline.after(LONGEST_SILENCE);
-    if (new Poller(Duration.ofSeconds(wait), Duration.ofMillis(200))
+    if (new Poller(
+            managers.progress(),
+            "the verification on " + worker,
+            Duration.ofSeconds(wait),
+            Duration.ofMillis(200))
         .pollUntil(() -> pollVerification(managers))
         .isEmpty()) {
       throw buildFailure(

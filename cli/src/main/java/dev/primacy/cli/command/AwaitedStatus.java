@@ -16,8 +16,8 @@ public record AwaitedStatus(ManagerClient managers, String cluster, Duration lim
   }
 
   /** Returns the last status, also if the time is over. */
-  public ClusterStatus pollUntil(Predicate<ClusterStatus> condition) {
-    return new Poller(limit)
+  public ClusterStatus pollUntil(String goal, Predicate<ClusterStatus> condition) {
+    return new Poller(managers.progress(), goal, limit)
         .pollUntil(() -> Optional.of(fetch()).filter(condition))
         .orElseGet(this::fetch);
   }

@@ -1,5 +1,6 @@
 package dev.primacy.cli.command;
 
+import dev.primacy.operatorclient.Progress;
 import java.io.Console;
 import java.io.PrintStream;
 import java.nio.charset.Charset;
@@ -16,6 +17,7 @@ import java.util.TreeMap;
  * @param isTerminal whether {@code out} is a terminal
  * @param hasColours whether {@code out} can display colours
  * @param hasUnicode whether {@code out} can display more than ASCII
+ * @param progress prints the messages, and why the command waits
  */
 public record CommandContext(
     PrintStream out,
@@ -23,10 +25,32 @@ public record CommandContext(
     Map<String, String> environment,
     boolean isTerminal,
     boolean hasColours,
-    boolean hasUnicode) {
+    boolean hasUnicode,
+    Progress progress) {
 
   public CommandContext {
     environment = Collections.unmodifiableMap(new TreeMap<>(environment));
+  }
+
+  /** Shows the progress on {@code err}. */
+  public CommandContext(
+      PrintStream out,
+      PrintStream err,
+      Map<String, String> environment,
+      boolean isTerminal,
+      boolean hasColours,
+      boolean hasUnicode) {
+    this(
+        out,
+        err,
+        environment,
+        isTerminal,
+        hasColours,
+        hasUnicode,
+        new Progress(sentence -> {
+          err.println("primacy: " + sentence);
+          err.flush();
+        }));
   }
 
   @SuppressWarnings("SystemConsoleNull") // in JDK 25, it is null again without a terminal
@@ -61,7 +85,6 @@ public record CommandContext(
 
   /** Prints a message to standard error, apart from the results. */
   public void printMessage(String sentence) {
-    err.println("primacy: " + sentence);
-    err.flush();
+    progress.print(sentence);
   }
 }

@@ -2,6 +2,7 @@ package dev.primacy.cli.command;
 
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
+import dev.primacy.operatorclient.Progress;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
@@ -10,16 +11,22 @@ import java.util.function.Supplier;
 /**
  * Repeats a query until it returns a result or the time limit is reached. The intervals grow to a
  * second, so that the queries do not take the processor from the work that they wait for.
+ *
+ * @param goal completes "waiting for", in the lines that show the progress
  */
-public record Poller(Duration limit, Duration interval) {
+public record Poller(Progress progress, String goal, Duration limit, Duration interval) {
 
   private static final Duration LONGEST_INTERVAL = Duration.ofSeconds(1);
 
-  public Poller(Duration limit) {
-    this(limit, Duration.ofMillis(50));
+  public Poller(Progress progress, String goal, Duration limit) {
+    this(progress, goal, limit, Duration.ofMillis(50));
   }
 
   public <T> Optional<T> pollUntil(Supplier<Optional<T>> question) {
+    return progress.await("waiting for " + goal, () -> poll(question));
+  }
+
+  private <T> Optional<T> poll(Supplier<Optional<T>> question) {
     long begun = System.nanoTime();
     long deadline = begun + limit.toNanos();
     while (true) {

@@ -93,7 +93,7 @@ public final class RemoteOptions {
       throw new CommandFailure(Exit.USAGE, "--timeout must be 1 or more seconds");
     }
     return new ManagerClient(managerAddresses(), Duration.ofSeconds(timeout), openCertificate())
-        .withProgress(shell::printMessage)
+        .withProgress(shell.progress())
         .withDefaultCluster(installation().defaultCluster());
   }
 

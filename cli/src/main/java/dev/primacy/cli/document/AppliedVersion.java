@@ -35,7 +35,9 @@ record AppliedVersion(ManagerClient managers, String cluster, long version) {
     try {
       ClusterStatus status =
           new AwaitedStatus(managers, cluster, LIMIT)
-              .pollUntil(now -> now.getNodesList().stream().noneMatch(this::isExpected));
+              .pollUntil(
+                  "the nodes to apply the change",
+                  now -> now.getNodesList().stream().noneMatch(this::isExpected));
       return status.getDiagnosticsList().stream()
           .filter(each -> ServerDiagnostics.hasKind(each, NOT_APPLIED))
           .filter(each -> !each.getNodesList().stream().allMatch(node -> isAway(node, notes)))

@@ -100,6 +100,9 @@ public final class CheckCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    if (quiet) {
+      context.progress().hideWaits(); // cron mails any output
+    }
 
     CheckResult result =
         waitSeconds == null ? checkBeyondStall() : checkFor(Duration.ofSeconds(waitSeconds));
@@ -124,7 +127,9 @@ public final class CheckCommand implements Callable<Integer> {
 
   private CheckResult checkFor(Duration time) {
     Deadline end = Deadline.after(time);
-    return new Poller(time, INTERVAL).pollUntil(() -> tryCheck(end)).orElseGet(this::check);
+    return new Poller(context.progress(), "the check to pass", time, INTERVAL)
+        .pollUntil(() -> tryCheck(end))
+        .orElseGet(this::check);
   }
 
   /** One late answer of a manager must not page anybody, and neither must an election. */
@@ -134,7 +139,7 @@ public final class CheckCommand implements Callable<Integer> {
     if (!MANAGER_UNREACHABLE.isIn(found) && !NO_LEADER.isIn(found)) {
       return first;
     }
-    return new Poller(STALL, INTERVAL)
+    return new Poller(context.progress(), "the managers", STALL, INTERVAL)
         .pollUntil(() -> Optional.of(check()).filter(CheckResult::getPassed))
         .orElseGet(this::check);
   }

@@ -42,7 +42,9 @@ final class ManagerChangeCommands {
 
     /** Waits until the group counts the manager at this address. */
     private void awaitMember(ManagerClient managers, String manager, String address) {
-      Poller poller = new Poller(Duration.ofSeconds(seconds));
+      Poller poller =
+          new Poller(
+              managers.progress(), manager + " to join the group", Duration.ofSeconds(seconds));
       if (poller.pollUntil(() -> findMember(managers, manager, address)).isEmpty()) {
         throw new CommandFailure(
             Exit.STILL_RUNNING,

@@ -5,7 +5,6 @@ import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import java.nio.file.Path;
 import java.util.Optional;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -24,28 +23,20 @@ final class LocalOptions {
       description = "The directory of PostgreSQL's programs. Default: the newest installed.")
   private @Nullable Path binDir;
 
-  @Option(
-      names = "--no-install",
-      description = "Do not install PostgreSQL if it is missing; only say how.")
-  private boolean noInstall;
-
   Path chooseDirectory() {
     return PlaygroundDirectory.choose(Optional.ofNullable(dir));
   }
 
-  /** Returns the directory of PostgreSQL's programs, and installs them if missing and allowed. */
-  Path findOrInstallPostgres(Consumer<String> progress) {
+  boolean isPostgresMissing() {
+    return binDir == null && PostgresPrograms.find().isEmpty();
+  }
+
+  /** Returns the directory of PostgreSQL's programs. */
+  Path requirePostgres() {
     if (binDir != null) {
       return PostgresPrograms.requireIn(binDir.toAbsolutePath());
     }
-    Optional<Path> found = PostgresPrograms.find();
-    if (found.isEmpty() && !noInstall && Apt.isUsable()) {
-      progress.accept(
-          "installing PostgreSQL: apt-get install postgresql (--no-install prevents this)");
-      Apt.install("postgresql");
-      found = PostgresPrograms.find();
-    }
-    return found.orElseThrow(LocalOptions::buildMissingPostgresFailure);
+    return PostgresPrograms.find().orElseThrow(LocalOptions::buildMissingPostgresFailure);
   }
 
   /** Returns the error that says how to install PostgreSQL. */

@@ -63,6 +63,11 @@ public final class PlaygroundCommand implements Runnable {
 
   @Mixin private LocalOptions where = new LocalOptions();
 
+  @Option(
+      names = "--no-install",
+      description = "Do not install PostgreSQL if it is missing; only say how.")
+  private boolean noInstall;
+
   @Option(names = "--keep", description = "Keep the data and the logs at the end.")
   private boolean keep;
 
@@ -79,7 +84,8 @@ public final class PlaygroundCommand implements Runnable {
     if (nodes < 1 || nodes > MOST_NODES) {
       throw new CommandFailure(Exit.USAGE, "--nodes takes a number from 1 to " + MOST_NODES);
     }
-    Path programs = where.findOrInstallPostgres(this::print);
+    installMissingPostgres();
+    Path programs = where.requirePostgres();
     OsUser user = OsUser.forCaller();
     PlaygroundDiscoveryDirectory markers = PlaygroundDiscoveryDirectory.of(context.environment());
     PlaygroundCleaner.clean(markers, user, this::print);
@@ -98,6 +104,13 @@ public final class PlaygroundCommand implements Runnable {
     }
   }
 
+  private void installMissingPostgres() {
+    if (!noInstall && where.isPostgresMissing() && Apt.isUsable()) {
+      print("installing PostgreSQL: apt-get install postgresql (--no-install prevents this)");
+      context.progress().run("installing PostgreSQL", () -> Apt.install("postgresql"));
+    }
+  }
+
   private LocalClusterLayout.Spec buildSpec(Path programs, OsUser user) {
     return new LocalClusterLayout.Spec(
         where.chooseDirectory(),
@@ -111,7 +124,10 @@ public final class PlaygroundCommand implements Runnable {
 
   private void startAndWatch(Playground playground, LocalCluster cluster) {
     long begin = System.nanoTime();
-    WriterHistory writer = playground.start(cluster, this::print);
+    WriterHistory writer =
+        context
+            .progress()
+            .await("starting the playground", () -> playground.start(cluster, this::print));
     announce(cluster, Duration.ofNanos(System.nanoTime() - begin));
     watch(playground, cluster, writer);
   }
@@ -232,7 +248,7 @@ public final class PlaygroundCommand implements Runnable {
     if (context.isTerminal()) {
       context.out().print(OWN_SCREEN);
     }
-    playground.stop(this::print);
+    context.progress().run("stopping the playground", () -> playground.stop(this::print));
   }
 
   /** Returns how to type a command so that it reaches this playground and no real cluster. */
@@ -244,6 +260,7 @@ public final class PlaygroundCommand implements Runnable {
   }
 
   private void print(String line) {
+    context.progress().recordOutput();
     context.out().println(style.replaceUnsupportedCharacters(line));
     context.out().flush();
   }

@@ -39,7 +39,11 @@ public final class RehearseCommand implements Runnable {
 
   @Override
   public void run() {
-    Path programs = where.findOrInstallPostgres(this::print);
+    context.progress().run("making the start-up caches", this::rehearse);
+  }
+
+  private void rehearse() {
+    Path programs = where.requirePostgres();
     OsUser user = OsUser.forCaller();
     PlaygroundDiscoveryDirectory markers = PlaygroundDiscoveryDirectory.of(context.environment());
     PlaygroundCleaner.clean(markers, user, this::print);

@@ -34,6 +34,7 @@ public abstract class CommandFixture {
             new PrintStream(err, true, StandardCharsets.UTF_8),
             Map.of("PRIMACY_MANAGERS", manager.address(), "PRIMACY_CLIENT_FILE", "none"),
             false);
+    shell.progress().hideWaits(); // otherwise the output would depend on the load of the machine
     return Main.run(arguments, shell);
   }
 

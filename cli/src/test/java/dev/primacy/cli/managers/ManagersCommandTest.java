@@ -41,8 +41,9 @@ final class ManagersCommandTest {
     PrintStream error = new PrintStream(err, true, StandardCharsets.UTF_8);
     Map<String, String> environment =
         Map.of("PRIMACY_MANAGERS", manager.address(), "PRIMACY_CLIENT_FILE", "none");
-    int exit =
-        Main.run(line.split(" ", -1), CommandContext.of(standard, error, environment, false));
+    CommandContext shell = CommandContext.of(standard, error, environment, false);
+    shell.progress().hideWaits();
+    int exit = Main.run(line.split(" ", -1), shell);
     return "%s%s(%d)".formatted(utf8(out), utf8(err), exit);
   }
 
