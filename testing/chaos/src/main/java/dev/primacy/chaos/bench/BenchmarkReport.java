@@ -135,7 +135,8 @@ record BenchmarkReport(
             patroni,
             patroni.formatSettings(),
             patroni.hasQuorumMode()
-                ? "Under both tools, either standby can confirm a commit."
+                ? "Under both tools, either standby can confirm a commit, and a new primary waits for one.\n"
+                    + "With `synchronous_mode: true`, Patroni would skip that wait: its gaps would be shorter, and its first commits on one host only."
                 : "This Patroni has no quorum mode, so it names one standby.");
   }
 

@@ -131,6 +131,9 @@ final class PatroniCluster implements FailoverCluster, PooledCluster {
   @Override
   public void arrange(FaultScenario scenario, Duration limit) {
     awaitSteady(limit);
+    // Patroni does not flush its configuration files. In a real cluster, they are old enough to be
+    // on disk.
+    hosts.forEach(host -> disks.flush(host.number()));
     PatroniHost primary = withRole("primary");
     if (primary.leadsEtcd()) {
       primary.transferEtcdLeadership(withRole("replica"));
