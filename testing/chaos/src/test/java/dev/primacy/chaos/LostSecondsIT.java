@@ -43,6 +43,6 @@ class LostSecondsIT {
         .as("the times of the moves in %s", rows)
         .hasSize(3)
         .allMatch(moves -> moves.matches("[\\d.]+") && Double.parseDouble(moves) < 60);
-    assertThat(home.resolve("page.svg")).content().contains("A fifth of the packets");
+    assertThat(home.resolve("page.svg")).content().contains("link drops 20% of packets");
   }
 }

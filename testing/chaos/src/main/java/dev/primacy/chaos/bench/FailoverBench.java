@@ -54,7 +54,7 @@ final class FailoverBench implements Callable<Integer> {
       "Each volume of a cluster is limited to 3,000 IOPS and 125 MB/s, and a power loss drops what was not flushed."
           + " Requests over the limit queue without a bound; a real device may be kinder.";
 
-  private static final Duration START = Duration.ofMinutes(3);
+  static final Duration START = Duration.ofMinutes(3);
   private static final int MOST_TRIALS = 1000;
   private static final int MOST_SCALE = 10_000;
   private static final int NODES = 3;

@@ -228,7 +228,7 @@ final class LostSecondsBench implements Callable<Integer> {
     try (PooledCluster cluster = prepare(tool, spec, profile.formatBuffers())) {
       Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(cluster::close));
       out.printf("starting %s in %s%n", tool.title, spec.directory());
-      cluster.startWithPooler(limit);
+      cluster.startWithPooler(FailoverBench.START);
       out.println("filling pgbench's tables");
       Pgbench filled =
           Pgbench.fill(spec.binDir(), cluster.failoverCluster().connectionString(), scale);

@@ -17,10 +17,10 @@ public enum LoadScenario {
   SLOW_STANDBY(Kind.HARMLESS, "A standby's disk becomes slow"),
   ALL_DISKS_SLOW(Kind.HARMLESS, "All disks become slow"),
   /** A switchover to a standby that was just rebooted. No further move may follow. */
-  COLD_CACHE(Kind.HARMLESS, "A switchover to a host that was just rebooted"),
+  COLD_CACHE(Kind.HARMLESS, "A switchover to a rebooted host"),
   HUNG_VOLUME(Kind.FAULT, "The primary's disk hangs"),
   SLOW_DISK(Kind.FAULT, "The primary's disk becomes very slow"),
-  LOSSY_CABLE(Kind.FAULT, "A fifth of the packets to the primary is lost"),
+  LOSSY_CABLE(Kind.FAULT, "The primary's link drops 20% of packets"),
   SWITCHOVER(Kind.MOVE, "A planned switchover"),
   /** A switchover whose target loses power as the old primary begins to stop. */
   TARGET_LOST(Kind.MOVE, "A switchover's target loses power"),

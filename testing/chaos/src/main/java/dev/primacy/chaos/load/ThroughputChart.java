@@ -12,8 +12,8 @@ final class ThroughputChart {
   private static final String SERVED = "fill='#2f81f7' opacity='.35'";
   private static final String LOST = "fill='#e5484d'";
   private static final int COLUMN = 374;
-  private static final int LEFT = 76;
-  private static final int WIDTH = 268;
+  private static final int LEFT = 88;
+  private static final int WIDTH = 256;
   private static final int TOP = 84;
   private static final int FULL_RATE = 30;
   private static final int STRIP = 42;
