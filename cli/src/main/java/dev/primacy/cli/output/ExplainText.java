@@ -31,6 +31,7 @@ import dev.primacy.wire.EnumMapping;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -38,6 +39,8 @@ import java.util.stream.Stream;
  * of each phase, and what the managers wait for now.
  */
 public final class ExplainText {
+
+  private static final Pattern ADVICE_TO_EXPLAIN = Pattern.compile("; [^;]*: primacy explain[^;]*");
 
   private final TerminalCapabilities style;
   private final List<String> lines = new ArrayList<>();
@@ -73,7 +76,9 @@ public final class ExplainText {
     for (Diagnostic found : diagnostics) {
       if (found.getSeverity() != SEVERITY_OK
           && now.lines.stream().noneMatch(line -> line.contains(found.getMessage()))) {
-        now.addTitledLine(EnumMapping.toWords(found.getSeverity()), Diagnostics.describe(found));
+        now.addTitledLine(
+            EnumMapping.toWords(found.getSeverity()),
+            ADVICE_TO_EXPLAIN.matcher(Diagnostics.describe(found)).replaceAll(""));
       }
     }
     boolean hasEnded =

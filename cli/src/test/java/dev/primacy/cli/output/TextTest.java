@@ -129,6 +129,21 @@ final class TextTest {
   }
 
   @Test
+  void explainDoesNotAdviseItself() {
+    StatusResponse status =
+        StatusResponse.newBuilder()
+            .addDiagnostics(
+                DiagnosticCode.NO_PRIMARY.create(
+                    "writes fail", "if this lasts, see: primacy explain orders; bring n1 back"))
+            .build();
+
+    assertThat(
+            ExplainText.format(
+                ExplainResponse.getDefaultInstance(), status, false, TerminalCapabilities.PLAIN))
+        .contains("  problem     writes fail; bring n1 back");
+  }
+
+  @Test
   void explainTellsWhoAcceptedWhatAndWhatWasLost() {
     OperationRecord.Builder forced = Answers.failover().toBuilder();
     forced

@@ -115,7 +115,7 @@ public final class StandbyPromoter {
       if (checked.equals(from)) {
         return EffectOutcome.failed(
             ("it has received WAL up to %s, but the WAL after %s is damaged or missing in %s; writes wait"
-                    + " for a node that has every commit; check that disk, and see: primacy explain")
+                    + " for a node that has every commit; check that disk; see: primacy explain")
                 .formatted(upTo, intact, instance.directory().walDirectory()));
       }
     }
