@@ -335,7 +335,7 @@ final class StateChanges {
   private static LogLine describeRebuild(NodeId node, RebuildReason reason) {
     String because = node + " is rebuilt, because ";
     return switch (reason) {
-      case NO_DATA -> info(node + " is cloned, because it has no data");
+      case NO_DATA -> info(node + " gets a copy of the data, because it has none that it can use");
       case DRILL -> info(node + " begins a drill, and is rewound when that ends");
       case DISCARDED -> info(because + "an operator has discarded its data");
       case REQUESTED -> info(because + "an operator has requested it");
