@@ -41,9 +41,19 @@ final class TaskReport {
     return Findings.problem(
         ServerFindingKind.SERVER_FINDING_KIND_TASK_FAILS,
         task.name(),
-        "the agent's task %s keeps failing (%s), so its work is not done; the agent keeps trying"
-            .formatted(task.name(), task.cause().lines().findFirst().orElse("")),
-        "see: journalctl -u primacy-agent");
+        "the agent's %s keeps failing (%s); the agent keeps trying"
+            .formatted(describeWork(task.name()), task.cause().lines().findFirst().orElse("")),
+        "for details, type on that host: journalctl -t primacy-agent");
+  }
+
+  /** Operators do not know the names of tasks. The metrics have them. */
+  private static String describeWork(String task) {
+    if (task.contains("slot")) {
+      return "work on replication slots";
+    }
+    return task.matches("(archive|backlog|history|trial).*")
+        ? "work on the WAL archive"
+        : "routine work";
   }
 
   void setGauges(GaugeReadings page) {

@@ -80,7 +80,7 @@ final class BackgroundTasksTest {
     assertThat(findingsAfter(31))
         .singleElement()
         .asString()
-        .contains("slots keeps failing (permission denied)");
+        .contains("work on replication slots keeps failing (permission denied)");
 
     runOnce(() -> {});
 

@@ -9,6 +9,7 @@ import dev.primacy.core.observation.NodeHighWaterMark;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
+import dev.primacy.os.FailureText;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -101,7 +102,7 @@ final class SupervisedController {
 
   /** Logs a bug, and shows it in the next snapshots. */
   void report(Throwable bug, MonoTime now) {
-    String text = bug.toString().replaceAll("\\p{Cntrl}", " ");
+    String text = FailureText.describe(bug).replaceAll("\\p{Cntrl}", " ");
     fault = Optional.of(new Fault(text.substring(0, Math.min(text.length(), LONGEST_TEXT)), now));
     if (loggedAt.filter(at -> isWithin(at, BETWEEN_LOG_LINES, now)).isEmpty()) {
       loggedAt = Optional.of(now);

@@ -50,7 +50,7 @@ final class SupervisedControllerTest {
     assertThat(snapshot().fault()).isEmpty();
     fail();
     now = now.plus(SupervisedController.SHOWN.minusSeconds(1));
-    assertThat(snapshot().fault()).contains("java.lang.IllegalStateException: a bug");
+    assertThat(snapshot().fault()).contains("a bug");
     now = now.plus(SupervisedController.SHOWN);
     assertThat(snapshot().fault()).isEmpty();
   }
