@@ -43,7 +43,7 @@ final class StatusTextTest {
                   n1    n1.example:5432  standby  streaming   2  16/B374D848  2.0 MB  1.5 s  17.5  2.0 GB (WAL)  healthy
                   n2    n2.example:5432  primary  running     2  16/B374D848       -      -     -             -  healthy
                   n3    n3.example:5432  standby  silent      -            -       -      -     -             -  unknown
-                  n3: pg_basebackup failed: no space left; for details, type on that host: journalctl -u primacy-agent
+                  n3: pg_basebackup failed: no space left; for details, type on that host: journalctl -t primacy-agent
 
                 managers
                   MANAGER  ADDRESS          ROLE         VERSION
@@ -62,7 +62,7 @@ final class StatusTextTest {
     assertThat(Answers.printStatus(cluster.build()))
         .contains(
             "orders  epoch 2  needs attention  primary n2",
-            "  n1: n2 does not let this standby log in; for details, type on that host: journalctl -u primacy-agent")
+            "  n1: n2 does not let this standby log in; for details, type on that host: journalctl -t primacy-agent")
         .anyMatch(line -> line.startsWith("  n1 ") && line.endsWith("needs attention"));
   }
 
@@ -171,7 +171,7 @@ final class StatusTextTest {
             "  writes have been waiting for 4.2 s: n1 does not confirm that WAL has reached its disk,"
                 + " n3 is not connected to the primary (silent); no acknowledged commit is lost, and reads continue",
             "    writes continue when enough standbys"
-                + " acknowledge them (1 needed); check the disk and the PostgreSQL log of n1");
+                + " acknowledge them (1 needed); check the disk and the PostgreSQL log of n1, and type there: journalctl -t primacy-agent");
     assertThat(text)
         .filteredOn(line -> line.contains("n2.example"))
         .noneMatch(l -> l.contains("healthy"));
@@ -224,7 +224,7 @@ final class StatusTextTest {
             "problem  m3 does not answer at m3.example:7400; start it on its host: systemctl start primacy-manager",
             "problem  orders: n3 cannot take over: its agent is silent; start it on its host:"
                 + " systemctl start primacy-agent",
-            "problem  orders: n3: pg_basebackup failed: no space left; for details, type on that host: journalctl -u primacy-agent",
+            "problem  orders: n3: pg_basebackup failed: no space left; for details, type on that host: journalctl -t primacy-agent",
             "ok       orders: n2 is primary, and commits work",
             "ok       orders: a failover would work now, to n1; writes would stop for about 2 s");
   }

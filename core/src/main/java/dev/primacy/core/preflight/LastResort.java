@@ -30,9 +30,9 @@ public record LastResort(Action action, List<NodeId> nodes, List<NodeId> missing
     ALLOW_ACKNOWLEDGING(
         "to let %2$s acknowledge commits, remove 'acknowledge: false' from primacy.yaml there, then: primacy reload %1$s"),
     STAY_IN_ONE_ZONE(
-        "only standbys outside the primary's zone count; to go on within one zone: primacy config set %s synchronous.other_zone=false"),
+        "as a last resort, to let standbys in the primary's zone count, so that its loss can lose commits: primacy config set %s synchronous.other_zone=false"),
     FALL_BACK(
-        "to let writes continue with fewer copies of each commit: primacy config set %s synchronous.fallback=10s"),
+        "as a last resort, to let writes continue with fewer copies of each commit: primacy config set %s synchronous.fallback=10s"),
     ALLOW_PROMOTION(
         "to let %2$s become primary, remove 'promotion: must_not' from primacy.yaml there, then: primacy reload %1$s"),
     FORCE_FAILOVER("see what a forced failover would lose: primacy failover %s --to %s --dry-run"),
@@ -190,7 +190,7 @@ public record LastResort(Action action, List<NodeId> nodes, List<NodeId> missing
     if (!tagged.isEmpty() && running.size() >= stalled.required()) {
       return Optional.of(new LastResort(Action.ALLOW_ACKNOWLEDGING, tagged, List.of()));
     }
-    if (zones.isEnabled() && !zones.hasFallenBack()) {
+    if (!zones.hasFallenBack() && wouldOwnZoneSuffice(view, primary, stalled)) {
       return of(Action.STAY_IN_ONE_ZONE);
     }
     // A fallback helps only against standbys that are not connected.
@@ -199,6 +199,21 @@ public record LastResort(Action action, List<NodeId> nodes, List<NodeId> missing
             stalled.untilAsyncFallback().isEmpty()
                 && stalled.missing().stream()
                     .allMatch(m -> m.absence() == StalledCommits.Absence.NOT_CONNECTED));
+  }
+
+  /** Whether enough standbys could acknowledge if those in the primary's zone counted too. */
+  private static boolean wouldOwnZoneSuffice(
+      ClusterView view, NodeId primary, StalledCommits stalled) {
+    ZonePromise zones = new ZonePromise(view.state());
+    List<NodeId> able =
+        view.state().nodes().ids().stream()
+            .filter(
+                id -> view.runningStandby(id).filter(ObservedServer.Standby::receiving).isPresent())
+            .filter(id -> view.canAcknowledge(id) && !view.isDelayed(id))
+            .filter(id -> stalled.missing().stream().noneMatch(m -> m.node().equals(id)))
+            .toList();
+    return able.size() >= stalled.required()
+        && able.stream().anyMatch(id -> !zones.allows(primary, id));
   }
 
   private static Optional<LastResort> of(Action action) {

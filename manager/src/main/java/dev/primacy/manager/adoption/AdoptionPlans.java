@@ -21,7 +21,7 @@ record AdoptionPlans(AdoptionPreflight found) {
           .addObstacles(
               buildObstacle(
                   "its agent has not examined the server in time",
-                  "repeat the command; if that does not help, see on its host: journalctl -u primacy-agent"))
+                  "repeat the command; if that does not help, see on its host: journalctl -t primacy-agent"))
           .build();
 
   List<NodeAdoptionPlan> combineWith(Map<NodeId, NodeAdoptionPlan> ofAgents) {

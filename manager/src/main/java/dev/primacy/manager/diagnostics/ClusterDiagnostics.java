@@ -74,7 +74,7 @@ final class ClusterDiagnostics {
           NODE_ERROR.createFor(
               name,
               name + ": " + node.getTrouble(),
-              "for details, type on that host: journalctl -u primacy-agent"));
+              "for details, type on that host: journalctl -t primacy-agent"));
     }
   }
 

@@ -84,19 +84,23 @@ final class StalledCommitDiagnostics {
       return cluster.getNodesList().stream()
           .filter(n -> wait.getMissingCount() == 0 && n.getState() == NODE_STATE_SILENT)
           .findFirst()
-          .map(n -> "%s; bring %s back".formatted(until, n.getName()))
-          .orElse(until);
+          .map(n -> until + "; " + describeStart(n.getName()))
+          .orElse(until + "; to follow their progress: primacy status --watch");
     }
     if (findNodeState(cluster, first) != NODE_STATE_SILENT
         && cluster.getNodesList().stream()
             .anyMatch(n -> n.getName().equals(cluster.getPrimary()) && !n.getTrouble().isEmpty())) {
-      return "%s; begin with the error that the primary %s reports"
+      return "%s; begin with the error that the primary %s reports, and type there: journalctl -t primacy-agent"
           .formatted(until, cluster.getPrimary());
     }
     return findNodeState(cluster, first) == NODE_STATE_SILENT
-        ? "%s; start the agent on the host of %s: systemctl start primacy-agent"
-            .formatted(until, first)
-        : "%s; check the disk and the PostgreSQL log of %s".formatted(until, first);
+        ? until + "; " + describeStart(first)
+        : "%s; check the disk and the PostgreSQL log of %s, and type there: journalctl -t primacy-agent"
+            .formatted(until, first);
+  }
+
+  private static String describeStart(String node) {
+    return "start the agent on the host of %s: systemctl start primacy-agent".formatted(node);
   }
 
   private static NodeState findNodeState(ClusterStatus cluster, String node) {

@@ -41,7 +41,10 @@ final class LastResortTest {
             yield "let d acknowledge commits, remove 'acknowledge: false' from primacy.yaml there, then: primacy reload orders";
           }
           case STAY_IN_ONE_ZONE -> {
-            loseStandbys().inZones("x y z").policy(Policy.QUORUM.withOtherZone(true));
+            loseStandbys()
+                .withNode("d", aStandby().stillReceiving().build())
+                .inZones("x y z x")
+                .policy(Policy.QUORUM.withOtherZone(true));
             yield "primacy config set orders synchronous.other_zone=false";
           }
           case FALL_BACK -> {
@@ -68,6 +71,26 @@ final class LastResortTest {
 
     assertThat(LastResort.find(cluster.view(), waiting()).map(LastResort::action)).contains(action);
     assertThat(check()).filteredOn(line -> line.endsWith(command)).hasSize(1);
+  }
+
+  @Test
+  void oneZoneIsNotAdvisedWithoutAStandbyInIt() {
+    loseStandbys().inZones("x y z").policy(Policy.QUORUM.withOtherZone(true));
+
+    assertThat(String.join("\n", check()))
+        .doesNotContain("other_zone=false")
+        .contains("synchronous.fallback=10s");
+  }
+
+  @Test
+  void aHarmlessCommandComesBeforeTheOneThatLowersDurability() {
+    for (String node : List.of("b", "c")) {
+      cluster.primary(p -> p.noWalsender(cluster.grant(node).applicationName()));
+    }
+    cluster.given(v -> v.unacknowledged(200, 10_000));
+
+    assertThat(check().getFirst())
+        .containsSubsequence("journalctl", "as a last resort", "synchronous.fallback=10s");
   }
 
   @Test

@@ -112,7 +112,7 @@ public final class Prewarmer implements AutoCloseable {
     Deadline deadline =
         Deadline.after(PrewarmPass.TIME_LIMIT, () -> !wanted.equals(Optional.of(pass)));
     Result result =
-        buildResult(pass, "its agent has failed; see: journalctl -u primacy-agent", true);
+        buildResult(pass, "its agent has failed; see: journalctl -t primacy-agent", true);
     try {
       result = hasLittleData() ? Result.ofNothing(pass) : prewarm(pass, deadline);
     } catch (SQLException | IOException e) {
