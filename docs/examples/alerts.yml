@@ -86,7 +86,8 @@ groups:
           runbook_url: "file:///usr/share/primacy/docs/runbooks/failover.md#a-zone-is-a-risk"
 
       - alert: PrimacyFailover
-        expr: time() - max by (cluster) (primacy_cluster_last_confirmed_timestamp_seconds{kind="failover"}) < 900
+        # The label `at` makes each failover an alert of its own.
+        expr: count_values by (cluster) ("at", floor(max by (cluster) (primacy_cluster_last_confirmed_timestamp_seconds{kind="failover"})) > time() - 900)
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.cluster }} had a failover in the last 15 minutes"
@@ -135,11 +136,11 @@ groups:
           runbook_url: "file:///usr/share/primacy/docs/runbooks/standbys.md#replay-is-behind"
 
       - alert: PrimacyNoFailoverPossible
-        expr: max by (cluster) (primacy_diagnostic{code=~"failover_impossible|managers_on_primary"})
+        expr: max by (cluster) (primacy_diagnostic{code=~"failover_impossible|failover_in_doubt|managers_on_primary"})
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.cluster }} would have no failover if the primary failed now: run primacy check"
+          summary: "{{ $labels.cluster }} may take no more writes if the primary fails now: run primacy check"
           runbook_url: "file:///usr/share/primacy/docs/runbooks/failover.md#no-failover-is-possible"
 
       - alert: PrimacyFailoversUsedUp

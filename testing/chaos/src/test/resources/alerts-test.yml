@@ -84,3 +84,19 @@ tests:
             exp_annotations:
               summary: "orders has the problem prevents_start: run primacy check"
               runbook_url: file:///usr/share/primacy/docs/reference/diagnostics.md#prevents_start
+  - interval: 1m
+    input_series:
+      - {series: 'primacy_cluster_last_confirmed_timestamp_seconds{cluster="twice", kind="failover"}', values: '_ 30.5+0x3 290.5+0x20'}
+      - {series: 'primacy_diagnostic{cluster="cut-off", severity="warning", code="failover_in_doubt"}', values: '1+0x3 stale'}
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{cluster="cut-off", alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="PrimacyNoFailoverPossible", severity="critical"}', value: 1}
+      - expr: count(count_over_time(ALERTS{alertname="PrimacyFailover"}[20m]))
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{}', value: 2}
+      - expr: ALERTS{alertname="PrimacyFailover"}
+        eval_time: 20m
+        exp_samples: []

@@ -61,6 +61,8 @@ public enum DiagnosticCode {
   // The next failover.
   /** If the primary failed now, writes would not continue. */
   FAILOVER_IMPOSSIBLE(SEVERITY_PROBLEM),
+  /** After a failover, commits would wait for a standby that receives no WAL now. */
+  FAILOVER_IN_DOUBT(SEVERITY_WARNING),
   /** The managers would lose their majority with the primary's host. */
   MANAGERS_ON_PRIMARY(SEVERITY_PROBLEM),
   /** A failover would wait long for a standby's replay. */

@@ -16,6 +16,7 @@ import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.ManagerRole;
 import dev.primacy.api.v1.ManagerStatus;
 import dev.primacy.api.v1.NoActionReason;
+import dev.primacy.api.v1.NodeState;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.TakeoverObstacle;
@@ -28,6 +29,13 @@ import java.util.Set;
 
 /** Decides whether a failover would work now, and says why not. */
 final class TakeoverDiagnostics {
+
+  private static final Set<TakeoverObstacle> COULD_FOLLOW =
+      Set.of(
+          TakeoverObstacle.TAKEOVER_OBSTACLE_UNSPECIFIED,
+          TakeoverObstacle.TAKEOVER_OBSTACLE_NOT_STREAMING,
+          TakeoverObstacle.TAKEOVER_OBSTACLE_NOT_SYNC_STANDBY,
+          TakeoverObstacle.TAKEOVER_OBSTACLE_PROMOTION_FORBIDDEN);
 
   private TakeoverDiagnostics() {}
 
@@ -44,9 +52,39 @@ final class TakeoverDiagnostics {
               "keep three running on different hosts; to add one: primacy managers add"));
     } else if (!WriteGapDiagnostics.isShort(cluster.getWriteGap())) {
       found.add(WriteGapDiagnostics.explainLongGap(cluster));
-    } else if (isAssured(cluster)) {
+    } else if (isAssured(cluster) && !needsDisconnectedStandby(cluster)) {
       found.add(FAILOVER_READY.create(WriteGapDiagnostics.describeShortGap(cluster), ""));
     }
+    if (needsDisconnectedStandby(cluster)) {
+      found.add(
+          DiagnosticCode.FAILOVER_IN_DOUBT.create(
+              "if %s fails now, writes may stop, because a new primary would need a standby that receives no WAL now"
+                  .formatted(cluster.getPrimary()),
+              "repair that standby"));
+    }
+  }
+
+  /** The forecast assumes that each running standby can connect to a new primary. */
+  private static boolean needsDisconnectedStandby(ClusterStatus cluster) {
+    int required = cluster.getWriteGap().getRequired();
+    if (required == 0 || cluster.getPolicy().getAsyncFallback().hasAfter()) {
+      return false;
+    }
+    List<NodeStatus> standbys =
+        cluster.getNodesList().stream()
+            .filter(node ->
+                node.getRole() == Role.ROLE_STANDBY
+                    && COULD_FOLLOW.contains(node.getTakeoverObstacle()))
+            .toList();
+    long disconnected =
+        standbys.stream()
+            .filter(node -> node.getState() == NodeState.NODE_STATE_CONNECTING)
+            .filter(node ->
+                node.getTakeoverObstacle() != TakeoverObstacle.TAKEOVER_OBSTACLE_UNSPECIFIED)
+            .filter(node -> !node.getDetails().getReplayPace().getWaitsForDelay())
+            .count();
+    // One of the others would be the new primary.
+    return disconnected > 0 && standbys.size() - disconnected - 1 < required;
   }
 
   /** Whether a failover is expected to work, and nothing else in the status speaks against that. */
@@ -105,7 +143,7 @@ final class TakeoverDiagnostics {
               ? buildDiagnostic(
                   host,
                   "every standby is too far behind",
-                  "let one catch up, or: primacy config set %s failover.max_lag_last_seen=SIZE"
+                  "let one catch up; to accept a larger loss instead: primacy config set %s failover.max_lag_last_seen=SIZE"
                       .formatted(cluster.getName()))
               : buildDiagnostic(
                   host,
@@ -150,7 +188,7 @@ final class TakeoverDiagnostics {
   private static String describeStrictLimitRemedy(ClusterStatus cluster) {
     return cluster.getPolicy().getRequired() > 0
         ? "this ends when a standby is synchronous again"
-        : "to limit only the lag last seen: primacy config unset %s failover.max_data_loss"
+        : "to lose no commit: primacy config set %1$s synchronous.standbys=1; to limit only the lag last seen: primacy config unset %1$s failover.max_data_loss"
             .formatted(cluster.getName());
   }
 
@@ -167,8 +205,9 @@ final class TakeoverDiagnostics {
     }
     return "start or add a standby with acknowledge: true"
         + (cluster.getPolicy().getOtherZone() ? " in a further zone" : "")
-        + (cluster.getDurability().getRequired() > 1 ? ", or lower synchronous.standbys" : "")
-        + "; or let commits do without one: "
+        + "; as a last resort, "
+        + (cluster.getDurability().getRequired() > 1 ? "lower synchronous.standbys, or " : "")
+        + "let commits do without one: "
         + StalledCommitDiagnostics.formatFallbackCommand(cluster);
   }
 

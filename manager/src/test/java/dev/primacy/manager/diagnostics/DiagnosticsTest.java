@@ -193,6 +193,20 @@ final class DiagnosticsTest {
   }
 
   @Test
+  void promisesNoFailoverThatNeedsAStandbyWhichCannotConnect() {
+    cluster.getPolicyBuilder().setRequired(1);
+    cluster.getWriteGapBuilder().setRequired(1);
+    cluster
+        .getNodesBuilder(2)
+        .setState(NODE_STATE_CONNECTING)
+        .setTakeoverObstacle(TakeoverObstacle.TAKEOVER_OBSTACLE_NOT_STREAMING);
+    assertThat(listCodes()).contains("failover_in_doubt").doesNotContain("failover_ready");
+
+    cluster.addNodesBuilder().setName("n4").setRole(Role.ROLE_STANDBY);
+    assertThat(listCodes()).contains("failover_ready").doesNotContain("failover_in_doubt");
+  }
+
+  @Test
   void aStandbyThatIsNeverPromotedMustStillStream() {
     cluster
         .getNodesBuilder(2)
