@@ -17,6 +17,7 @@ import dev.primacy.cli.command.Seconds;
 import dev.primacy.cli.output.DiagnosticText;
 import dev.primacy.cli.output.Format;
 import dev.primacy.manager.diagnostics.Diagnostics;
+import dev.primacy.manager.diagnostics.RootCauses;
 import dev.primacy.manager.diagnostics.ServerDiagnostics;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
@@ -201,6 +202,9 @@ public final class CheckCommand implements Callable<Integer> {
         allowsPendingRestart
             && ServerDiagnostics.hasKind(
                 each, Set.of(ServerFindingKind.SERVER_FINDING_KIND_RESTART_PENDING)));
+    if (format == Format.TABLE) {
+      found = new ArrayList<>(RootCauses.summarize(found, status));
+    }
     found.removeIf(each -> quiet && !Diagnostics.isProblem(each));
     return CheckResult.newBuilder()
         .setPassed(found.stream().noneMatch(Diagnostics::isProblem))

@@ -30,6 +30,8 @@ import java.util.Set;
 /** Says why a standby could not replace the primary now. */
 record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
   private static final String SEE_LOG = "see its PostgreSQL log";
+  private static final String REPAIR_STORAGE = "repair its storage";
+  private static final String REMOVE_ERROR = "remove the cause of that error";
 
   static Optional<Diagnostic> find(ClusterStatus cluster, NodeStatus node) {
     String name = node.getName();
@@ -73,6 +75,11 @@ record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
     return isObstacle(node.getTakeoverObstacle())
         ? Optional.of(standby.explainObstacle())
         : Optional.empty();
+  }
+
+  /** Whether the diagnostic names only a symptom, of which the agent may know the cause. */
+  static boolean lacksCause(Diagnostic found) {
+    return Set.of(SEE_LOG, REPAIR_STORAGE, REMOVE_ERROR).contains(found.getRemedy());
   }
 
   /** What the operator has chosen is no obstacle. */
@@ -119,13 +126,12 @@ record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
     return switch (node.getTakeoverObstacle()) {
       case TAKEOVER_OBSTACLE_AGENT_SILENT -> explainMissingReport();
       case TAKEOVER_OBSTACLE_VOLUME_HUNG ->
-          buildDiagnostic("one of its volumes takes no writes", "repair its storage");
+          buildDiagnostic("one of its volumes takes no writes", REPAIR_STORAGE);
       case TAKEOVER_OBSTACLE_BEING_REBUILT ->
           node.getTrouble().isEmpty()
               ? buildDiagnostic("its data is being replaced", "wait until that is done")
               : buildDiagnostic(
-                  "its rebuild is held up by the error that its agent reports",
-                  "remove the cause of that error");
+                  "its rebuild is held up by the error that its agent reports", REMOVE_ERROR);
       case TAKEOVER_OBSTACLE_SERVER_NOT_RUNNING ->
           buildDiagnostic(
               node.getState() == NODE_STATE_UNRESPONSIVE

@@ -119,7 +119,7 @@ final class TakeoverDiagnostics {
   }
 
   /** A loopback address names no host. */
-  private static Optional<String> parseHost(String address) {
+  static Optional<String> parseHost(String address) {
     return Address.parse(address).filter(a -> !a.isLoopback()).map(Address::host);
   }
 

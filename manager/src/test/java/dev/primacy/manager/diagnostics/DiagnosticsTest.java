@@ -9,12 +9,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.api.v1.FailoverBlocker;
 import dev.primacy.api.v1.ManagerRole;
 import dev.primacy.api.v1.NoActionReason;
+import dev.primacy.api.v1.NodeState;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.ServerFindingKind;
+import dev.primacy.api.v1.Severity;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.api.v1.TakeoverObstacle;
 import dev.primacy.api.v1.Verdict;
@@ -254,5 +257,97 @@ final class DiagnosticsTest {
         .setKind(ServerFindingKind.SERVER_FINDING_KIND_DISK_FULL)
         .setRemedy("add space");
     assertThat(listCodes()).startsWith("disk_full").doesNotContain("failover_ready");
+  }
+
+  @Test
+  void aDeadHostIsOneLine() {
+    cluster
+        .setFailoverPossible(false)
+        .setFailoverBlocker(FailoverBlocker.FAILOVER_BLOCKER_TOO_FEW_TO_ACKNOWLEDGE);
+    cluster
+        .getNodesBuilder(2)
+        .setState(NodeState.NODE_STATE_SILENT)
+        .setTakeoverObstacle(TakeoverObstacle.TAKEOVER_OBSTACLE_AGENT_SILENT);
+    status.getManagersBuilder(2).setRole(ManagerRole.MANAGER_ROLE_UNREACHABLE);
+
+    assertThat(listCodes())
+        .contains("manager_unreachable", "failover_impossible", "standby_not_ready");
+    assertThat(summarize())
+        .map(Diagnostics::describe)
+        .containsExactly(
+            "if n1 fails now, writes stop until it is back; n3 cannot take over: its agent is silent; start it on its host: systemctl start primacy-agent; manager m3 there is silent too: systemctl start primacy-manager");
+  }
+
+  @Test
+  void aChangedPasswordIsOneLineThatEndsWithTheLastResort() {
+    String refusal = "FATAL: password authentication failed";
+    cluster
+        .setLastResort("fall back")
+        .getNodesBuilder(0)
+        .setTrouble("the role r has another password");
+    for (int i = 1; i <= 2; i++) {
+      NodeStatus.Builder node = disconnect(i, refusal).setTrouble(refusal);
+      addProblem(node, ServerFindingKind.SERVER_FINDING_KIND_TASK_FAILS, refusal);
+      cluster.getCommitWaitBuilder().setMillis(5000).addMissingBuilder().setNode(node.getName());
+    }
+
+    assertThat(summarize())
+        .map(Diagnostics::describe)
+        .singleElement()
+        .asString()
+        .startsWith(
+            "writes have been waiting for 5.0 s, but no acknowledged commit is lost, and reads continue; n1: the role r")
+        .endsWith("; fall back");
+  }
+
+  @Test
+  void aFullDiskHidesOnlyItsOwnEffects() {
+    NodeStatus.Builder node =
+        disconnect(2, "No space left on device").setTrouble("No space left on device");
+    addProblem(node, ServerFindingKind.SERVER_FINDING_KIND_DISK_FULL, "the disk is full");
+    assertThat(summarize())
+        .map(Diagnostic::getMessage)
+        .containsExactly("n3 cannot take over; n3: the disk is full");
+
+    node.setTrouble("something else");
+    assertThat(summarize()).map(Diagnostic::getCode).containsExactly("node_error", "disk_full");
+  }
+
+  @Test
+  void aWarningThatExplainsAProblemIsAProblem() {
+    var _ = disconnect(2, "no route to host");
+
+    assertThat(summarize())
+        .singleElement()
+        .matches(Diagnostics::isProblem)
+        .returns("no_wal_received", Diagnostic::getCode);
+  }
+
+  private NodeStatus.Builder disconnect(int index, String logged) {
+    NodeStatus.Builder node =
+        cluster
+            .getNodesBuilder(index)
+            .setState(NODE_STATE_CONNECTING)
+            .setTakeoverObstacle(TakeoverObstacle.TAKEOVER_OBSTACLE_NOT_STREAMING);
+    node.getDetailsBuilder()
+        .addFindingsBuilder()
+        .setKind(ServerFindingKind.SERVER_FINDING_KIND_NO_WAL_RECEIVED)
+        .setWarning(true)
+        .setCause(logged);
+    return node;
+  }
+
+  private static void addProblem(NodeStatus.Builder node, ServerFindingKind kind, String cause) {
+    node.getDetailsBuilder()
+        .addFindingsBuilder()
+        .setKind(kind)
+        .setCause(cause)
+        .setRemedy("repair it");
+  }
+
+  private List<Diagnostic> summarize() {
+    return RootCauses.summarize(diagnose(), status.build()).stream()
+        .filter(each -> each.getSeverity() != Severity.SEVERITY_OK)
+        .toList();
   }
 }

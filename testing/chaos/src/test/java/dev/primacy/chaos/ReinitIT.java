@@ -104,8 +104,7 @@ class ReinitIT {
               .hasSize(1);
           assertThat(String.join("\n", Run.of(cluster, "check").out()))
               .contains(
-                  standby + ": has damaged pages",
-                  standby + " is promoted only as a last resort, because it has damaged pages");
+                  standby + ": has damaged pages", standby + " is promoted only as a last resort");
         });
   }
 }

@@ -1,0 +1,246 @@
+package dev.primacy.manager.diagnostics;
+
+import static dev.primacy.manager.diagnostics.DiagnosticCode.COMMITS_WAIT;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.MANAGER_UNREACHABLE;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.NODE_ERROR;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.STANDBY_NOT_READY;
+
+import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.api.v1.FailoverBlocker;
+import dev.primacy.api.v1.MissingSyncStandby;
+import dev.primacy.api.v1.NoActionReason;
+import dev.primacy.api.v1.NodeState;
+import dev.primacy.api.v1.Severity;
+import dev.primacy.api.v1.StatusResponse;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * Makes one line for people out of a cause and the diagnostics that follow from it. Programs and
+ * alerts get them all. An effect that also has another cause shows again when the first is
+ * repaired.
+ */
+public final class RootCauses {
+
+  /** The effects that can begin a line, the worst first. */
+  private static final List<String> HEADLINES =
+      List.of(
+          "commits_wait",
+          "failover_impossible",
+          "failover_in_doubt",
+          "standby_not_ready",
+          "standby_unfit");
+
+  private final List<Diagnostic> found;
+  private final StatusResponse status;
+
+  private RootCauses(List<Diagnostic> found, StatusResponse status) {
+    this.found = found;
+    this.status = status;
+  }
+
+  /** Returns the causes, each at the place and with the severity of its most urgent effect. */
+  public static List<Diagnostic> summarize(List<Diagnostic> found, StatusResponse status) {
+    RootCauses causes = new RootCauses(found, status);
+    Map<Diagnostic, List<Diagnostic>> effects = new LinkedHashMap<>();
+    for (Diagnostic each : found) {
+      causes
+          .findRoots(each)
+          .distinct()
+          .limit(Math.max(1, each.getNodesCount())) // what concerns the whole cluster is said once
+          .forEach(root -> effects.computeIfAbsent(root, _ -> new ArrayList<>()).add(each));
+    }
+    return effects.entrySet().stream().map(e -> causes.combine(e.getKey(), e.getValue())).toList();
+  }
+
+  private Stream<Diagnostic> findRoots(Diagnostic effect) {
+    List<Diagnostic> causes = findCauses(effect);
+    return causes.isEmpty() ? Stream.of(effect) : causes.stream().flatMap(this::findRoots);
+  }
+
+  /** No chain of these rules leads back to its start. */
+  private List<Diagnostic> findCauses(Diagnostic effect) {
+    ClusterStatus cluster = findCluster(effect);
+    List<Diagnostic> standbys = filter(effect, STANDBY_NOT_READY::matches);
+    return switch (effect.getCode()) {
+      case "commits_wait" ->
+          cluster.getCommitWait().getMissingCount() == 0
+              ? standbys
+              : findForEach(
+                  cluster.getCommitWait().getMissingList().stream()
+                      .map(MissingSyncStandby::getNode)
+                      .toList(),
+                  standbys);
+      case "failover_impossible" -> lacksOnlyStandbys(cluster) ? standbys : List.of();
+      case "failover_in_doubt" -> standbys;
+      case "managers_wait" ->
+          cluster.getWaiting() == NoActionReason.NO_ACTION_REASON_TOO_FEW_SYNC_STANDBYS
+              ? standbys
+              : List.of();
+      case "consumers_wait" -> filter(effect, COMMITS_WAIT::matches);
+      case "manager_unreachable" ->
+          found.stream().filter(each -> isOnSilentHost(effect, each)).toList();
+      case "failover_time_unknown" ->
+          says(effect, "must fetch WAL") ? findOnNodes(effect, "standby_not_ready") : List.of();
+      case "logical_slot_not_copied" -> findOnNodes(effect, "standby_not_ready");
+      case "standby_unfit" -> findDefect(effect);
+      case "standby_not_ready", "standby_not_streaming" ->
+          StandbyDiagnostics.lacksCause(effect)
+              ? findOnNodes(
+                  effect,
+                  "volume_hung",
+                  "node_error",
+                  "no_wal_received",
+                  "server_crashed",
+                  "disk_full",
+                  "server_not_ready")
+              : List.of();
+      case "node_error", "no_wal_received", "server_crashed", "server_not_ready", "task_fails" ->
+          findCauseOfError(effect);
+      default -> List.of();
+    };
+  }
+
+  private List<Diagnostic> findDefect(Diagnostic unfit) {
+    if (says(unfit, "full disk")) {
+      return findOnNodes(unfit, "disk_full");
+    }
+    if (says(unfit, "damaged pages")) {
+      return findOnNodes(unfit, "checksum_failures");
+    }
+    return says(unfit, "lacks a locale") ? findOnNodes(unfit, "missing_on_host") : List.of();
+  }
+
+  /** Errors quote PostgreSQL or the system. One in other words keeps its own line. */
+  private List<Diagnostic> findCauseOfError(Diagnostic error) {
+    if (says(error, "No space left")) {
+      return findOnNodes(error, "disk_full");
+    }
+    if (says(error, "Read-only file system")) {
+      return findOnNodes(error, "volume_hung");
+    }
+    if (isRefusedLogin(error)) {
+      List<Diagnostic> role =
+          filter(
+              error,
+              each ->
+                  NODE_ERROR.matches(each) && says(each, ": the role ") && !isRefusedLogin(each));
+      return !role.isEmpty() || NODE_ERROR.matches(error)
+          ? role
+          : findForEach(
+              error.getNodesList(),
+              filter(error, each -> NODE_ERROR.matches(each) && isRefusedLogin(each)));
+    }
+    return error.getCode().equals("task_fails")
+        ? findOnNodes(error, "volume_hung", "standby_not_ready")
+        : List.of();
+  }
+
+  private static boolean isRefusedLogin(Diagnostic error) {
+    return Stream.of(
+            "password authentication failed", "not permitted to log in", "no pg_hba.conf entry")
+        .anyMatch(words -> says(error, words));
+  }
+
+  private static boolean says(Diagnostic diagnostic, String words) {
+    return diagnostic.getMessage().contains(words);
+  }
+
+  private static boolean lacksOnlyStandbys(ClusterStatus cluster) {
+    return cluster.getFailoverBudget().getPrimaryUp()
+        && cluster.getPausesCount() == 0
+        && (cluster.getFailoverBlocker() == FailoverBlocker.FAILOVER_BLOCKER_NO_CANDIDATE
+            || cluster.getFailoverBlocker()
+                == FailoverBlocker.FAILOVER_BLOCKER_TOO_FEW_TO_ACKNOWLEDGE);
+  }
+
+  private boolean isOnSilentHost(Diagnostic manager, Diagnostic standby) {
+    List<String> hosts =
+        findCluster(standby).getNodesList().stream()
+            .filter(node ->
+                node.getState() == NodeState.NODE_STATE_SILENT
+                    && standby.getNodesList().contains(node.getName()))
+            .flatMap(node -> TakeoverDiagnostics.parseHost(node.getAddress()).stream())
+            .toList();
+    return STANDBY_NOT_READY.matches(standby)
+        && status.getManagersList().stream()
+            .filter(each -> manager.getNodesList().contains(each.getId()))
+            .flatMap(each -> TakeoverDiagnostics.parseHost(each.getAddress()).stream())
+            .anyMatch(hosts::contains);
+  }
+
+  /** Prefers the earlier codes. */
+  private List<Diagnostic> findOnNodes(Diagnostic effect, String... codes) {
+    return findForEach(
+        effect.getNodesList(),
+        Stream.of(codes)
+            .flatMap(code -> filter(effect, each -> each.getCode().equals(code)).stream())
+            .toList());
+  }
+
+  /** Returns a cause for each node, or nothing if one of them has none. */
+  private static List<Diagnostic> findForEach(List<String> nodes, List<Diagnostic> possible) {
+    List<Diagnostic> causes =
+        nodes.stream()
+            .flatMap(node ->
+                possible.stream().filter(each -> each.getNodesList().contains(node)).limit(1))
+            .toList();
+    return causes.size() == nodes.size() ? causes : List.of();
+  }
+
+  private List<Diagnostic> filter(Diagnostic inSameCluster, Predicate<Diagnostic> wanted) {
+    return found.stream()
+        .filter(each -> each.getCluster().equals(inSameCluster.getCluster()))
+        .filter(wanted)
+        .toList();
+  }
+
+  private ClusterStatus findCluster(Diagnostic diagnostic) {
+    return status.getClustersList().stream()
+        .filter(each -> each.getName().equals(diagnostic.getCluster()))
+        .findFirst()
+        .orElse(ClusterStatus.getDefaultInstance());
+  }
+
+  private Diagnostic combine(Diagnostic cause, List<Diagnostic> all) {
+    List<Diagnostic> effects = all.stream().filter(each -> !each.equals(cause)).toList();
+    Diagnostic.Builder line = cause.toBuilder();
+    if (effects.stream().anyMatch(Diagnostics::isProblem)) {
+      line.setSeverity(Severity.SEVERITY_PROBLEM);
+    }
+    findHeadline(effects).ifPresent(worst -> line.setMessage(worst + "; " + cause.getMessage()));
+    effects.stream()
+        .filter(MANAGER_UNREACHABLE::matches)
+        .forEach(manager ->
+            line.setRemedy(
+                "%s; manager %s there is silent too: systemctl start primacy-manager"
+                    .formatted(line.getRemedy(), manager.getNodes(0))));
+    effects.stream()
+        .filter(COMMITS_WAIT::matches)
+        .forEach(wait ->
+            line.setRemedy(
+                findCluster(wait).getCommitWait().hasAsyncFallbackInMillis()
+                    ? line.getRemedy() + "; " + wait.getRemedy()
+                    : PrimaryDiagnostics.addLastResort(line.getRemedy(), findCluster(wait))));
+    return line.build();
+  }
+
+  /** Returns the worst effect without its own reason, for which the cause has better words. */
+  private static Optional<String> findHeadline(List<Diagnostic> effects) {
+    return effects.stream()
+        .filter(each -> HEADLINES.contains(each.getCode()))
+        .min(Comparator.comparingInt(each -> HEADLINES.indexOf(each.getCode())))
+        .map(worst ->
+            worst
+                .getMessage()
+                .replaceFirst(", because .*|(?<=take over): .*", "")
+                .replaceFirst(": [^;]*; ", ", but "));
+  }
+}
