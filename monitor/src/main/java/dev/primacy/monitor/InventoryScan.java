@@ -316,8 +316,10 @@ public final class InventoryScan {
         .toList();
   }
 
-  private static boolean isNotLoaded(SQLException e) {
-    return NOT_LOADED.contains(String.valueOf(e.getSQLState()));
+  /** On a full disk, a new session can fail with the same SQLSTATE as for a missing locale. */
+  static boolean isNotLoaded(SQLException e) {
+    return NOT_LOADED.contains(String.valueOf(e.getSQLState()))
+        && !String.valueOf(e.getMessage()).contains("could not write init file");
   }
 
   private boolean isInstalled(String library, String libdir, String searchPath) {

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.primacy.api.v1.HostDefect;
 import dev.primacy.api.v1.ServerInventory;
 import dev.primacy.os.Deadline;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -50,5 +51,18 @@ final class RecentInventoryTest {
           var _ = inventory.awaitOrGetLast(Deadline.after(Duration.ofMinutes(1)));
           return inventory.last().incarnation() == 7;
         });
+  }
+
+  @Test
+  void aFullDiskIsNoMissingLocale() {
+    assertThat(
+            InventoryScan.isNotLoaded(
+                new SQLException("FATAL: could not write init file", "XX000")))
+        .isFalse();
+    assertThat(
+            InventoryScan.isNotLoaded(
+                new SQLException(
+                    "FATAL: database locale is incompatible with operating system", "XX000")))
+        .isTrue();
   }
 }
