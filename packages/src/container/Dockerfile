@@ -14,7 +14,14 @@ RUN set -e; \
       DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends $missing; \
       rm -rf /var/lib/apt/lists/*; \
     fi; \
-    ln -s "$(ls -dv /usr/lib/postgresql/* | tail -n 1)" /usr/local/pgsql; \
+    oldest=15 newest=18; \
+    for major in $(seq $oldest $newest); do \
+      [ ! -x /usr/lib/postgresql/$major/bin/postgres ] || ln -sfn /usr/lib/postgresql/$major /usr/local/pgsql; \
+    done; \
+    if [ ! -L /usr/local/pgsql ]; then \
+      echo "the image has PostgreSQL $(ls -m /usr/lib/postgresql), but Primacy is tested only with PostgreSQL $oldest to $newest; choose another BASE_IMAGE" >&2; \
+      exit 1; \
+    fi; \
     install -d -o postgres -g postgres -m 700 /var/lib/primacy /run/postgresql; \
     mkdir -p /etc/primacy; \
     ln -s /usr/share/primacy/container/primacy.yaml /etc/primacy/

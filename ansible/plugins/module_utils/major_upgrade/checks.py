@@ -11,6 +11,7 @@ from .host import Problem, as_root, create_for_directory_owner, existing, is_mou
 from .server import FIRST_THAT_KEEPS_STATISTICS, WORK
 
 PROGRAMS = ("postgres", "initdb", "pg_upgrade", "pg_dump", "pg_dumpall", "pg_restore", "pg_ctl", "pg_basebackup", "pg_rewind", "psql", "vacuumdb")
+OLDEST_TESTED, NEWEST_TESTED = 15, 18
 FIRST_THAT_KEEPS_LOGICAL_REPLICATION = FIRST_THAT_RESTORES_IN_BATCHES = 17
 # The old server still holds the memory, and its archive must get nothing from a trial.
 TRIAL = dict(shared_buffers="32MB", huge_pages="off", archive_mode="off", logging_collector="off", log_destination="stderr",
@@ -20,6 +21,9 @@ TRIAL = dict(shared_buffers="32MB", huge_pages="off", archive_mode="off", loggin
 def programs(old, new):
     for program in PROGRAMS:
         require(os.access(new.bin / program, os.X_OK), f"{new.bin / program} is missing. Install the new PostgreSQL with your extensions on each node.")
+    require(OLDEST_TESTED <= new.version() <= NEWEST_TESTED,
+            f"{new.bin} has PostgreSQL {new.version()}, but Primacy is tested only with PostgreSQL {OLDEST_TESTED} to {NEWEST_TESTED}. "
+            "Install one of these versions, and use its programs.")
     require(new.version() > old.version(), f"This node runs PostgreSQL {old.version()}. Set primacy_postgresql_version to a higher one.")
 
 

@@ -10,6 +10,7 @@
       systemctl is-active --quiet firewalld && echo 'has firewalld';
       getsebool haproxy_connect_any;
       {% if primacy_is_node %}
+      {{ primacy_bin_dir | quote }}/postgres --version;
       ls /var/lib/primacy/major-upgrade/progress.json;
       for data in "$(sed -n 's/^    data_dir: //p' /etc/primacy/primacy.yaml)" {{ primacy_data_dir | quote }}; do
       grep -svx {{ primacy_postgresql_version }} "$data/PG_VERSION" | sed "s|^|version $data has data of PostgreSQL |";
@@ -47,6 +48,18 @@
   register: primacy_found
   changed_when: false
   check_mode: false
+
+- name: Refuse an untested PostgreSQL
+  ansible.builtin.fail:
+    msg: >-
+      This node {{ 'has' if primacy_is_adopting else 'would run' }} PostgreSQL {{ untested | first }}, but {{ primacy_tested_text }}.
+      {{ 'Set primacy_postgresql_version, and any bin_dir, to one of these.' if not primacy_is_adopting
+      else 'Upgrade that database first.' if untested | first < primacy_tested.oldest else 'Use a release of Primacy that is tested with it.' }}
+      Nothing was changed.
+  vars:
+    untested: "{{ ([primacy_postgresql_version] + primacy_found.stdout | regex_findall('(?m)^postgres .PostgreSQL. ([0-9]+)'))
+      | map('regex_replace', '[^0-9].*', '') | map('int') | reject('in', primacy_tested_versions) | list }}"
+  when: primacy_is_node and untested | length > 0
 
 - name: Refuse what would break the cluster
   ansible.builtin.fail:

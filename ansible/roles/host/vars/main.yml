@@ -65,6 +65,10 @@ primacy_systems:
     pgbouncer: /usr/bin/pgbouncer
     haproxy_socket: /var/lib/haproxy/primacy.sock # SELinux allows sockets there
 
+primacy_tested: {oldest: 15, newest: 18}
+primacy_tested_versions: "{{ range(primacy_tested.oldest, primacy_tested.newest + 1) | list }}"
+primacy_tested_text: Primacy is tested only with PostgreSQL {{ primacy_tested.oldest }} to {{ primacy_tested.newest }}
+
 # About this host.
 primacy_is_manager: "{{ inventory_hostname in groups['primacy_managers'] }}"
 primacy_is_node: "{{ inventory_hostname in groups['primacy_nodes'] }}"

@@ -1,4 +1,11 @@
 ---
+- name: Refuse an untested PostgreSQL
+  ansible.builtin.fail:
+    msg: >-
+      This node would run PostgreSQL {{ primacy_postgresql_version }}, but {{ primacy_tested_text }}.
+      Set primacy_postgresql_version to one of these. Nothing was changed.
+  when: primacy_postgresql_version | int not in primacy_tested_versions
+
 - name: Refuse to clone what is no standby
   ansible.builtin.fail:
     msg: "-e clone takes only standbys: {{ primacy_standbys | join(',') }}. Nothing was changed."

@@ -64,6 +64,7 @@ import dev.primacy.postgres.PostgresPrerequisites;
 import dev.primacy.postgres.config.DebianCluster;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.ReplacementPaths;
+import dev.primacy.postgres.datadir.TestedVersions;
 import dev.primacy.postgres.disk.DiskSpace;
 import dev.primacy.tls.TlsFiles;
 import dev.primacy.wire.ConfigurationMapper;
@@ -338,6 +339,22 @@ public final class Agent implements AutoCloseable {
       throw e;
     } catch (IOException e) {
       // The start reports any other problem, with its remedy.
+    }
+  }
+
+  /**
+   * Returns why a new node may not use its PostgreSQL. Call it before {@link #start}, which writes
+   * files. The agent of a member starts all the same: its server may run, and need a lease.
+   */
+  public static Optional<TestedVersions.Untested> findUntestedVersion(AgentSettings settings) {
+    LocalServerSettings postgres = settings.postgres();
+    try {
+      return AgentStateFile.peek(postgres.stateDir(), settings.cluster(), settings.node())
+              .enrolled()
+          ? Optional.empty()
+          : TestedVersions.checkHost(postgres.dataDir(), postgres.binDir());
+    } catch (IOException e) {
+      return Optional.empty(); // the start reports that, with its remedy
     }
   }
 

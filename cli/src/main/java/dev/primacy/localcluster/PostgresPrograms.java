@@ -3,40 +3,40 @@ package dev.primacy.localcluster;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.os.ProgramRunner;
+import dev.primacy.postgres.datadir.InstalledVersion;
+import dev.primacy.postgres.datadir.TestedVersions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** Finds PostgreSQL's programs on this host. */
 public final class PostgresPrograms {
 
-  /** The oldest major version of PostgreSQL that Primacy supports. */
-  public static final int OLDEST = 13;
-
   private static final List<String> NEEDED =
       List.of("postgres", "initdb", "pg_basebackup", "pg_ctl", "psql");
-  private static final Pattern VERSION = Pattern.compile("(?:.*[/-])?(\\d+)(?:\\.\\d+)?(?:/.*)?");
 
   private PostgresPrograms() {}
 
-  /** Returns the directory of the newest usable version; empty if there is none. */
+  /**
+   * Returns the directory of the newest tested version; empty without any PostgreSQL. Fails if only
+   * untested versions are installed.
+   */
   public static Optional<Path> find() {
-    return findNewest(
-            Stream.of(
-                    listBinDirs(Path.of("/usr/lib/postgresql")),
-                    listBinDirs(Path.of("/usr"), "pgsql-"),
-                    listBinDirs(Path.of("/opt/postgresql")))
-                .flatMap(List::stream)
-                .map(folder -> folder.resolve("bin"))
-                .filter(PostgresPrograms::isComplete)
-                .toList())
-        .or(PostgresPrograms::findOnPath);
+    List<Path> packaged =
+        Stream.of(
+                listBinDirs(Path.of("/usr/lib/postgresql")),
+                listBinDirs(Path.of("/usr"), "pgsql-"),
+                listBinDirs(Path.of("/opt/postgresql")))
+            .flatMap(List::stream)
+            .map(folder -> folder.resolve("bin"))
+            .filter(PostgresPrograms::isComplete)
+            .toList();
+    return choose(packaged, findOnPath());
   }
 
   /** Whether the directory has all programs that a node needs. */
@@ -44,15 +44,16 @@ public final class PostgresPrograms {
     return NEEDED.stream().allMatch(name -> Files.isExecutable(binDir.resolve(name)));
   }
 
-  static Optional<Path> findNewest(List<Path> binDirs) {
-    return binDirs.stream()
-        .filter(folder -> parseVersion(folder) >= OLDEST)
-        .reduce((a, b) -> parseVersion(b) > parseVersion(a) ? b : a);
-  }
-
-  private static int parseVersion(Path binDir) {
-    Matcher matcher = VERSION.matcher(String.valueOf(binDir.getParent()));
-    return matcher.matches() ? Integer.parseInt(matcher.group(1)) : 0;
+  static Optional<Path> choose(List<Path> packaged, Optional<Path> onPath) {
+    TreeMap<Integer, Path> tested = new TreeMap<>();
+    for (Path folder : packaged) {
+      InstalledVersion.findMajor(folder)
+          .filter(TestedVersions::includes)
+          .ifPresent(major -> tested.putIfAbsent(major, folder));
+    }
+    return tested.isEmpty()
+        ? onPath.or(() -> packaged.stream().findFirst()).map(PostgresPrograms::requireIn)
+        : Optional.of(tested.lastEntry().getValue());
   }
 
   private static Optional<Path> findOnPath() {
@@ -80,13 +81,17 @@ public final class PostgresPrograms {
     return found;
   }
 
-  /** Returns a directory that the user has named, or fails if it lacks a program. */
+  /** Returns the directory, or fails if it lacks a program or has an untested version. */
   public static Path requireIn(Path folder) {
     if (!isComplete(folder)) {
       throw new CommandFailure(
           Exit.CONFIGURATION,
           "%s lacks some of PostgreSQL's programs: postgres initdb pg_basebackup pg_ctl psql"
               .formatted(folder));
+    }
+    var untested = TestedVersions.checkPrograms(folder);
+    if (untested.isPresent()) {
+      throw new CommandFailure(Exit.CONFIGURATION, untested.get().describe());
     }
     return folder;
   }

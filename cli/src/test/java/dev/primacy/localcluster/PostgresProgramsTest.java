@@ -1,12 +1,15 @@
 package dev.primacy.localcluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.primacy.core.VersionedPrograms;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -14,18 +17,20 @@ final class PostgresProgramsTest {
 
   @TempDir private Path home;
 
-  private static Path bin(String parent) {
-    return Path.of(parent, "bin");
-  }
-
   @Test
-  void theNewestIsTakenByNumberAndNotByLetter() {
-    Path nine = bin("/usr/lib/postgresql/9.6");
-    Path thirteen = bin("/usr/lib/postgresql/13");
-    Path seventeen = bin("/usr/pgsql-17");
-    assertThat(PostgresPrograms.findNewest(List.of(thirteen, seventeen, nine))).hasValue(seventeen);
-    assertThat(PostgresPrograms.findNewest(List.of(nine))).isEmpty();
-    assertThat(PostgresPrograms.findNewest(List.of())).isEmpty();
+  void takesTheNewestTestedVersion() throws IOException {
+    Path tooOld = VersionedPrograms.create(home, "14.19");
+    Path older = VersionedPrograms.create(home, "15.8");
+    Path newer = VersionedPrograms.create(home, "18.1");
+    Path tooNew = VersionedPrograms.create(home, "19beta1");
+    assertThat(PostgresPrograms.choose(List.of(tooOld, newer, older, tooNew), Optional.of(tooNew)))
+        .hasValue(newer);
+    assertThat(PostgresPrograms.choose(List.of(tooNew), Optional.of(older))).hasValue(older);
+    assertThat(PostgresPrograms.choose(List.of(), Optional.empty())).isEmpty();
+    assertThatThrownBy(() -> PostgresPrograms.choose(List.of(tooNew), Optional.empty()))
+        .hasMessageContaining("has PostgreSQL 19, but");
+    assertThatThrownBy(() -> PostgresPrograms.choose(List.of(), Optional.of(tooOld)))
+        .hasMessageContaining("has PostgreSQL 14, but");
   }
 
   @Test

@@ -65,7 +65,15 @@ public final class ModuleArrows {
               "tls"),
           module("pooler", "core", "api", "tls"),
           module("operatorclient", "core", "api", "tls"),
-          module("localcluster", "certificates", "core", "api", "wire", "operatorclient", "tls"),
+          module(
+              "localcluster",
+              "certificates",
+              "core",
+              "api",
+              "wire",
+              "postgres",
+              "operatorclient",
+              "tls"),
           module(
               "cli",
               "certificates",

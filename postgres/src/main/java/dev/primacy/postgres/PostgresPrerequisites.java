@@ -150,17 +150,6 @@ public final class PostgresPrerequisites {
                     + " agent.postgres.bin_dir")
                 .formatted(config.dataDir(), data, config.binDir(), programs));
       }
-      // Otherwise the agent may observe, and the plan of an adoption names the version.
-      if (!missing.isEmpty() && data < InstalledVersion.OLDEST_SUPPORTED) {
-        missing.clear(); // mending those would not help
-        missing.add(
-            "%s is of PostgreSQL %d, but Primacy supports %d to %d; upgrade PostgreSQL first"
-                .formatted(
-                    config.dataDir(),
-                    data,
-                    InstalledVersion.OLDEST_SUPPORTED,
-                    InstalledVersion.NEWEST_SUPPORTED));
-      }
     } catch (IOException e) {
       missing.add("cannot read " + config.dataDir() + ": " + FailureText.describe(e));
     }

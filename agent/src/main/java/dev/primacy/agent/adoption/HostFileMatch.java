@@ -2,8 +2,8 @@ package dev.primacy.agent.adoption;
 
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.config.HostOwnedFiles;
-import dev.primacy.postgres.datadir.InstalledVersion;
 import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.datadir.TestedVersions;
 import dev.primacy.postgres.process.Postmaster;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -19,17 +19,12 @@ import java.util.Optional;
  * server.
  */
 record HostFileMatch(LocalServerSettings config, AdoptionPlan plan) {
-  private static final int OLDEST = InstalledVersion.OLDEST_SUPPORTED;
-  private static final int NEWEST = InstalledVersion.NEWEST_SUPPORTED;
 
   /** Checks what needs no session. Returns whether a login is worth trying. */
   boolean checkProcess(Optional<Postmaster> running) throws IOException {
-    int version = config.directory().readMajorVersion();
-    if (version < OLDEST || version > NEWEST) {
-      plan.addObstacle(
-          "the data are of PostgreSQL %d, but Primacy supports %d to %d"
-              .formatted(version, OLDEST, NEWEST),
-          version < OLDEST ? "upgrade PostgreSQL first" : "install a newer Primacy");
+    var untested = TestedVersions.checkHost(config.dataDir(), config.binDir());
+    if (untested.isPresent()) {
+      plan.addObstacle(untested.get().cause(), untested.get().remedy());
       return false;
     }
     if (running.isEmpty()) {

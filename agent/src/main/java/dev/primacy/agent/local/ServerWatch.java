@@ -209,14 +209,24 @@ public final class ServerWatch {
       installed = InstalledVersion.read(config);
       installedAt = modified;
     }
-    return running.isEmpty() || installed.isEmpty() || running.equals(installed)
-        ? List.of()
-        : List.of(
-            Findings.warning(
+    if (running.isEmpty() || installed.isEmpty() || running.equals(installed)) {
+      return List.of();
+    }
+    String cause = "PostgreSQL %s is installed, but %s still runs".formatted(installed, running);
+    int major = InstalledVersion.parseMajor(running);
+    return List.of(
+        major == InstalledVersion.parseMajor(installed)
+            ? Findings.warning(
                 SERVER_FINDING_KIND_OTHER_VERSION_INSTALLED,
                 "",
-                "PostgreSQL %s is installed, but %s still runs".formatted(installed, running),
-                "type: primacy restart %s --rolling".formatted(cluster)));
+                cause,
+                "type: primacy restart %s --rolling".formatted(cluster))
+            : Findings.problem(
+                SERVER_FINDING_KIND_OTHER_VERSION_INSTALLED,
+                "",
+                cause + ", and would not start again",
+                "set agent.postgres.bin_dir to the programs of PostgreSQL %d, and restart only the agent"
+                    .formatted(major)));
   }
 
   /** These are warnings, because the managers judge what it means that the node does not work. */

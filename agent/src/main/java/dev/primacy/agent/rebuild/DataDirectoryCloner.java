@@ -23,6 +23,8 @@ import dev.primacy.postgres.datadir.InstalledVersion;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.ReplacementPaths;
 import dev.primacy.postgres.datadir.Tablespaces;
+import dev.primacy.postgres.datadir.TestedVersions;
+import dev.primacy.postgres.datadir.TestedVersions.Untested;
 import dev.primacy.postgres.datadir.WalEndAtFollow;
 import dev.primacy.postgres.disk.DataMountCheck;
 import dev.primacy.postgres.disk.DataMover;
@@ -92,7 +94,10 @@ final class DataDirectoryCloner {
     if (contents instanceof DataDirectory.Contents.Foreign foreign) {
       return EffectOutcome.failed(foreign.reason());
     }
-    Optional<String> obstacle = DataMountCheck.findObstacle(instance.config());
+    Optional<String> obstacle =
+        DataMountCheck.findObstacle(instance.config())
+            .or(() ->
+                TestedVersions.checkPrograms(instance.config().binDir()).map(Untested::describe));
     if (obstacle.isPresent()) {
       return EffectOutcome.failed(obstacle.get());
     }

@@ -23,6 +23,7 @@ import dev.primacy.postgres.datadir.ControlData;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.Tablespaces;
+import dev.primacy.postgres.datadir.TestedVersions;
 import dev.primacy.postgres.disk.DataFiles;
 import dev.primacy.postgres.disk.DataMountCheck;
 import dev.primacy.postgres.disk.DataMover;
@@ -134,6 +135,10 @@ final class DataDirectoryRewinder {
 
   /** Checks whether this data directory can be rewound at all, before any time is spent on it. */
   EffectOutcome checkRewindable(Deadline deadline) throws IOException, SQLException {
+    var untested = TestedVersions.checkPrograms(config.binDir());
+    if (untested.isPresent()) {
+      return EffectOutcome.failed(untested.get().describe());
+    }
     if (config.directory().inspectContents() instanceof DataDirectory.Contents.Nothing) {
       interrupted = instance.replacementPaths().journal().findInterruptedRewind();
     }

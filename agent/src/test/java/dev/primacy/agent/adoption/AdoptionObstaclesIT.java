@@ -7,6 +7,7 @@ import dev.primacy.agent.local.HandMadeServers;
 import dev.primacy.agent.local.OrdinaryUser;
 import dev.primacy.agent.local.TestCluster;
 import dev.primacy.agent.local.TestServer;
+import dev.primacy.core.VersionedPrograms;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.order.Goal;
@@ -66,6 +67,9 @@ class AdoptionObstaclesIT {
   private static void hostFile(AdoptedServers servers, TestServer a) throws Exception {
     LocalServerSettings c = a.config;
     Path other = c.stateDir();
+    Path untested = VersionedPrograms.create(other.resolveSibling("programs"), "19devel");
+    servers.restartAgent(a, changed(c, untested, c.configFile(), c.listen(), c.admin()));
+    servers.refuses(a, "has PostgreSQL 19, but Primacy is tested");
     servers.restartAgent(
         a, changed(c, other, c.configFile(), new Address("127.0.0.1", 1), c.admin()));
     servers.refuses(a, "agent.postgres.bin_dir", "has the port " + c.listen().port());
@@ -117,7 +121,7 @@ class AdoptionObstaclesIT {
     Path version = a.config.dataDir().resolve("PG_VERSION");
     String real = Files.readString(version);
     Files.writeString(version, "12\n");
-    servers.refuses(a, "the data are of PostgreSQL 12");
+    servers.refuses(a, "has PostgreSQL 12, but");
     Files.writeString(version, real);
   }
 

@@ -93,8 +93,11 @@ final class ServerWatchTest {
 
   @Test
   void replacedProgramsAreNamedUntilTheRestart() throws IOException {
-    details.setServerVersion("15.0");
-    assertThat(runRounds(1)).contains("but 15.0 still runs");
+    String older = InstalledVersion.readMajor(config) + "beta1";
+    details.setServerVersion(older);
+    assertThat(runRounds(1)).endsWith("but " + older + " still runs");
+    details.setServerVersion("14.19");
+    assertThat(runRounds(1)).endsWith("would not start again");
     details.setServerVersion(InstalledVersion.read(config));
     assertThat(runRounds(1)).isEmpty();
   }

@@ -6,6 +6,7 @@ import dev.primacy.core.id.Address;
 import dev.primacy.postgres.config.ConfigurationFiles;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.LocalServerSettings.Admin;
+import dev.primacy.postgres.datadir.TestedVersions;
 import dev.primacy.tls.CertificateRole;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -66,8 +67,17 @@ record PostgresSection(Section section, CertificateRole role, ConfigurationProbl
             List.of(),
             ClusterConfiguration.DEFAULT,
             LocalServerSettings.Times.DEFAULT);
-    parameters.ifPresent(read -> read.check(config, role != CertificateRole.MANAGER));
     // Only check-config looks. An agent must start all the same, because its server may be running.
+    Optional<TestedVersions.Untested> untested =
+        role == CertificateRole.OPERATOR
+            ? TestedVersions.checkHost(dataDir, binDir)
+            : Optional.empty();
+    untested.ifPresent(found ->
+        findings.add(
+            section.locate("bin_dir"),
+            section.qualifyKey("bin_dir"),
+            found.cause(),
+            found.remedy()));
     if (role == CertificateRole.OPERATOR && !dataDir.equals(SettingType.PATH.placeholder())) {
       for (String line : ConfigurationFiles.findOtherDataDirectories(config)) {
         findings.add(
@@ -77,6 +87,8 @@ record PostgresSection(Section section, CertificateRole role, ConfigurationProbl
             "or correct data_dir");
       }
     }
+    parameters.ifPresent(
+        read -> read.check(config, role != CertificateRole.MANAGER && untested.isEmpty()));
     section.reportUnknownKeys();
     return new Server(config, address, replicationAddress);
   }

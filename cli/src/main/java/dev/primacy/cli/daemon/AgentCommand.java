@@ -5,6 +5,7 @@ import dev.primacy.agent.config.AgentSettings;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.Signals;
 import dev.primacy.cli.config.HostConfiguration;
+import dev.primacy.operatorclient.Exit;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.postgres.process.Libc;
 import java.io.IOException;
@@ -50,6 +51,11 @@ public final class AgentCommand implements Runnable {
   private String run(List<AgentSettings> all) throws IOException {
     for (AgentSettings settings : all) {
       Agent.requireKnownState(settings);
+      var untested = Agent.findUntestedVersion(settings);
+      if (untested.isPresent()) {
+        throw DaemonCommand.buildExitFailure(
+            Exit.CONFIGURATION, "nothing was started or stopped: " + untested.get().describe());
+      }
     }
     List<RunningAgent> agents = new CopyOnWriteArrayList<>();
     HostFileReloader<List<AgentSettings>> reloader =

@@ -4,7 +4,7 @@ import dev.primacy.cli.config.ConfigurationProblem;
 import dev.primacy.cli.config.HostConfiguration;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.Names;
-import dev.primacy.postgres.datadir.InstalledVersion;
+import dev.primacy.postgres.datadir.TestedVersions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -185,19 +185,22 @@ final class HostImport {
     }
   }
 
-  /** The import may run on another machine, where only the paths tell the version. */
+  /** The import may run on another machine, where only the paths hint at the version. */
   private void checkVersion(String data) {
+    Path binDir = Path.of(file.getText(POSTGRES + "bin_dir"));
+    var untested = TestedVersions.checkHost(Path.of(data), binDir);
+    if (untested.isPresent()) {
+      throw PatroniFile.buildFailure(untested.get().describe());
+    }
     VERSION_IN_PATH
-        .matcher(file.getText(POSTGRES + "bin_dir") + " " + data)
+        .matcher(binDir + " " + data)
         .results()
         .findFirst()
+        .filter(_ -> !Files.isReadable(Path.of(data, "PG_VERSION")))
         .map(found -> Integer.parseInt(found.group(1)))
-        .filter(version -> version < InstalledVersion.OLDEST_SUPPORTED)
-        .ifPresent(version ->
-            remarks.addBlocker(
-                "postgresql.bin_dir, postgresql.data_dir",
-                "by its paths, this is PostgreSQL %d, and Primacy needs %d or later; upgrade it under Patroni first, and import again"
-                    .formatted(version, InstalledVersion.OLDEST_SUPPORTED)));
+        .flatMap(major -> TestedVersions.checkDatabase("by its paths, this node", major))
+        .ifPresent(found ->
+            remarks.addBlocker("postgresql.bin_dir, postgresql.data_dir", found.describe()));
   }
 
   /**

@@ -21,9 +21,23 @@ final class Apt {
     return OsUser.isRoot() && ProgramRunner.find("apt-get").isPresent();
   }
 
-  static void install(String name) {
+  /** Installs the first of these packages that the package sources have, if any. */
+  static void installFirstAvailable(List<String> names) {
     run(List.of("apt-get", "-qq", "update"));
-    run(List.of("apt-get", "-qq", "-y", "--no-install-recommends", "install", name));
+    names.stream()
+        .filter(Apt::isAvailable)
+        .findFirst()
+        .ifPresent(name ->
+            run(List.of("apt-get", "-qq", "-y", "--no-install-recommends", "install", name)));
+  }
+
+  private static boolean isAvailable(String name) {
+    List<String> command = List.of("apt-get", "-qq", "--simulate", "install", name);
+    try {
+      return new ProgramRunner(command).run(Deadline.after(LIMIT)).succeeded();
+    } catch (IOException e) {
+      throw buildFailure(command);
+    }
   }
 
   private static void run(List<String> command) {

@@ -3,6 +3,7 @@ package dev.primacy.cli.playground;
 import dev.primacy.localcluster.PostgresPrograms;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
+import dev.primacy.postgres.datadir.TestedVersions;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +21,7 @@ final class LocalOptions {
   @Option(
       names = "--bin-dir",
       paramLabel = "DIR",
-      description = "The directory of PostgreSQL's programs. Default: the newest installed.")
+      description = "The directory of PostgreSQL's programs. Default: the newest tested one.")
   private @Nullable Path binDir;
 
   Path chooseDirectory() {
@@ -43,9 +44,9 @@ final class LocalOptions {
   static CommandFailure buildMissingPostgresFailure() {
     return new CommandFailure(
         Exit.CONFIGURATION,
-        "PostgreSQL %d or newer is missing: sudo apt-get install postgresql (Debian, Ubuntu)"
-                .formatted(PostgresPrograms.OLDEST)
-            + " or sudo dnf install postgresql-server (Fedora, RHEL); if it is installed elsewhere,"
+        TestedVersions.RANGE
+            + " is missing: sudo apt-get install postgresql (Debian 12 or 13, Ubuntu 24.04),"
+            + " or take it from PostgreSQL's own package repository; if it is installed elsewhere,"
             + " give the directory of its programs with --bin-dir");
   }
 }

@@ -22,12 +22,14 @@ import dev.primacy.localcluster.WriterHistory;
 import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
+import dev.primacy.postgres.datadir.TestedVersions;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.ZoneId;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -106,8 +108,13 @@ public final class PlaygroundCommand implements Runnable {
 
   private void installMissingPostgres() {
     if (!noInstall && where.isPostgresMissing() && Apt.isUsable()) {
-      print("installing PostgreSQL: apt-get install postgresql (--no-install prevents this)");
-      context.progress().run("installing PostgreSQL", () -> Apt.install("postgresql"));
+      print("installing PostgreSQL with apt-get (--no-install prevents this)");
+      // The package without a number may bring an untested version.
+      List<String> packages =
+          IntStream.iterate(TestedVersions.NEWEST, TestedVersions::includes, major -> major - 1)
+              .mapToObj(major -> "postgresql-" + major)
+              .toList();
+      context.progress().run("installing PostgreSQL", () -> Apt.installFirstAvailable(packages));
     }
   }
 

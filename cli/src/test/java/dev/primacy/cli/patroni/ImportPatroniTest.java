@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.cli.command.CommandFixture;
 import dev.primacy.cli.config.HostConfiguration;
 import dev.primacy.cli.document.DocumentReader;
+import dev.primacy.core.VersionedPrograms;
 import dev.primacy.core.cluster.ClusterConfiguration;
 import dev.primacy.core.document.ConfigurationEdit;
 import dev.primacy.core.document.Setting;
@@ -182,8 +183,9 @@ final class ImportPatroniTest extends CommandFixture {
           invented: SECRET | pg_hba: [local all all peer] | belongs directly below postgresql
           invented: SECRET | create_replica_methods: [wal_g] | belongs directly below postgresql
           invented: SECRET | synchronous_mode: true | belongs at the top of patronictl edit-config
-          bin_dir: .* | bin_dir: /none/postgresql/13/bin | is PostgreSQL 13, and Primacy needs 15
-          bin_dir: .* | bin_dir: /none/pgsql-9.6/bin/ | is PostgreSQL 9, and Primacy needs 15
+          bin_dir: .* | bin_dir: /none/postgresql/13/bin | has PostgreSQL 13, but Primacy is tested
+          bin_dir: .* | bin_dir: /none/postgresql/19/bin | has PostgreSQL 19, but Primacy is tested
+          bin_dir: .* | bin_dir: /none/pgsql-9.6/bin/ | has PostgreSQL 9, but Primacy is tested
           bin_dir: .* | bin_dir: /none | primacy config apply
           max_connections: 500 | max_wal_senders: 5 | write 10 or more
           /run/orders | . | socket is in the data directory
@@ -195,6 +197,17 @@ final class ImportPatroniTest extends CommandFixture {
 
     assertThat(runImport()).as(this::err).isZero();
     assertThat(out()).contains(remark);
+  }
+
+  @Test
+  void writesNothingForAnUntestedPostgresql(@TempDir Path programs) throws IOException {
+    local =
+        local.replaceFirst(
+            "bin_dir: .*", "bin_dir: " + VersionedPrograms.create(programs, "19devel"));
+
+    assertThat(runImport()).isNotZero();
+    assertThat(err()).contains("has PostgreSQL 19, but Primacy is tested");
+    assertThat(directory.resolve("primacy.yaml")).doesNotExist();
   }
 
   @Test

@@ -4,17 +4,17 @@ import dev.primacy.os.Deadline;
 import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.process.EffectOutcome;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** The version of the PostgreSQL programs that run the data directory. */
 public final class InstalledVersion {
-
-  public static final int OLDEST_SUPPORTED = 15;
-  public static final int NEWEST_SUPPORTED = 18;
 
   private static final Duration PATIENCE = Duration.ofSeconds(10);
   private static final Pattern VERSION = Pattern.compile("postgres \\(PostgreSQL\\) (\\d\\S*).*");
@@ -23,18 +23,39 @@ public final class InstalledVersion {
 
   /** Asks {@code postgres} for its major version, such as 15. */
   public static int readMajor(LocalServerSettings config) throws IOException {
-    return Integer.parseInt(read(config).replaceAll("\\D.*", ""));
+    return parseMajor(read(config));
+  }
+
+  /** Returns the major version of the programs in a directory; empty if they do not tell it. */
+  public static Optional<Integer> findMajor(Path binDir) {
+    try {
+      return Files.isExecutable(binDir.resolve("postgres"))
+          ? Optional.of(parseMajor(read(binDir)))
+          : Optional.empty();
+    } catch (IOException e) {
+      return Optional.empty();
+    }
+  }
+
+  /** Returns the major version in a text such as 15.8 or 19beta1. */
+  public static int parseMajor(String version) {
+    return Integer.parseInt(version.replaceAll("\\D.*", ""));
   }
 
   /** Asks {@code postgres} for its version, such as 15.8. */
   public static String read(LocalServerSettings config) throws IOException {
+    return read(config.binDir());
+  }
+
+  private static String read(Path binDir) throws IOException {
     List<String> lines = new ArrayList<>();
-    List<String> command = List.of(config.programPath("postgres").toString(), "--version");
+    List<String> command = List.of(binDir.resolve("postgres").toString(), "--version");
     EffectOutcome outcome =
         EffectOutcome.of(
             new ProgramRunner(command).onLine(lines::add).run(Deadline.after(PATIENCE)));
-    Matcher version = VERSION.matcher(lines.isEmpty() ? "" : lines.getFirst());
-    if (outcome instanceof EffectOutcome.Failed || !version.matches()) {
+    // The dynamic linker may print a warning first.
+    Matcher version = VERSION.matcher(String.join("\n", lines));
+    if (outcome instanceof EffectOutcome.Failed || !version.find()) {
       throw new IOException(command + " says " + lines);
     }
     return version.group(1);

@@ -67,6 +67,53 @@ class AnsibleCollectionIT {
   }
 
   @Test
+  void anInstallationAndAnUpgradeRefuseAnUntestedPostgresql(@TempDir Path directory)
+      throws IOException, InterruptedException {
+    Path hosts =
+        Files.writeString(
+            directory.resolve("hosts"),
+            """
+            [primacy_managers]
+            pg1
+            [primacy_nodes]
+            pg1 primacy_cluster=orders primacy_postgresql_version=14
+            pg2 primacy_cluster=orders primacy_postgresql_version=19
+            """);
+    Path playbook =
+        Files.writeString(
+            directory.resolve("untested.yml"),
+            """
+            - hosts: all
+              gather_facts: false
+              connection: local
+              vars:
+                ansible_python_interpreter: /usr/bin/python3
+                primacy_address: 192.0.2.1
+                primacy_package: primacy.deb
+                primacy_certificates: "{{ playbook_dir }}"
+              tasks:
+                - block: [import_role: {name: primacy.postgresql.host}]
+                  rescue: [debug: {msg: "site: {{ ansible_failed_result.msg }}"}]
+                - block: [import_role: {name: primacy.postgresql.major_upgrade, tasks_from: begin}]
+                  rescue: [debug: {msg: "upgrade: {{ ansible_failed_result.msg }}"}]
+            """);
+
+    assertThat(
+            run(
+                directory,
+                "ansible-playbook",
+                "--check",
+                "-i",
+                hosts.toString(),
+                playbook.toString()))
+        .contains(
+            "site: This node would run PostgreSQL 14, but Primacy is tested only",
+            "site: This node would run PostgreSQL 19, but Primacy is tested only",
+            "upgrade: This node would run PostgreSQL 19, but Primacy is tested only")
+        .doesNotContain("changed:");
+  }
+
+  @Test
   void aStandbyClusterNeedsNoPrimaryAndGetsNoRoles(@TempDir Path directory)
       throws IOException, InterruptedException {
     Files.writeString(

@@ -9,6 +9,7 @@ import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.Tablespaces;
+import dev.primacy.postgres.datadir.TestedVersions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -51,6 +52,10 @@ final class TrialRestore {
 
   /** Returns only after a success. Notes the figures in {@code run}. */
   void run(Verification.Builder run) throws VerificationFailure, IOException {
+    var untested = TestedVersions.checkPrograms(config.binDir());
+    if (untested.isPresent()) {
+      throw new VerificationFailure("nothing was restored: " + untested.get().describe());
+    }
     try {
       String command = verifyCommand();
       copy.create(config);

@@ -9,6 +9,7 @@ import dev.primacy.core.wal.Lineage;
 import dev.primacy.os.FailureText;
 import dev.primacy.postgres.datadir.InstalledVersion;
 import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.datadir.TestedVersions;
 import dev.primacy.postgres.session.Queries;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.FileNotFoundException;
@@ -65,6 +66,10 @@ final class SourceHost implements AutoCloseable {
   private Answer query(Connection open, LocalServerSettings config)
       throws SQLException, IOException {
     int version = open.getMetaData().getDatabaseMajorVersion();
+    var untested = TestedVersions.checkDatabase("it", version);
+    if (untested.isPresent()) {
+      return new Refused(untested.get().describe(), true);
+    }
     if (version != ownVersion) {
       ownVersion = InstalledVersion.readMajor(config);
     }

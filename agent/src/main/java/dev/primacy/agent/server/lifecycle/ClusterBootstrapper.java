@@ -12,6 +12,8 @@ import dev.primacy.postgres.config.HostOwnedFiles;
 import dev.primacy.postgres.config.InitdbOptions;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.datadir.TestedVersions;
+import dev.primacy.postgres.datadir.TestedVersions.Untested;
 import dev.primacy.postgres.disk.DataFiles;
 import dev.primacy.postgres.disk.DataMountCheck;
 import dev.primacy.postgres.disk.DataMover;
@@ -89,7 +91,9 @@ public final class ClusterBootstrapper {
   private EffectOutcome initialize(long token, Deadline deadline) throws SQLException, IOException {
     LocalServerSettings config = instance.config();
     Path draft = instance.replacementPaths().bootstrapDirectory();
-    Optional<String> obstacle = DataMountCheck.findObstacle(config);
+    Optional<String> obstacle =
+        DataMountCheck.findObstacle(config)
+            .or(() -> TestedVersions.checkPrograms(config.binDir()).map(Untested::describe));
     if (obstacle.isPresent()) {
       return EffectOutcome.failed(obstacle.get());
     }

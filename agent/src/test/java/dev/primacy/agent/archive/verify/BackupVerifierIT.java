@@ -10,6 +10,7 @@ import dev.primacy.agent.local.OrdinaryUser;
 import dev.primacy.agent.local.TestCluster;
 import dev.primacy.agent.local.TestServer;
 import dev.primacy.api.v1.Verification;
+import dev.primacy.core.VersionedPrograms;
 import dev.primacy.core.cluster.BackupSettings;
 import dev.primacy.core.cluster.ClusterConfiguration;
 import dev.primacy.core.cluster.PostgresConfiguration;
@@ -47,6 +48,7 @@ class BackupVerifierIT {
   private volatile String restoreCommand = "";
   private volatile Duration delay = Duration.ofMinutes(1);
   private volatile long free = Long.MAX_VALUE;
+  private volatile Path programs;
   private long systemId;
 
   @BeforeEach
@@ -55,6 +57,7 @@ class BackupVerifierIT {
     root = cluster.root();
     a = cluster.primary("a");
     primary = a;
+    programs = a.config.binDir();
     Files.createDirectory(root.resolve("archive"));
     archive(a);
     a.config.directory().removeStandbySignal();
@@ -93,8 +96,10 @@ class BackupVerifierIT {
     var postgres =
         new PostgresConfiguration(
             none.parameters(), none.hba(), none.ident(), none.initdb(), backup, none.cloning());
-    return a.config.withClusterConfiguration(
-        new ClusterConfiguration(1, ClusterConfiguration.DEFAULT.policy(), postgres));
+    var c = a.config;
+    return TestServer.changed(c, programs, c.walDir(), c.alsoListen(), c.cluster(), c.times())
+        .withClusterConfiguration(
+            new ClusterConfiguration(1, ClusterConfiguration.DEFAULT.policy(), postgres));
   }
 
   @Test
@@ -154,6 +159,9 @@ class BackupVerifierIT {
 
   @Test
   void namesWhatWouldSpoilARestore() throws Exception {
+    programs = VersionedPrograms.create(root, "19.0");
+    failsWith("has PostgreSQL 19, but Primacy is tested");
+    programs = a.config.binDir();
     failsWith("no backup was restored: backup.verify_command failed with exit code 1");
     assertThat(verifier.known().getOwn().getOutput()).contains("/backup/");
     assertThat(verifier.known().getLastFailure().toString()).doesNotContain("/backup/");

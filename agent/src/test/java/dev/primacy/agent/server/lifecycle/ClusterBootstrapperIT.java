@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.agent.local.OrdinaryUser;
 import dev.primacy.agent.local.TestCluster;
 import dev.primacy.agent.local.TestServer;
+import dev.primacy.core.VersionedPrograms;
 import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalEffect.Clone;
 import dev.primacy.core.node.LocalEffect.CreateDatabaseCluster;
 import dev.primacy.core.node.LocalEffect.Detach;
@@ -238,11 +240,32 @@ class ClusterBootstrapperIT {
         .anyMatch(s -> s.contains("root"))
         .anyMatch(s -> s.contains("chmod 0600"))
         .anyMatch(s -> s.contains("is of PostgreSQL 99"));
-    Files.writeString(a.config.dataDir().resolve("PG_VERSION"), "9.6\n");
-    assertThat(PostgresPrerequisites.listMissing(a.config))
-        .singleElement()
-        .asString()
-        .contains("is of PostgreSQL 9, but Primacy supports 15");
+  }
+
+  @Test
+  void untestedProgramsMakeNoDataAndStopNoServer() throws Exception {
+    TestServer a = cluster.primary("a");
+    TestServer b = cluster.server("b");
+    int postmaster = a.postmaster();
+    Path untested = VersionedPrograms.create(cluster.root(), "19beta1");
+    for (TestServer server : List.of(a, b)) {
+      var c = server.config;
+      server.restartAgent(
+          TestServer.changed(c, untested, c.walDir(), c.alsoListen(), c.cluster(), c.times()));
+    }
+
+    for (LocalEffect effect :
+        List.of(
+            new CreateDatabaseCluster(7),
+            new Clone(a.address(), 8),
+            new LocalEffect.Rewind(a.address(), 9))) {
+      b.refuses(effect);
+      assertThat(b.facts().trouble().orElseThrow())
+          .contains("has PostgreSQL 19, but Primacy is tested");
+    }
+    assertThat(b.config.dataDir().resolve("PG_VERSION")).doesNotExist();
+    assertThat(a.isPrimary()).isTrue();
+    assertThat(a.postmaster()).isEqualTo(postmaster);
   }
 
   private static String permissions(Path file) throws IOException {

@@ -21,7 +21,7 @@ final class ClusterOptions {
   @Option(
       names = "--bin-dir",
       paramLabel = "DIR",
-      description = "The directory of PostgreSQL's programs. Default: the newest installed.")
+      description = "The directory of PostgreSQL's programs. Default: the newest tested one.")
   private @Nullable Path binDir;
 
   /** Checks the options, and makes the start-up caches if they are missing. */
