@@ -136,7 +136,7 @@ record BenchmarkReport(
             patroni.formatSettings(),
             patroni.hasQuorumMode()
                 ? "Under both tools, either standby can confirm a commit, and a new primary waits for one.\n"
-                    + "With `synchronous_mode: true`, Patroni would skip that wait: its gaps would be shorter, and its first commits on one host only."
+                    + "With `synchronous_mode: true`, Patroni skips that wait. That can shorten its gaps, but leaves its first commits on one host."
                 : "This Patroni has no quorum mode, so it names one standby.");
   }
 
