@@ -28,6 +28,7 @@ class LostSecondsIT {
             "lost-seconds",
             "--scale=10",
             "--rate=200",
+            "--rest-seconds=5",
             "--bin-dir=" + TestPostgres.selected(),
             "--report=" + page,
             "--scenario=vacuum_full,backup,checkpoint,heavy_reads,busy_cores,slow_standby,all_disks_slow,cold_cache,hung_volume,slow_disk,lossy_cable")) {
@@ -44,5 +45,9 @@ class LostSecondsIT {
         .hasSize(3)
         .allMatch(moves -> moves.matches("[\\d.]+") && Double.parseDouble(moves) < 60);
     assertThat(home.resolve("page.svg")).content().contains("link drops 20% of packets");
+    assertThat(rows)
+        .filteredOn(row -> row.matches("[|][^|]+[|] [13] [|] [1-9][0-9]+ [|] [0-9.]+ [|]"))
+        .as("manager, agent, adapter and stand-in at rest")
+        .hasSize(4);
   }
 }

@@ -2,6 +2,7 @@ package dev.primacy.chaos.bench;
 
 import dev.primacy.chaos.LoopDisks;
 import dev.primacy.chaos.SetupCommand;
+import dev.primacy.chaos.load.CostAtRest;
 import dev.primacy.chaos.load.LoadProfile;
 import dev.primacy.chaos.load.LoadReport;
 import dev.primacy.chaos.load.LoadScenario;
@@ -128,6 +129,13 @@ final class LostSecondsBench implements Callable<Integer> {
   private int harmlessSeconds = 45;
 
   @Option(
+      names = "--rest-seconds",
+      paramLabel = "N",
+      description =
+          "At the end, measure each tool's memory and processor time for so long, without clients.")
+  private @Nullable Integer restSeconds;
+
+  @Option(
       names = "--report",
       paramLabel = "FILE",
       description = "The report; its chart lies beside it. Default: lost-seconds.md.")
@@ -170,6 +178,9 @@ final class LostSecondsBench implements Callable<Integer> {
     OneClusterBench.requireAtMost("--warm-up-seconds", warmUpSeconds, 600);
     OneClusterBench.requireAtMost("--fault-seconds", faultSeconds, 600);
     OneClusterBench.requireAtMost("--harmless-seconds", harmlessSeconds, 600);
+    if (restSeconds != null) {
+      OneClusterBench.requireAtMost("--rest-seconds", restSeconds, 600);
+    }
     if (tools.contains(Contender.OTHER) != (launcher != null)) {
       throw new CommandFailure(Exit.USAGE, "give both --tool other and --launcher, or neither");
     }
@@ -246,6 +257,11 @@ final class LostSecondsBench implements Callable<Integer> {
                       ? ""
                       : ", without start-up caches"));
       new LoadTrials(tool.title, cluster, profile, spec.binDir(), limit).run(left, report);
+      if (restSeconds != null) {
+        out.println("measuring the cost at rest");
+        cluster.startStandIns();
+        report.addCost(tool.title, CostAtRest.measure(Duration.ofSeconds(restSeconds)));
+      }
     }
     if (report.hasPassed()) {
       DurableFiles.deleteTree(spec.directory());

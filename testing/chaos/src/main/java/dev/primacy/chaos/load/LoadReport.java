@@ -26,6 +26,7 @@ public final class LoadReport {
   private final PrintStream out;
   private final List<String> notes = new ArrayList<>();
   private final List<LoadResult> results = new ArrayList<>();
+  private final List<String> costs = new ArrayList<>();
 
   /** The chart lies beside the page. */
   public LoadReport(Path page, PrintStream out) {
@@ -48,6 +49,13 @@ public final class LoadReport {
     writePage();
   }
 
+  /** Adds a section on what a tool takes from a host at rest. */
+  public void addCost(String tool, CostAtRest cost) throws IOException {
+    costs.add(cost.format(tool));
+    out.print(costs.getLast());
+    writePage();
+  }
+
   private void writePage() throws IOException {
     Files.writeString(
         page,
@@ -57,7 +65,7 @@ public final class LoadReport {
                 HEADER,
                 join(LoadReport::formatRow),
                 chart.getFileName(),
-                join(LoadReport::formatDetails)));
+                String.join("", costs) + join(LoadReport::formatDetails)));
   }
 
   /** Notes that a cluster was given up. */
