@@ -76,6 +76,7 @@ nav:
           - guides/release.md
       - Connect:
           - guides/applications.md
+          - examples/README.md
           - guides/change-data-capture.md
           - guides/slots.md
           - guides/role-change.md

@@ -1,17 +1,20 @@
-"""Prints the primary of a cluster whenever it changes: watch_topology.py CLUSTER MANAGER...
+"""Prints the primary of a cluster whenever it changes: watch_topology.py CLUSTER MANAGER,MANAGER,...
 
-docs/guides/applications.md says how to generate the package primacy.v1.
+`docs/examples/run python` generates the package primacy.v1, and runs this against the playground.
 """
 import itertools
 import os
+import signal
 import sys
 import time
 
 import grpc
 from primacy.v1 import topology_pb2
 
-cluster, *managers = sys.argv[1:]
+signal.signal(signal.SIGINT, signal.SIG_DFL)  # Ctrl-C prints no traceback
+cluster, managers = sys.argv[1:]
 seen = topology_pb2.TopologyPoint(cluster=cluster)
+printed = None
 # Without pings, a manager whose host is lost would never be noticed. A manager allows one a second.
 PINGS = [("grpc.keepalive_time_ms", 2000), ("grpc.keepalive_timeout_ms", 2000), ("grpc.http2.max_pings_without_data", 0)]
 
@@ -25,7 +28,7 @@ def connect(manager):
         return grpc.secure_channel(manager, grpc.ssl_channel_credentials(roots.read(), own, own), PINGS)
 
 
-for manager in itertools.cycle(managers):
+for manager in itertools.cycle(managers.split(",")):
     # With `seen`, a manager that is behind sends nothing older.
     request = topology_pb2.WatchTopologyRequest(cluster=cluster, seen=[seen])
     try:
@@ -34,8 +37,11 @@ for manager in itertools.cycle(managers):
             for event in watch(request.SerializeToString()):
                 if event.HasField("topology"):
                     topology = event.topology
-                    if topology.epoch > seen.epoch:
-                        print(f"epoch {topology.epoch}: {topology.primary.address}", flush=True)
+                    line = f"epoch {topology.epoch}: the primary is {topology.primary.address}"
+                    # Write to a primary only while it is certain.
+                    if topology.primary.certain and line != printed:
+                        print(line, flush=True)
+                        printed = line
                     seen.epoch, seen.revision = topology.epoch, topology.revision
                 elif event.HasField("heartbeat") and not event.heartbeat.has_leader:
                     break  # this manager may be cut off from the others
