@@ -50,6 +50,7 @@ final class LauncherTest {
   @CsvSource({
     "primacy, manager, -Xmx640m, dev.primacy.cli.Main",
     "primacy, agent, -Xmx48m, dev.primacy.cli.Main",
+    "primacy, pooler, -Xmn4m, dev.primacy.cli.Main",
     "primacy, topology, -Xmx128m, dev.primacy.cli.Main",
     "primacy-bench, failover, -Xmx2g, dev.primacy.chaos.bench.Bench"
   })
