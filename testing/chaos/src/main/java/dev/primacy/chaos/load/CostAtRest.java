@@ -24,6 +24,7 @@ public final class CostAtRest {
     ADAPTER("PgBouncer's adapter", ".*\\.cli\\.Main pooler .*"),
     STAND_IN("stand-in for health checks", ".*\\.StandIn .*"),
     PATRONI("Patroni", "\\S*python.*/patroni\\.yaml"),
+    TRACKER("Python's resource tracker", ".*multiprocessing\\.resource_tracker.*"),
     ETCD("etcd", ".*/etcd\\.yaml");
 
     private final String title;

@@ -27,7 +27,7 @@ class CostAtRestTest {
 
   @Test
   void theProgramThatStartsPatroniDoesNotLowerItsMean() {
-    String patroni = "/usr/bin/python3 /usr/bin/patroni /tmp/n1/patroni.yaml ";
+    String patroni = "/usr/bin/python3 /usr/bin/patroni n1/patroni.yaml ";
 
     assertThat(Kind.find(patroni)).contains(Kind.PATRONI);
     assertThat(Kind.find("/usr/bin/tini -s -- " + patroni)).isEmpty();
