@@ -93,6 +93,7 @@ public final class CheckCommand implements Callable<Integer> {
 
   private final CommandContext context;
   private boolean hasSaidWhy;
+  private boolean lacksManager; // in the last check, whose lines may not show that code
 
   CheckCommand(CommandContext context) {
     this.context = context;
@@ -136,8 +137,7 @@ public final class CheckCommand implements Callable<Integer> {
   /** One late answer of a manager must not page anybody, and neither must an election. */
   private CheckResult checkBeyondStall() {
     CheckResult first = check();
-    List<Diagnostic> found = first.getDiagnosticsList();
-    if (!MANAGER_UNREACHABLE.isIn(found) && !NO_LEADER.isIn(found)) {
+    if (!lacksManager) {
       return first;
     }
     return new Poller(context.progress(), "the managers", STALL, INTERVAL)
@@ -202,6 +202,7 @@ public final class CheckCommand implements Callable<Integer> {
         allowsPendingRestart
             && ServerDiagnostics.hasKind(
                 each, Set.of(ServerFindingKind.SERVER_FINDING_KIND_RESTART_PENDING)));
+    lacksManager = MANAGER_UNREACHABLE.isIn(found) || NO_LEADER.isIn(found);
     if (format == Format.TABLE) {
       found = new ArrayList<>(RootCauses.summarize(found, status));
     }

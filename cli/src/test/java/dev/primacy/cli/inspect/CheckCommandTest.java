@@ -6,7 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import dev.primacy.api.v1.ManagerRole;
 import dev.primacy.api.v1.ManagerStatus;
+import dev.primacy.api.v1.NodeState;
+import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.StatusResponse;
+import dev.primacy.api.v1.TakeoverObstacle;
 import dev.primacy.cli.command.CommandFixture;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -53,6 +56,32 @@ final class CheckCommandTest extends CommandFixture {
             .build());
     assertThat(exit.join()).as(this::out).isZero();
     assertThat(out()).doesNotContain("problem");
+  }
+
+  @Test
+  void waitsForAStalledHostThatHasAManagerAndAStandby() {
+    StatusResponse.Builder status = StatusResponse.newBuilder().setAnsweredBy("m1");
+    status.addManagersBuilder().setId("m1").setRole(ManagerRole.MANAGER_ROLE_LEADER);
+    status
+        .addManagersBuilder()
+        .setId("m2")
+        .setAddress("host2:7400")
+        .setRole(ManagerRole.MANAGER_ROLE_UNREACHABLE);
+    status
+        .addClustersBuilder()
+        .setName("orders")
+        .addNodesBuilder()
+        .setName("n2")
+        .setAddress("host2:5432")
+        .setRole(Role.ROLE_STANDBY)
+        .setState(NodeState.NODE_STATE_SILENT)
+        .setTakeoverObstacle(TakeoverObstacle.TAKEOVER_OBSTACLE_AGENT_SILENT);
+    manager.reportStatus(status.build());
+    long begun = System.nanoTime();
+
+    assertThat(run("check")).isEqualTo(1);
+    assertThat(out()).contains("manager m2 there is silent too");
+    assertThat(Duration.ofNanos(System.nanoTime() - begun)).isGreaterThan(Duration.ofSeconds(4));
   }
 
   @Test

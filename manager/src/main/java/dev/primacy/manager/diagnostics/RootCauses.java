@@ -11,6 +11,7 @@ import dev.primacy.api.v1.FailoverBlocker;
 import dev.primacy.api.v1.MissingSyncStandby;
 import dev.primacy.api.v1.NoActionReason;
 import dev.primacy.api.v1.NodeState;
+import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Severity;
 import dev.primacy.api.v1.StatusResponse;
 import java.util.ArrayList;
@@ -78,8 +79,11 @@ public final class RootCauses {
                       .map(MissingSyncStandby::getNode)
                       .toList(),
                   standbys);
-      case "failover_impossible" -> lacksOnlyStandbys(cluster) ? standbys : List.of();
-      case "failover_in_doubt" -> standbys;
+      case "failover_impossible" ->
+          lacksOnlyStandbys(cluster) ? findStandbys(effect, RootCauses::isAway) : List.of();
+      case "failover_in_doubt" ->
+          findStandbys(effect, node -> node.getState() == NodeState.NODE_STATE_CONNECTING);
+      case "not_inspected" -> findOnNodes(effect, "volume_hung", "disk_full");
       case "managers_wait" ->
           cluster.getWaiting() == NoActionReason.NO_ACTION_REASON_TOO_FEW_SYNC_STANDBYS
               ? standbys
@@ -131,7 +135,7 @@ public final class RootCauses {
           filter(
               error,
               each ->
-                  NODE_ERROR.matches(each) && says(each, ": the role ") && !isRefusedLogin(each));
+                  NODE_ERROR.matches(each) && explainsLogin(each, error) && !isRefusedLogin(each));
       return !role.isEmpty() || NODE_ERROR.matches(error)
           ? role
           : findForEach(
@@ -139,8 +143,41 @@ public final class RootCauses {
               filter(error, each -> NODE_ERROR.matches(each) && isRefusedLogin(each)));
     }
     return error.getCode().equals("task_fails")
-        ? findOnNodes(error, "volume_hung", "standby_not_ready")
+        ? findForEach(
+            error.getNodesList(),
+            findStandbys(error, node -> isAway(node) || says(error, "onnection")))
         : List.of();
+  }
+
+  private List<Diagnostic> findStandbys(Diagnostic effect, Predicate<NodeStatus> wanted) {
+    List<String> names =
+        findCluster(effect).getNodesList().stream()
+            .filter(wanted)
+            .map(NodeStatus::getName)
+            .toList();
+    return filter(
+        effect,
+        each ->
+            STANDBY_NOT_READY.matches(each)
+                && names.stream().anyMatch(each.getNodesList()::contains));
+  }
+
+  private static boolean isAway(NodeStatus node) {
+    return switch (node.getTakeoverObstacle()) {
+      case TAKEOVER_OBSTACLE_AGENT_SILENT,
+          TAKEOVER_OBSTACLE_SERVER_NOT_RUNNING,
+          TAKEOVER_OBSTACLE_BEING_REBUILT,
+          TAKEOVER_OBSTACLE_VOLUME_HUNG ->
+          true;
+      default -> false;
+    };
+  }
+
+  private static boolean explainsLogin(Diagnostic role, Diagnostic refusal) {
+    return says(role, ": the role ")
+        && (says(refusal, "password authentication failed")
+            ? says(role, "does not have the password") || says(role, "expire")
+            : says(refusal, "not permitted to log in") && says(role, "log in"));
   }
 
   private static boolean isRefusedLogin(Diagnostic error) {

@@ -284,7 +284,7 @@ final class DiagnosticsTest {
     cluster
         .setLastResort("fall back")
         .getNodesBuilder(0)
-        .setTrouble("the role r has another password");
+        .setTrouble("the role r does not have the password");
     for (int i = 1; i <= 2; i++) {
       NodeStatus.Builder node = disconnect(i, refusal).setTrouble(refusal);
       addProblem(node, ServerFindingKind.SERVER_FINDING_KIND_TASK_FAILS, refusal);
@@ -321,6 +321,23 @@ final class DiagnosticsTest {
         .singleElement()
         .matches(Diagnostics::isProblem)
         .returns("no_wal_received", Diagnostic::getCode);
+  }
+
+  @Test
+  void aDisconnectedStandbyHidesNoOtherCause() {
+    cluster
+        .setFailoverPossible(false)
+        .setFailoverBlocker(FailoverBlocker.FAILOVER_BLOCKER_NO_CANDIDATE);
+    cluster.getNodesBuilder(0).setTrouble("the role r lacks a right");
+    addProblem(
+        disconnect(2, "no pg_hba.conf entry"),
+        ServerFindingKind.SERVER_FINDING_KIND_TASK_FAILS,
+        "permission denied");
+
+    assertThat(summarize())
+        .map(Diagnostic::getCode)
+        .containsExactlyInAnyOrder(
+            "failover_impossible", "node_error", "no_wal_received", "task_fails");
   }
 
   private NodeStatus.Builder disconnect(int index, String logged) {
