@@ -3,10 +3,35 @@
 'use strict';
 
 const SAMPLES = 240;
+// A lag of a few bytes must not look like a peak.
+const LEAST_CHART_BYTES = 1024 * 1024;
 const lags = new Map();
 let answeredAt = new Date();
 let showsMany = !location.search;
 
+// The managers' diagnostics answer the two questions at the top. The first code that is found counts.
+const WRITES = {
+  site_replaced: 'This site takes no writes',
+  no_primary: 'Writes fail',
+  commits_wait: 'Writes hang',
+  primary_in_doubt: 'Writes may fail',
+  primary_sick: 'Writes are slow',
+};
+const FAILOVER = {
+  no_leader: 'No failover is possible',
+  cluster_observed: 'No failover is possible',
+  site_not_ready: 'Not ready for a promotion',
+  site_ready: 'Ready for a promotion',
+  failover_impossible: 'A failover would not work',
+  managers_on_primary: 'A failover may not work',
+  next_primary_unfit: 'The next primary is unfit',
+  failover_delayed: 'A failover would wait',
+  failover_slow: 'A failover would be slow',
+  failover_in_doubt: 'A failover may not work',
+  failover_time_unknown: 'A failover may be slow',
+  failover_ready: 'Ready for a failover',
+};
+const TONES = {SEVERITY_OK: 'good', SEVERITY_WARNING: 'busy', SEVERITY_PROBLEM: 'bad'};
 const FENCES = {
   'quorum detached': 'its synchronous standbys had left it',
   'agent confirmed': 'its agent saw that PostgreSQL had exited',
@@ -34,37 +59,47 @@ function element(tag, className, ...children) {
 }
 
 const line = (...children) => element('p', '', ...children);
-const card = (tone, title, ...rest) => element('div', `card ${tone}`, element('b', '', title), ...rest);
+const note = text => line(element('small', '', text));
+const card = (tone, title, ...rest) => element('div', `card ${tone}`, element('b', 'name', title), ...rest);
+const answerCard = (tone, title, ...rest) => element('div', `card answer ${tone}`, element('b', '', title), ...rest);
+const hostCard = (tone, name, role, zone, ...rest) => element('div', `card ${tone}`,
+  element('div', 'row', element('b', 'name', name), role && element('span', 'role', role), zone && element('small', 'zone', `zone ${zone}`)), ...rest);
 // In protobuf's JSON, an enum value begins with its type, and a 64-bit number is a string.
 // An enum value that this manager does not know is a number.
 const words = (value, type) => String(value).replace(`${type}_`, '').replaceAll('_', ' ').toLowerCase();
 
+const isPaused = cluster => cluster.pauses.some(pause => !pause.node);
+const duration = millis => millis < 1000 ? `${millis} ms` : millis < 120000 ? `${(millis / 1000).toFixed(1)} s` : `${Math.round(millis / 60000)} min`;
 const when = date => date.toLocaleString(undefined, {timeZoneName: 'short'});
 
 function bytes(count) {
   const power = Math.min(4, Math.floor(Math.log2(count || 1) / 10));
-  return `${(count / 1024 ** power).toFixed(power ? 1 : 0)} ${['B', 'KiB', 'MiB', 'GiB', 'TiB'][power]}`;
+  return `${(count / 1024 ** power).toFixed(power ? 1 : 0)} ${['B', 'kB', 'MB', 'GB', 'TB'][power]}`;
 }
 
-// An unchanged part stays, so that a command in it can be selected and copied.
+// An unchanged part stays, so that a command in it can be selected and copied. An empty section is hidden.
 function show(id, children) {
   const part = document.getElementById(id);
   const next = element('div', '', ...children);
   if (next.innerHTML !== part.innerHTML) part.replaceChildren(...next.childNodes);
+  part.closest('section')?.toggleAttribute('hidden', !part.hasChildNodes());
 }
 
 function lagChart(node) {
   const newest = node.lag_bytes === undefined ? undefined : Number(node.lag_bytes);
   const samples = [...lags.get(node.name) ?? [], newest].slice(-SAMPLES);
   lags.set(node.name, samples);
+  if (newest === undefined) return false;
   const most = Math.max(0, ...samples.filter(Number.isFinite));
   const [chart, curve] = ['svg', 'polyline'].map(tag => document.createElementNS('http://www.w3.org/2000/svg', tag));
-  chart.setAttribute('viewBox', `${samples.length - SAMPLES} -0.1 ${SAMPLES} 1.2`);
+  chart.setAttribute('viewBox', `0 -0.1 ${samples.length - 1 || 1} 1.2`);
   chart.setAttribute('preserveAspectRatio', 'none');
-  curve.setAttribute('points', samples.flatMap((lag, x) => lag === undefined ? [] : `${x},${1 - lag / (most || 1)}`).join(' '));
+  curve.setAttribute('points', samples.flatMap((lag, x) => lag === undefined ? [] : `${x},${1 - lag / Math.max(most, LEAST_CHART_BYTES)}`).join(' '));
   chart.append(curve);
-  const now = newest === undefined ? 'unknown' : bytes(newest);
-  return element('div', '', chart, element('small', '', `lag ${now}, recently up to ${bytes(most)}`));
+  chart.setAttribute('aria-hidden', 'true');
+  const time = node.lag_millis === undefined ? '' : `, ${duration(node.lag_millis)}`;
+  return element('div', 'row', element('span', '', 'lag ', element('b', '', bytes(newest) + time)), chart,
+    most > LEAST_CHART_BYTES && element('small', '', `recently ${bytes(most)}`));
 }
 
 function archiverLine(archiver) {
@@ -73,26 +108,92 @@ function archiverLine(archiver) {
   const waiting = Number(archiver.waiting_files)
     ? `${archiver.waiting_files} waiting (${bytes(Number(archiver.waiting_bytes))}), the oldest for ${seconds(archiver.oldest_waiting_millis)}` : 'no file waits';
   const last = archiver.last_file ? `; last success ${seconds(archiver.last_success_millis_ago)} ago` : '';
-  return line(element('small', '', `archiver: ${waiting}${last}`));
+  return note(`archiver: ${waiting}${last}`);
 }
 
-function nodeCard(node, diagnostics) {
-  const works = ['NODE_STATE_RUNNING', 'NODE_STATE_STREAMING'].includes(node.state) && !diagnostics.some(each => each.severity === 'SEVERITY_PROBLEM' && each.code !== 'paused' && each.nodes.includes(node.name));
-  const role = words(node.role, 'ROLE');
-  const tone = node.agent_paused ? 'busy' : 'good';
-  return card(works ? tone : 'bad', `${node.name}: ${node.sync_standby && role === 'standby' ? 'synchronous ' : ''}${role}`,
-    line(`${node.agent_paused ? 'paused, ' : ''}${words(node.state, 'NODE_STATE')}, ${node.address}${node.zone ? `, zone ${node.zone}` : ''}`), role !== 'primary' && lagChart(node),
-    node.speed?.commit_micros && line(`a commit takes ${(node.speed.commit_micros / 1000).toFixed(1)} ms`), archiverLine(node.details?.archiver));
+function describeRole(node, cluster) {
+  if (node.name === cluster.site?.standby_leader) return 'standby leader';
+  if (node.role === 'ROLE_STANDBY') return node.sync_standby ? 'synchronous standby' : 'standby';
+  if (node.role === 'ROLE_PRIMARY') return 'primary';
+  return node.name === cluster.primary && 'last primary';
 }
 
-function diagnosticCard({cluster, message, remedy, code}, tone) {
-  return element('div', `card ${tone}`, line(cluster && `${cluster}: `, message), remedy && line(remedy), element('small', '', code));
+function chooseTone(node, {diagnostics}) {
+  if (diagnostics.some(each => each.severity === 'SEVERITY_PROBLEM' && each.code !== 'paused' && each.nodes.includes(node.name))) return 'bad';
+  const state = words(node.state, 'NODE_STATE');
+  if (node.agent_paused || ['promoting', 'unconfirmed', 'catching up', 'connecting', 'detached', 'rebuilding', 'drill'].includes(state)) return 'busy';
+  return ['running', 'streaming'].includes(state) ? 'good' : 'bad';
+}
+
+function nodeCard(node, cluster, upstream) {
+  const isPrimary = node.role === 'ROLE_PRIMARY';
+  const commit = isPrimary && !cluster.commit_wait && node.speed?.commit_micros;
+  return hostCard(chooseTone(node, cluster), node.name, describeRole(node, cluster), node.zone,
+    note(`${node.address} · ${node.agent_paused ? 'paused, ' : ''}${words(node.state, 'NODE_STATE')}${upstream ? ` from ${upstream.name}` : ''}`),
+    commit && line('a commit takes ', element('b', '', duration(Math.max(0.1, commit / 1000).toFixed(1)))),
+    !isPrimary && lagChart(node), archiverLine(node.details?.archiver));
+}
+
+function sourceCard({source_primary: primary, source_hosts: hosts}) {
+  if (!hosts.length) return card('', 'The WAL archive');
+  return card(primary ? '' : 'bad', 'The source', note(primary ? `its primary is ${primary}` : `no primary found at ${hosts.join(' or ')}`));
+}
+
+// Shows each node once. It gets an arrow only while it gets WAL.
+function showReplication(cluster) {
+  const nodes = cluster?.nodes ?? [];
+  const source = cluster?.phase === 'PHASE_FOLLOWING' && {name: 'the source'};
+  const roots = source ? [source] : nodes.filter(node => node.role === 'ROLE_PRIMARY');
+  // In a standby cluster, a node that catches up reads the archive.
+  const readsArchive = source && !cluster.site.source_hosts.length;
+  const isFed = ({state}) => state === 'NODE_STATE_STREAMING' || (state === 'NODE_STATE_CATCHING_UP' && (!source || readsArchive));
+  // The status does not say whether an observed standby streams from the primary or from another standby.
+  const findUpstream = node => isFed(node) && !node.observed
+    && (node.upstream ? nodes.find(each => each.name === node.upstream) : roots.length === 1 && roots[0]);
+  const left = new Set(nodes);
+  const branch = node => {
+    left.delete(node);
+    const followers = [...left].filter(each => findUpstream(each) === node);
+    return element('li', '', node === source ? sourceCard(cluster.site) : nodeCard(node, cluster, findUpstream(node)),
+      followers.length && element('ul', '', ...followers.map(branch)));
+  };
+  const tree = roots.map(branch);
+  show('apart', [...left].filter(node => !isFed(node)).map(branch));
+  // The rest streams from a server that is not known. Those with followers go first.
+  const rest = [...left].sort((a, b) => Boolean(findUpstream(a)) - Boolean(findUpstream(b)));
+  show('tree', [...tree, ...rest.map(node => left.has(node) && branch(node))]);
+}
+
+const diagnosticLines = ({cluster, message, remedy, code, severity}) =>
+  [line(showsMany && cluster && `${cluster}: `, message), remedy && line(element('b', '', 'What to do: '), remedy), severity !== 'SEVERITY_OK' && note(code)];
+
+// Removes its diagnostic from the set, so that the page says it once.
+function takeAnswer(titles, found) {
+  const [first] = Object.keys(titles).flatMap(code => [...found].filter(each => each.code === code));
+  return found.delete(first) && answerCard(TONES[first.severity], titles[first.code], ...diagnosticLines(first));
+}
+
+function answerWrites(cluster, found) {
+  if (cluster.phase === 'PHASE_FOLLOWING') return answerCard('', 'This site takes no writes', line('it is a standby cluster'));
+  const trouble = takeAnswer(WRITES, found);
+  if (trouble || !cluster.failover_budget?.primary_up || !cluster.durability?.rule) return trouble;
+  const {required, sync_standbys: standbys} = cluster.durability;
+  if (standbys.length < required) return answerCard('bad', WRITES.commits_wait, line('too few standbys can acknowledge them'));
+  return answerCard('good', 'Writes work', line(required ? `commits wait for ${required} of (${standbys.join(' ')})` : 'commits wait for no standby, so a failover may lose some'));
+}
+
+function answerFailover(cluster, found) {
+  if (isPaused(cluster)) return answerCard('busy', 'No failover is possible', line('the cluster is paused'));
+  const known = takeAnswer(FAILOVER, found);
+  if (known || !cluster.primary || cluster.phase === 'PHASE_FOLLOWING') return known;
+  if (['PHASE_STEADY', 'PHASE_ADOPTING'].includes(cluster.phase)) return answerCard('busy', 'A failover may not work', line(`for details: primacy check ${cluster.name}`));
+  return answerCard('busy', 'A change of primary is under way', line(`for details: primacy explain ${cluster.name}`));
 }
 
 function managerCard(manager) {
   const role = words(manager.role, 'MANAGER_ROLE');
   const works = ['leader', 'follower'].includes(role);
-  return card(works ? 'good' : 'bad', `${manager.id}: ${role}`, line(manager.address));
+  return hostCard(works ? 'good' : 'bad', manager.id, role, manager.zone, note(manager.address));
 }
 
 function timeLine(phases) {
@@ -138,25 +239,26 @@ function backupCards({running, last_success: success, last_failure: failure, fai
 function operationCard(operation) {
   const {planned, forced, cause, choice, problem, outcome} = operation;
   if (problem?.kind === 'OPERATION_PROBLEM_KIND_PROMOTED_BY_HAND') {
-    return card('good', `Epoch ${operation.epoch}: ${problem.nodes[0]} was promoted by hand`, line(element('small', '', when(new Date(Number(operation.begun_at_millis))))));
+    return card('good', `Epoch ${operation.epoch}: ${problem.nodes[0]} was promoted by hand`, note(when(new Date(Number(operation.begun_at_millis)))));
   }
   const site = planned?.successor === undefined ? SITE_CHANGES[problem?.kind] : 'move to the other site';
   const order = planned ?? forced;
   const kind = site ?? (planned ? 'switchover' : forced && forced.requested_by !== 'the managers' ? 'forced failover' : 'failover');
-  return card({OUTCOME_CONFIRMED: 'good', OUTCOME_UNDER_WAY: 'busy'}[outcome] ?? 'bad', `Epoch ${operation.epoch}: ${kind}, ${words(outcome, 'OUTCOME')}`,
-    line(element('small', '', when(new Date(Number(operation.begun_at_millis))))),
+  const tone = {OUTCOME_CONFIRMED: 'good', OUTCOME_UNDER_WAY: 'busy'}[outcome] ?? 'bad';
+  const story = element('div', '', element('b', 'name', `Epoch ${operation.epoch}: ${kind}, ${words(outcome, 'OUTCOME')}`),
+    note(when(new Date(Number(operation.begun_at_millis)))),
     !site && line(order ? `Requested by ${order.requested_by}: from ${order.from} to ${order.to}.` : `The primary ${cause.node} failed: ${words(cause.verdict, 'VERDICT')}.`),
     problem && !SITE_CHANGES[problem.kind] && line(`Problem: ${words(problem.kind, 'OPERATION_PROBLEM_KIND')}.`),
     ...(choice?.fences ?? []).map(fenceLine),
     choice && line(choice.ranking.map(standing).join(' ')),
-    ...operation.losses.map(loss => line(`Lost on ${loss.primary}: ${loss.bytes === undefined ? 'not yet known' : bytes(Number(loss.bytes))}.`)),
-    ...timeLine(operation.phase_times));
+    ...operation.losses.map(loss => line(`Lost on ${loss.primary}: ${loss.bytes === undefined ? 'not yet known' : bytes(Number(loss.bytes))}.`)));
+  return element('div', `card operation ${tone}`, story, element('div', '', ...timeLine(operation.phase_times)));
 }
 
 function headline(cluster) {
   if (!cluster) return 'No cluster yet';
   if (cluster.phase === 'PHASE_OBSERVING') return `${cluster.name}: ${cluster.primary ? `${cluster.primary} is primary; ` : ''}only observed, so Primacy does not fail over`;
-  if (cluster.pauses.some(pause => !pause.node)) return `${cluster.name}: paused, so there is no failover`;
+  if (isPaused(cluster)) return `${cluster.name}: paused, so there is no failover`;
   if (cluster.phase === 'PHASE_FOLLOWING') return `${cluster.name}: standby cluster, with ${cluster.site.standby_leader || 'no node'} as standby leader`;
   if (cluster.commit_wait) return `${cluster.name}: writes have been waiting for ${Math.round(Number(cluster.commit_wait.millis) / 1000)} s`;
   if (cluster.phase === 'PHASE_STEADY' && !cluster.failover_budget.primary_up) return `${cluster.name}: primary ${cluster.primary}, ${words(cluster.verdict, 'VERDICT')}`;
@@ -195,21 +297,21 @@ function showState({status, operations}) {
   showsMany = summaries.length > 0;
   document.title = showsMany ? `${summaries.length} clusters, ${troubled || 'none'} with problems` : headline(cluster);
   document.getElementById('back').hidden = showsMany || !location.search;
-  document.querySelectorAll('.one, .many').forEach(part => { part.hidden = part.matches('.many') !== showsMany; });
+  document.getElementById('fleet').hidden = !showsMany;
   show('headline', [document.title]);
-  const found = [status, ...status.clusters].flatMap(each => each.diagnostics);
-  const cards = (severity, tone) => found.filter(each => each.severity === severity).map(each => diagnosticCard(each, tone));
-  const problems = cards('SEVERITY_PROBLEM', 'bad');
-  show('problems', [...problems, !problems.length && !troubled && element('p', 'card good', 'No problem found.'), ...cards('SEVERITY_WARNING', 'busy'),
-    ...found.filter(each => each.code === 'site_ready').map(each => diagnosticCard(each, 'good'))]);
+  const found = new Set([status, ...status.clusters].flatMap(each => each.diagnostics));
+  const list = severity => [...found].filter(each => each.severity === severity);
+  const problems = summaries.reduce((sum, each) => sum + each.problems, list('SEVERITY_PROBLEM').length);
+  show('health', [element('b', `name ${problems ? 'bad' : 'good'}`, `${problems || 'No'} problem${problems > 1 ? 's' : ''} found`)]);
+  show('answers', cluster ? [answerWrites(cluster, found), answerFailover(cluster, found)] : []);
+  show('problems', ['SEVERITY_PROBLEM', 'SEVERITY_WARNING'].flatMap(list).map(each => element('div', `card ${TONES[each.severity]}`,
+    element('b', 'name', words(each.severity, 'SEVERITY')), ...diagnosticLines(each))));
   showClusters(summaries);
-  show('nodes', (cluster?.nodes ?? []).map(node => nodeCard(node, cluster.diagnostics)));
-  const access = cluster ? accessCards(cluster) : [];
-  show('access', access.length ? access : ['None.']);
-  const backup = backupCards(cluster?.backup ?? {});
-  show('backup', backup.length ? backup : ['No backup was verified.']);
+  showReplication(cluster);
+  show('access', cluster ? accessCards(cluster) : []);
+  show('backup', backupCards(cluster?.backup ?? {}));
   show('managers', status.managers.map(managerCard));
-  show('operations', operations.length ? operations.reverse().map(operationCard) : ['None yet.']);
+  show('operations', operations.reverse().map(operationCard));
 }
 
 async function refresh() {

@@ -276,6 +276,9 @@ class ApplicationsIT {
       browser.open("http://" + cluster.plan().managers().getFirst().http());
       browser.awaitText(cluster.findPrimary() + " is primary", "No problem found");
       NodeId old = cluster.findPrimary();
+      browser.awaitText("Writes work", "Ready for a failover", "streaming from " + old);
+      assertThat(browser.evaluate("document.body.innerText"))
+          .doesNotContain("Verification of backups");
       // Without the standbys' agents, the failover cannot end.
       List<FrozenProcesses> agents =
           cluster.plan().nodes().stream()
@@ -285,7 +288,9 @@ class ApplicationsIT {
               .toList();
       try {
         var _ = cluster.server(old).kill();
-        browser.awaitText("failover, under way", "silent");
+        browser.awaitText("failover, under way", "silent", "Writes fail", "Not seen streaming");
+        assertThat(browser.evaluate("document.body.innerText"))
+            .doesNotContain("Ready for a failover");
       } finally {
         agents.forEach(FrozenProcesses::close);
       }
