@@ -5,6 +5,7 @@ strict: true
 validation: {omitted_files: warn, absolute_links: warn, unrecognized_links: warn, anchors: warn}
 hooks: [docs/site/hooks.py]
 exclude_docs: |
+  /record-samples
   /site/hooks.py
   __pycache__/
 not_in_nav: /design/decisions/0*
