@@ -189,7 +189,8 @@ class Step:
         accepted = [f"--accept={code}" for code in self.host.accept]
         answer = self.run("switchover", "--from", self.host.node, "--to", target, *accepted, "--yes", "--wait", str(max(self.host.seconds, 600)), "--output", "json")
         if answer.returncode:
-            raise Problem(" ".join(answer.stderr.splitlines()[-3:]) + ".")
+            messages = [line for line in answer.stderr.splitlines() if not line.endswith("s so far)")]
+            raise Problem(" ".join(messages[-3:]) + ".")
         self.epoch = int(json.loads(answer.stdout)["epoch"])
         self.wait(self.require_whole)
 

@@ -211,7 +211,8 @@ class PatchIT extends OnFreshHosts {
 
   private static int readEpoch() throws IOException, InterruptedException {
     return Integer.parseInt(
-        shell("primacy status --output json | grep -Po -m 1 '\"epoch\": \"\\K[0-9]+'").strip());
+        shell("primacy status --output json 2>&1 | grep -Po -m 1 '\"epoch\": \"\\K[0-9]+'")
+            .strip());
   }
 
   private static String readPassword() throws IOException {

@@ -150,7 +150,10 @@ class BackupGuideIT {
     asOperator(
         "primacy config set orders --yes backup.verify_command='touch %d/begun; exec sleep 600'");
     try (Run.Started command = Run.start(cluster, "backup", "verify")) {
-      await(() -> Files.exists(copy.resolve("data/begun")) && !command.saidOnError().isEmpty());
+      await(() ->
+          Files.exists(copy.resolve("data/begun"))
+              && command.saidOnError().stream()
+                  .anyMatch(line -> !line.contains("waiting for the managers")));
       command.terminate();
       await(() -> !cluster.fetchStatus().orElseThrow().getClusters(0).getBackup().hasRunning());
       assertThat(copy).doesNotExist();

@@ -55,7 +55,9 @@ class BadInputIT {
     Run run = Run.of(cluster, command.split(" "));
     assertThat(run.exit()).isEqualTo(1);
     assertThat(run.out()).isEmpty();
-    assertThat(run.err()).containsExactly("primacy: no cluster is named 'nope'; known: demo");
+    assertThat(run.err())
+        .filteredOn(line -> !line.endsWith("s so far)"))
+        .containsExactly("primacy: no cluster is named 'nope'; known: demo");
   }
 
   @Test
