@@ -4,14 +4,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.primacy.core.TestPostgres;
+import dev.primacy.localcluster.FrozenProcesses;
 import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -100,7 +108,7 @@ class PlaygroundIT {
 
   /** A package upgrade replaces Java, and removes the jars, whose names contain their versions. */
   @Test
-  void runningProcessesStayWholeWhenTheirInstallationIsReplaced() throws IOException {
+  void runningProcessesStayWholeWhenTheirInstallationIsReplaced() throws Exception {
     RealCluster.rehearseOnce();
     shell("cp -a '%s/.' runtime".formatted(System.getProperty("java.home")));
     Map<String, String> own = Map.of("PRIMACY_CACHE", "", "PRIMACY_JAVA_HOME", home + "/runtime");
@@ -134,12 +142,81 @@ class PlaygroundIT {
               "Primacy was installed, but manager m1 was not restarted",
               "manager m2 was not");
       String standby = succeed("status").replaceFirst("(?s).*(n\\d) +\\S+ +standby.*", "$1");
-      var _ = succeed("reinit", standby, "--yes");
+      // The examples share this playground, and start while the standby is rebuilt.
+      try (Run.Started java = Run.startExample(home, "java");
+          Run.Started python = Run.startExample(home, "python")) {
+        var _ = succeed("reinit", standby, "--yes");
+        assertExamplesFollowAFailover(java, python);
+      }
       for (String process : List.of("m1", "m2", "m3", "n1", "n2", "n3")) {
         assertThat(home.resolve("pg/" + process + "/log"))
             .content()
             .doesNotContain("NoClassDefFound", "ServiceConfigurationError", "files are missing");
       }
+    }
+  }
+
+  private void assertExamplesFollowAFailover(Run.Started java, Run.Started python)
+      throws Exception {
+    var _ = succeed("check", "--wait", "60");
+    String url = succeed("dsn", "--for", "jdbc");
+    String old = query(url, "select inet_server_port()");
+    awaitLine(java, "stored on 127.0.0.1:" + old);
+    awaitLine(python, "the primary is 127.0.0.1:" + old);
+
+    killPrimaryDuringAnOrder(url, old);
+
+    awaitLine(java, "the commit got no answer");
+    String next = query(url, "select inet_server_port()");
+    assertThat(next).isNotEqualTo(old);
+    awaitLine(java, "stored on 127.0.0.1:" + next);
+    awaitLine(python, "the primary is 127.0.0.1:" + next);
+    assertThat(query(url, "select count(*) - count(distinct number) from orders"))
+        .as("orders stored twice")
+        .isEqualTo("0");
+    assertThat(query(url, "select max(number) - count(distinct number) from orders"))
+        .as("lost orders")
+        .isEqualTo("0");
+  }
+
+  /** While the WAL receivers are stopped, a commit waits for its answer. */
+  private void killPrimaryDuringAnOrder(String url, String port) throws IOException {
+    List<ProcessHandle> receivers = new ArrayList<>();
+    ProcessHandle primary = null;
+    for (String node : List.of("n1", "n2", "n3")) {
+      List<String> lines = Files.readAllLines(home.resolve("pg/" + node + "/data/postmaster.pid"));
+      ProcessHandle server = ProcessHandle.of(Long.parseLong(lines.getFirst())).orElseThrow();
+      server
+          .children()
+          .filter(child -> readProcFile(child, "cmdline").contains("walreceiver"))
+          .forEach(receivers::add);
+      if (lines.get(3).equals(port)) {
+        primary = server;
+      }
+    }
+    String waiting =
+        "select count(*) from pg_stat_activity where application_name = 'PlaceOrders' and wait_event = 'SyncRep'";
+    try (FrozenProcesses _ = FrozenProcesses.of(receivers)) {
+      await().atMost(READY).until(() -> query(url, waiting).equals("1"));
+      Objects.requireNonNull(primary).destroyForcibly();
+    }
+  }
+
+  private static void awaitLine(Run.Started example, String text) {
+    await()
+        .atMost(READY)
+        .until(() -> example.hasEnded() || example.said().toString().contains(text));
+    assertThat(example.said())
+        .as("%s", example.saidOnError())
+        .anyMatch(line -> line.contains(text));
+  }
+
+  private static String query(String url, String sql) throws SQLException {
+    try (Connection client = DriverManager.getConnection(url);
+        Statement statement = client.createStatement();
+        ResultSet row = statement.executeQuery(sql)) {
+      row.next();
+      return row.getString(1);
     }
   }
 

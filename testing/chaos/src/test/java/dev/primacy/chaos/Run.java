@@ -105,6 +105,13 @@ record Run(int exit, List<String> out, List<String> err) {
     return start("", home, environment, arguments);
   }
 
+  /** Starts one of its example applications. */
+  static Started startExample(Path home, String language) {
+    return start(
+        List.of(Path.of("../../docs/examples/run").toAbsolutePath().toString(), language),
+        Map.of("HOME", home.toString(), "PRIMACY_BUILD", "never"));
+  }
+
   /** Starts its benchmark. */
   static Started startBench(Path home, String... arguments) {
     return start("-bench", home, Map.of(), arguments);
