@@ -2,7 +2,9 @@ package dev.primacy.chaos.load;
 
 import dev.primacy.chaos.MemoryUsage;
 import dev.primacy.os.Deadline;
-import dev.primacy.postgres.process.RunningProcesses;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -76,9 +78,18 @@ public final class CostAtRest {
   }
 
   private static Optional<Watched> watch(ProcessHandle process) {
-    return Kind.find(RunningProcesses.readTitle((int) process.pid()))
+    return Kind.find(readTitle(process))
         .flatMap(kind ->
             process.info().totalCpuDuration().map(time -> new Watched(kind, process, time)));
+  }
+
+  /** The JDK cuts a long command line short. */
+  private static String readTitle(ProcessHandle process) {
+    try {
+      return Files.readString(Path.of("/proc/" + process.pid() + "/cmdline")).replace('\0', ' ');
+    } catch (IOException e) {
+      return ""; // it has ended
+    }
   }
 
   private static void rest(Duration time) {
