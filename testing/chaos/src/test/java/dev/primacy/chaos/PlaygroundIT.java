@@ -159,7 +159,8 @@ class PlaygroundIT {
   private void assertExamplesFollowAFailover(Run.Started java, Run.Started python)
       throws Exception {
     var _ = succeed("check", "--wait", "60");
-    String url = succeed("dsn", "--for", "jdbc");
+    // This test has no pool that would repeat a slow first login.
+    String url = succeed("dsn", "--for", "jdbc").replaceAll("Timeout=\\d+", "Timeout=60");
     String old = query(url, "select inet_server_port()");
     awaitLine(java, "stored on 127.0.0.1:" + old);
     awaitLine(python, "the primary is 127.0.0.1:" + old);
