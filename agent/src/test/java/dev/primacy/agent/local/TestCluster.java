@@ -121,9 +121,18 @@ public final class TestCluster implements AutoCloseable {
     return server;
   }
 
+  /** Starts a standby, and waits until it streams and shows all that the primary has committed. */
   public TestServer standby(String name, TestServer primary, long admission) throws IOException {
     TestServer server = detached(name);
     attach(server, primary, admission);
+    try {
+      String replayed =
+          "select pg_last_wal_replay_lsn() >= '%s'"
+              .formatted(primary.sql("select pg_current_wal_flush_lsn()"));
+      await().until(() -> server.sql(replayed).equals("t"));
+    } catch (SQLException e) {
+      throw new IOException(e);
+    }
     return server;
   }
 
