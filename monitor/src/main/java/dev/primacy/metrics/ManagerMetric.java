@@ -250,7 +250,7 @@ public enum ManagerMetric implements Metric {
       GAUGE,
       LEADING_MANAGER,
       "1 while writes would continue by an automatic failover if the primary failed"
-          + " now; 0 while they would not. It assumes that the standbys can log in to the new primary. No series while the primary is being replaced.",
+          + " now; 0 while they would not, or while a finding of `primacy check` puts that in doubt, such as a wrong replication password. No series while the primary is being replaced.",
       "cluster"),
   CLUSTER_FAILOVERS_LEFT(
       "primacy_cluster_failovers_left",

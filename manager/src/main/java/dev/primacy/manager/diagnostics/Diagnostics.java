@@ -58,6 +58,11 @@ public final class Diagnostics {
         .toList();
   }
 
+  /** Returns whether writes would continue, soon or late, if the primary's host failed now. */
+  public static boolean wouldFailoverWork(ClusterStatus cluster, StatusResponse status) {
+    return TakeoverDiagnostics.wouldWork(cluster, status.getManagersList());
+  }
+
   public static boolean isProblem(Diagnostic diagnostic) {
     return diagnostic.getSeverity() == SEVERITY_PROBLEM;
   }

@@ -52,7 +52,7 @@ final class TakeoverDiagnostics {
               "keep three running on different hosts; to add one: primacy managers add"));
     } else if (!WriteGapDiagnostics.isShort(cluster.getWriteGap())) {
       found.add(WriteGapDiagnostics.explainLongGap(cluster));
-    } else if (isAssured(cluster) && !needsDisconnectedStandby(cluster)) {
+    } else if (cluster.hasWriteGap() && isBeyondDoubt(cluster)) {
       found.add(FAILOVER_READY.create(WriteGapDiagnostics.describeShortGap(cluster), ""));
     }
     if (needsDisconnectedStandby(cluster)) {
@@ -87,9 +87,15 @@ final class TakeoverDiagnostics {
     return disconnected > 0 && standbys.size() - disconnected - 1 < required;
   }
 
-  /** Whether a failover is expected to work, and nothing else in the status speaks against that. */
-  private static boolean isAssured(ClusterStatus cluster) {
-    return cluster.hasWriteGap()
+  static boolean wouldWork(ClusterStatus cluster, List<ManagerStatus> managers) {
+    return cluster.getFailoverPossible()
+        && !losesManagersWithPrimary(cluster, managers)
+        && isBeyondDoubt(cluster);
+  }
+
+  /** Whether nothing else in the status speaks against the forecast of a failover. */
+  private static boolean isBeyondDoubt(ClusterStatus cluster) {
+    return !needsDisconnectedStandby(cluster)
         && cluster.getNodesList().stream()
             .filter(node -> node.getName().equals(cluster.getPrimary()))
             .allMatch(node -> node.getTrouble().isEmpty())

@@ -8,7 +8,6 @@ import static dev.primacy.metrics.ManagerMetric.CLUSTER_EPOCH;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_EXPECTED_WRITE_GAP;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_FAILOVERS_LEFT;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_FAILOVER_DELAY;
-import static dev.primacy.metrics.ManagerMetric.CLUSTER_FAILOVER_POSSIBLE;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_LAST_CONFIRMED;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_PAUSED;
 import static dev.primacy.metrics.ManagerMetric.CLUSTER_PHASE;
@@ -96,9 +95,7 @@ final class ClusterGauges {
         .waiting()
         .ifPresent(
             reason -> page.set(CLUSTER_WAITING, true, cluster, ApiEnums.toMetricLabel(reason)));
-    Optional<FailoverReadiness> readiness = FailoverReadiness.of(view);
-    readiness.ifPresent(ready -> page.set(CLUSTER_FAILOVER_POSSIBLE, ready.isPossible(), cluster));
-    readiness
+    FailoverReadiness.of(view)
         .flatMap(FailoverReadiness::takeover)
         .flatMap(new WriteGapEstimate(view, details)::estimate)
         .ifPresent(gap -> {

@@ -2,6 +2,7 @@ package dev.primacy.manager.metrics;
 
 import static dev.primacy.api.v1.Severity.SEVERITY_OK;
 
+import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.consensus.LogStatus;
@@ -13,7 +14,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Exports the problems and warnings of the status, while this manager leads. */
+/** Exports what {@code check} would find, while this manager leads. */
 public record DiagnosticGauges(Supplier<LogStatus> log, Supplier<StatusResponse> status)
     implements Consumer<GaugeReadings> {
 
@@ -21,7 +22,16 @@ public record DiagnosticGauges(Supplier<LogStatus> log, Supplier<StatusResponse>
   public void accept(GaugeReadings page) {
     LogStatus own = log.get();
     if (own.alive() && own.role() == LogStatus.Role.LEADER) {
-      Diagnostics.listAll(status.get()).stream()
+      StatusResponse now = status.get();
+      for (ClusterStatus cluster : now.getClustersList()) {
+        if (cluster.hasFailoverPossible()) {
+          page.set(
+              ManagerMetric.CLUSTER_FAILOVER_POSSIBLE,
+              Diagnostics.wouldFailoverWork(cluster, now),
+              cluster.getName());
+        }
+      }
+      Diagnostics.listAll(now).stream()
           .filter(each -> each.getSeverity() != SEVERITY_OK)
           .flatMap(DiagnosticGauges::listLabels)
           .distinct()

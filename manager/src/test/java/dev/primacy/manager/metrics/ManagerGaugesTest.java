@@ -4,6 +4,7 @@ import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.LagTimes;
+import dev.primacy.api.v1.ManagerRole;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.consensus.LogStatus;
@@ -39,6 +40,7 @@ final class ManagerGaugesTest {
   private final Map<NodeId, ServerDetails> details = new HashMap<>();
   private final ClusterBuilder cluster =
       aCluster().withPrimary("a").withStandby("b").withStandby("c");
+  private String primaryError = "";
 
   @Test
   void everyManagerTellsOfItself() {
@@ -60,6 +62,13 @@ final class ManagerGaugesTest {
         .noneMatch(series -> series.startsWith("primacy_node_state"))
         .noneMatch(series -> series.startsWith("primacy_node_lag"))
         .anyMatch(series -> series.startsWith("primacy_node_heard"));
+  }
+
+  @Test
+  void noFailoverIsPromisedWhileThePrimaryLocksOutItsStandbys() {
+    assertThat(page(Role.LEADER).value("primacy_cluster_failover_possible", CLUSTER)).isEqualTo(1);
+    primaryError = "the role replicator does not have the password";
+    assertThat(page(Role.LEADER).value("primacy_cluster_failover_possible", CLUSTER)).isZero();
   }
 
   @Test
@@ -244,13 +253,17 @@ final class ManagerGaugesTest {
             OptionalLong.of(250));
     LogStatus status = new LogStatus(role, 7, Optional.empty(), 41, 40, List.of(peer), -1, true);
     Metrics metrics = Metrics.ofManager("m1");
-    StatusResponse facts =
+    StatusResponse.Builder facts =
         StatusResponse.newBuilder()
-            .addClusters(ClusterStatusMapper.write(snapshot.view(), snapshot.waiting(), details))
-            .build();
+            .addClusters(ClusterStatusMapper.write(snapshot.view(), snapshot.waiting(), details));
+    facts.addManagersBuilder().setId("m1").setRole(ManagerRole.MANAGER_ROLE_LEADER);
+    if (!primaryError.isEmpty()) {
+      facts.getClustersBuilder(0).getNodesBuilder(0).setTrouble(primaryError);
+    }
     metrics.setGaugeSource(
         new ManagerGauges(() -> status, () -> snapshots, _ -> details, () -> ViewBuilder.NOW)
-            .andThen(new DiagnosticGauges(() -> status, () -> Diagnostics.addTo(facts, 0))));
+            .andThen(
+                new DiagnosticGauges(() -> status, () -> Diagnostics.addTo(facts.build(), 0))));
     return Page.read(metrics.renderPage());
   }
 }
