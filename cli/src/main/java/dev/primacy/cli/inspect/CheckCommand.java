@@ -110,11 +110,7 @@ public final class CheckCommand implements Callable<Integer> {
         waitSeconds == null ? checkBeyondStall() : checkFor(Duration.ofSeconds(waitSeconds));
     String text =
         format.render(
-            result,
-            () ->
-                result.getDiagnosticsList().stream()
-                    .map(each -> DiagnosticText.formatForCheck(each, remote.terminalCapabilities()))
-                    .toList());
+            result, () -> result.getDiagnosticsList().stream().map(this::formatLine).toList());
     if (!text.isEmpty()) {
       context.out().println(text);
     }
@@ -125,6 +121,13 @@ public final class CheckCommand implements Callable<Integer> {
       DiagnosticText.formatRunbooks(result.getDiagnosticsList()).ifPresent(context::printMessage);
     }
     return result.getPassed() ? Exit.DONE.code() : Exit.FAILED.code();
+  }
+
+  /** Pipes get whole lines, for grep and for cron. */
+  private String formatLine(Diagnostic found) {
+    return context.isTerminal()
+        ? DiagnosticText.formatForCheckOnTerminal(found, remote.terminalCapabilities())
+        : DiagnosticText.formatForCheck(found, remote.terminalCapabilities());
   }
 
   private CheckResult checkFor(Duration time) {

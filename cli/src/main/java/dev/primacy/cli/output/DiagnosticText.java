@@ -27,6 +27,19 @@ public final class DiagnosticText {
         + style.replaceUnsupportedCharacters(formatCluster(found) + Diagnostics.describe(found));
   }
 
+  /** Like {@link #formatForCheck}, but after a long message, the remedy starts below it. */
+  public static String formatForCheckOnTerminal(Diagnostic found, TerminalCapabilities style) {
+    if (found.getRemedy().isEmpty()
+        || formatForCheck(found, TerminalCapabilities.PLAIN).length() <= LONG_LINE) {
+      return formatForCheck(found, style);
+    }
+    return formatForCheck(found.toBuilder().clearRemedy().build(), style)
+        + "\n         "
+        + style.arrowSymbol()
+        + " "
+        + style.replaceUnsupportedCharacters(found.getRemedy());
+  }
+
   /** Returns an indented line. After a long message, the remedy gets a line of its own. */
   static List<String> formatForStatus(Diagnostic found, String prefix, TerminalCapabilities style) {
     String start = (found.getSeverity() == SEVERITY_WARNING ? "  warning: " : "  ") + prefix;

@@ -28,12 +28,26 @@ public abstract class CommandFixture {
   }
 
   public int run(String... arguments) {
+    return run(false, arguments);
+  }
+
+  public int runOnTerminal(String... arguments) {
+    return run(true, arguments);
+  }
+
+  private int run(boolean isTerminal, String[] arguments) {
     CommandContext shell =
         CommandContext.of(
             new PrintStream(out, true, StandardCharsets.UTF_8),
             new PrintStream(err, true, StandardCharsets.UTF_8),
-            Map.of("PRIMACY_MANAGERS", manager.address(), "PRIMACY_CLIENT_FILE", "none"),
-            false);
+            Map.of(
+                "PRIMACY_MANAGERS",
+                manager.address(),
+                "PRIMACY_CLIENT_FILE",
+                "none",
+                "TERM",
+                "xterm"),
+            isTerminal);
     shell.progress().hideWaits(); // otherwise the output would depend on the load of the machine
     return Main.run(arguments, shell);
   }

@@ -36,6 +36,24 @@ final class CheckCommandTest extends CommandFixture {
   }
 
   @Test
+  void onlyATerminalGetsALongLinesRemedyBelowIt() {
+    StatusResponse.Builder status = StatusResponse.newBuilder().setAnsweredBy("m1");
+    status.addManagersBuilder().setId("m1").setRole(ManagerRole.MANAGER_ROLE_LEADER);
+    status
+        .addClustersBuilder()
+        .setName("orders")
+        .addNodesBuilder()
+        .setName("n1")
+        .setTrouble("long ".repeat(20) + "error");
+    manager.reportStatus(status.build());
+
+    assertThat(run("check")).isEqualTo(1);
+    assertThat(out()).contains("error; for details");
+    assertThat(runOnTerminal("check")).isEqualTo(1);
+    assertThat(out()).contains("error\n         → for details");
+  }
+
+  @Test
   void printsOnlyProblemsForCron() {
     assertThat(run("check", "--quiet", "--wait", "0")).isEqualTo(1);
     assertThat(out()).contains("problem  ").doesNotContain("ok       ");
