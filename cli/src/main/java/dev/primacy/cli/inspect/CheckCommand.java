@@ -27,6 +27,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -152,12 +153,12 @@ public final class CheckCommand implements Callable<Integer> {
   private Optional<CheckResult> tryCheck(Deadline end) {
     try {
       CheckResult result = check();
-      if (result.getPassed() || end.hasPassed()) {
+      if (result.getPassed()) {
         return Optional.of(result);
       }
       Diagnostic first = result.getDiagnostics(0);
       printProblemOnce(DiagnosticText.formatCluster(first) + Diagnostics.describe(first));
-      return Optional.empty();
+      return end.hasPassed() ? Optional.of(result) : Optional.empty();
     } catch (CommandFailure e) {
       if (e.exit() == Exit.USAGE || e.exit() == Exit.CONFIGURATION || end.hasPassed()) {
         throw e; // waiting does not mend it
@@ -169,7 +170,7 @@ public final class CheckCommand implements Callable<Integer> {
 
   /** Only once, because the figures in a problem change with each check. */
   private void printProblemOnce(String problem) {
-    if (!hasSaidWhy && !quiet) {
+    if (!hasSaidWhy && !quiet && !Objects.equals(waitSeconds, 0)) {
       context.printMessage("waiting up to %d s: %s".formatted(waitSeconds, problem));
     }
     hasSaidWhy = true;

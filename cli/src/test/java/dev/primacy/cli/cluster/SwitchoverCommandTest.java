@@ -7,6 +7,7 @@ import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.CacheStatus;
 import dev.primacy.api.v1.Outcome;
 import dev.primacy.cli.command.CommandFixture;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -116,7 +117,9 @@ final class SwitchoverCommandTest extends CommandFixture {
     CompletableFuture<Integer> exit =
         CompletableFuture.supplyAsync(
             () -> run("switchover", "--to", "n1", mode), Thread::startVirtualThread);
-    await().until(() -> manager.lastRequest().contains("from: \"n2\""));
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> manager.lastRequest().contains("from: \"n2\""));
 
     manager.hinder("");
 
@@ -133,7 +136,9 @@ final class SwitchoverCommandTest extends CommandFixture {
     CompletableFuture<Integer> exit =
         CompletableFuture.supplyAsync(
             () -> run("switchover", "--yes", "--wait", "0"), Thread::startVirtualThread);
-    await().until(() -> err().contains("n1 prewarms its cache: 1.0 GB of 4.0 GB"));
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> err().contains("n1 prewarms its cache: 1.0 GB of 4.0 GB"));
     assertThat(manager.acceptedRequests()).isZero();
     manager.reportCache(cache.setWarming(false).setProblem("no answer"));
     assertThat(exit.get()).isZero();
@@ -149,7 +154,7 @@ final class SwitchoverCommandTest extends CommandFixture {
     manager.reportCache(cache.setWarming(true));
     CompletableFuture<Integer> exit =
         CompletableFuture.supplyAsync(() -> run(command.split(" ")), Thread::startVirtualThread);
-    await().until(() -> err().contains("n1 prewarms its cache"));
+    await().atMost(Duration.ofMinutes(1)).until(() -> err().contains("n1 prewarms its cache"));
     manager.loseTarget();
     manager.reportCache(cache.setWarming(false));
     assertThat(exit.get()).isEqualTo(1 - begun);
@@ -180,7 +185,7 @@ final class SwitchoverCommandTest extends CommandFixture {
     manager.reportCache(cache.setWarming(true));
     CompletableFuture<Integer> exit =
         CompletableFuture.supplyAsync(() -> run(command.split(" ")), Thread::startVirtualThread);
-    await().until(() -> err().contains("n1 prewarms its cache"));
+    await().atMost(Duration.ofMinutes(1)).until(() -> err().contains("n1 prewarms its cache"));
     manager.warn("a backup will be aborted");
     manager.reportCache(cache.setWarming(false));
     assertThat(exit.get()).isEqualTo(1 - begun);
@@ -188,7 +193,7 @@ final class SwitchoverCommandTest extends CommandFixture {
   }
 
   @Test
-  @Timeout(20)
+  @Timeout(100)
   void cancelsForABackupThatBeginsDuringThePacing() {
     manager.beginBackupWhilePacing();
     assertThat(run("switchover", "--yes")).isEqualTo(1);

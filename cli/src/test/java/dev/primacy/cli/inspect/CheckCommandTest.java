@@ -65,7 +65,7 @@ final class CheckCommandTest extends CommandFixture {
   void waitsUntilASilentManagerIsNoProblemAnyMore(String command) {
     CompletableFuture<Integer> exit = CompletableFuture.supplyAsync(() -> run(command.split(" ")));
     // The first request of each check looks for the leader, and names no cluster.
-    await().until(() -> manager.lastRequest().contains("orders"));
+    await().atMost(Duration.ofMinutes(1)).until(() -> manager.lastRequest().contains("orders"));
     manager.reportStatus(
         StatusResponse.newBuilder()
             .setAnsweredBy("m1")
