@@ -91,6 +91,7 @@ class DriversIT {
     SetupCommand.require(
         List.of("sh", "-e"),
         """
+        echo 0 >/proc/sys/net/ipv6/conf/lo/disable_ipv6
         ip address add fd00::a/128 dev lo nodad
         ip address add fe80::1/64 dev lo nodad
         chown -R %s '%s'

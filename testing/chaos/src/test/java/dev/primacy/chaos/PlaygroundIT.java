@@ -158,9 +158,14 @@ class PlaygroundIT {
 
   private void assertExamplesFollowAFailover(Run.Started java, Run.Started python)
       throws Exception {
+    awaitLine(java, "stored on");
+    awaitLine(python, "the primary is");
     var _ = succeed("check", "--wait", "60");
-    // This test has no pool that would repeat a slow first login.
-    String url = succeed("dsn", "--for", "jdbc").replaceAll("Timeout=\\d+", "Timeout=60");
+    // This test has no pool that would repeat a slow login, or one that trusted a host's old role.
+    String url =
+        succeed("dsn", "--for", "jdbc")
+            .replaceAll("Timeout=\\d+", "Timeout=60")
+            .replace("hostRecheckSeconds=1", "hostRecheckSeconds=0");
     String old = query(url, "select inet_server_port()");
     awaitLine(java, "stored on 127.0.0.1:" + old);
     awaitLine(python, "the primary is 127.0.0.1:" + old);
