@@ -20,7 +20,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
  * A small process that answers the health checks between the end of an agent and the start of the
- * next (decision 0063). Its standard input is a pipe from the agent, so it also notices a kill at
+ * next (decision 0062). Its standard input is a pipe from the agent, so it also notices a kill at
  * once. It ends with PostgreSQL, and the next agent terminates it.
  */
 final class StandIn {
