@@ -96,12 +96,16 @@ class BacklogKeeperIT {
     TestServer a = first();
     TestServer backup = copy("backup", a);
     Files.createFile(down);
+    write(a, 1);
     TestServer b = standby("b", a);
     write(a, 3);
+    // The clone begins after this segment, so the agent must fetch it. It fetches the oldest last.
+    String oldest = waiting(a).getFirst();
+    await(() -> new KeptSegments(wal(b)).has(oldest));
     lose(a, b);
     await(() -> b.standby().settled());
     promote(b, new OrderedTimeline(new Timeline(++timeline, 4700), b.standby().end()));
-    String oldest = waiting(b).getFirst();
+    await(() -> waiting(b).contains(oldest));
     write(b, 3);
 
     TestServer c = copy("c", b);
