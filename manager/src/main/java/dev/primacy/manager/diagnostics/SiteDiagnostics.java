@@ -213,7 +213,16 @@ public final class SiteDiagnostics {
         ? SITE_READY.create(describeLoss(loss), "")
         : SITE_NOT_READY.create(
             describeLoss(loss) + ", and its commits would wait for a missing standby",
-            "start or add one, or lower synchronous.standbys");
+            suggestMoreStandbys());
+  }
+
+  private String suggestMoreStandbys() {
+    return view.state().nodes().ids().stream()
+        .filter(id -> view.findFreshReport(id).isPresent() && !view.state().isInDrill(id))
+        .filter(id -> view.state().nodes().find(id).orElseThrow().rebuild().isPresent())
+        .findFirst()
+        .map("wait until %s is rebuilt"::formatted)
+        .orElse("start or add one, or lower synchronous.standbys");
   }
 
   /** The agents round the time down to whole seconds. */

@@ -7,9 +7,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.SourceLag;
+import dev.primacy.core.cluster.RebuildGround;
+import dev.primacy.core.cluster.RebuildReason;
+import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedSource;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -65,6 +70,16 @@ final class SiteDiagnosticsTest {
     assertThat(find(withSource(aStandbyCluster(), "x primary 1").unheard("b").unheard("c")))
         .extracting(Diagnostic::getCode)
         .containsExactly("site_not_ready");
+  }
+
+  @Test
+  void aRebuildNeedsOnlyPatience() {
+    var order =
+        new ReplicatedCommand.OrderRebuild(
+            new NodeId("c"), RebuildReason.REQUESTED, RebuildGround.REINIT, 0, Optional.empty());
+    assertThat(find(withSource(aStandbyCluster().apply(order), "x primary 1").unheard("b")))
+        .extracting(Diagnostic::getRemedy)
+        .containsExactly("wait until c is rebuilt");
   }
 
   @Test
