@@ -192,7 +192,7 @@ final class RealSites implements AfterEachCallback {
     StatusResponse status =
         site.await(
             "all nodes to follow the source",
-            RealCluster.RECOVERY_TIMEOUT,
+            RealCluster.RECOVERY_TIMEOUT.multipliedBy(NODES), // they rewind one after the other
             now ->
                 now.getClustersList().stream()
                         .flatMap(cluster -> cluster.getNodesList().stream())

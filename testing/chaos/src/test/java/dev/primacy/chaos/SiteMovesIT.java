@@ -152,6 +152,9 @@ class SiteMovesIT {
             .as("%s", run)
             .isIn(Victim.OLD_MANAGER, Victim.OLD_AGENT, Victim.OLD_POSTMASTER);
         assertThat(run.sentence()).contains("the writes stay at the old site");
+        // After a failover there, the other site may have to rewind, which outlasts a move's
+        // timeout.
+        var _ = sites.awaitFollowing(to);
       }
     }
     requireSuccess(from, formatMove(from, to));
