@@ -15,7 +15,7 @@ groups:
           runbook_url: "file:///usr/share/primacy/docs/runbooks/writes.md#no-primary"
 
       - alert: PrimacyPrimaryInDoubt
-        expr: max by (cluster) (primacy_diagnostic{code="primary_in_doubt"})
+        expr: max by (cluster) (primacy_diagnostic{code=~"primary_in_doubt|client_probe_refused"})
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -44,6 +44,14 @@ groups:
         annotations:
           summary: "commits in {{ $labels.cluster }} hang: too few standbys acknowledge them"
           runbook_url: "file:///usr/share/primacy/docs/runbooks/writes.md#commits-wait"
+
+      - alert: PrimacyNewClientsFail
+        expr: max by (cluster) (primacy_diagnostic{code="new_clients_fail"})
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: "a new client of {{ $labels.cluster }} cannot connect or commit: run primacy check"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/writes.md#new-clients-fail"
 
       - alert: PrimacyPrimarySick
         expr: max by (cluster) (primacy_diagnostic{code="primary_sick"})
@@ -293,7 +301,7 @@ groups:
           code!~"archiver_lags|archiver_off|backup_verify_failed|backup_verify_overdue|certificate_expires|commits_wait",
           code!~"controller_failed|disk_full|failover_delayed|failover_impossible|failover_slow|foreign_timeline|history_not_archived",
           code!~"manager_outside_group|manager_unreachable|managers_on_primary|no_primary|node_error|observed_node_not_ready",
-          code!~"node_sick|primary_sick",
+          code!~"node_sick|primary_sick|new_clients_fail|client_probe_refused",
           code!~"pause_overdue|paused|pooler_error|primary_in_doubt|restart_pending|role_change_failed|both_sites_writable|source_without_primary",
           code!~"slot_near_limit|standby_not_ready|timeline_clash|unexpected_primary|unprotected_writer|unread_slot|volume_hung|zone_promise_broken"})
         for: 10m

@@ -14,7 +14,10 @@ const WRITES = {
   site_replaced: 'This site takes no writes',
   no_primary: 'Writes fail',
   commits_wait: 'Writes hang',
+  new_clients_fail: 'New clients cannot write',
   primary_in_doubt: 'Writes may fail',
+  client_probe_refused: 'Writes are not checked',
+  client_probe_pending: 'Writes are not checked yet',
   primary_sick: 'Writes are slow',
 };
 const FAILOVER = {

@@ -11,6 +11,7 @@ import dev.primacy.agent.clients.role.RoleWatch;
 import dev.primacy.agent.clients.virtualip.VirtualIpNotes;
 import dev.primacy.agent.config.AgentSettings;
 import dev.primacy.agent.local.ConditionWatch;
+import dev.primacy.agent.local.HandoverCosts;
 import dev.primacy.agent.local.LocalPostgres;
 import dev.primacy.agent.local.ServerWatch;
 import dev.primacy.agent.managers.ActivityResponder;
@@ -23,6 +24,7 @@ import dev.primacy.agent.managers.PeerProber;
 import dev.primacy.agent.managers.RefusalsByManagers;
 import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.Refusal;
+import dev.primacy.api.v1.ActivityFound;
 import dev.primacy.api.v1.Hello;
 import dev.primacy.api.v1.KeptRecord;
 import dev.primacy.api.v1.ManagerMessage;
@@ -54,7 +56,9 @@ import dev.primacy.monitor.ActivityInspector;
 import dev.primacy.monitor.HostNames;
 import dev.primacy.monitor.InventoryScan;
 import dev.primacy.monitor.RecentInventory;
+import dev.primacy.monitor.client.ClientProbe;
 import dev.primacy.monitor.speed.SpeedWatch;
+import dev.primacy.monitor.speed.StorageWaits;
 import dev.primacy.monitor.speed.VolumeWatch;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
@@ -67,6 +71,7 @@ import dev.primacy.postgres.datadir.ReplacementPaths;
 import dev.primacy.postgres.datadir.TestedVersions;
 import dev.primacy.postgres.disk.DiskSpace;
 import dev.primacy.tls.TlsFiles;
+import dev.primacy.wire.ApiEnums;
 import dev.primacy.wire.ConfigurationMapper;
 import dev.primacy.wire.OrderMapper;
 import dev.primacy.wire.ReportMapper;
@@ -103,6 +108,8 @@ public final class Agent implements AutoCloseable {
   private static final Duration FOR_CRASH_CAUSE = Duration.ofMillis(50);
   private static final Duration FOR_REPORT = Duration.ofSeconds(2);
   private static final Duration FOR_SERVER_END = Duration.ofSeconds(10);
+  // Leaves time for the answer to reach the manager that waits for it.
+  private static final Duration CLIENT_PROBE_TIMEOUT = Duration.ofMillis(800);
   private static final Duration INTERVAL = Duration.ofMillis(20);
 
   // First, because the other parts create their tasks under it.
@@ -128,6 +135,8 @@ public final class Agent implements AutoCloseable {
   private final RefusalsByManagers refusals;
   private final RoleWatch role;
   private final ServerWatch serverWatch;
+  private final ClientProbe clientProbe;
+  private final StorageWaits storageWaits;
   private final VolumeWatch volumes;
   private final VolumeReporter volumeReporter;
   private final SpeedWatch speeds = new SpeedWatch();
@@ -156,11 +165,9 @@ public final class Agent implements AutoCloseable {
     otherTools = new OtherToolsWatch(postgres.dataDir(), checks::isManaged);
     RecentInventory inventory =
         new RecentInventory(InventoryScan.createScanner(postgres), this::wakeLoop);
-    condition = new ConditionWatch(settings.node(), inventory);
-    activityResponder =
-        new ActivityResponder(
-            new ActivityInspector(postgres, inventory)::inspect,
-            inspected -> sendToAll(link -> link.sendActivity(inspected)));
+    ActivityInspector inspector = new ActivityInspector(postgres, inventory);
+    condition = new ConditionWatch(settings.node(), inventory, new HandoverCosts(inspector));
+    activityResponder = new ActivityResponder(() -> inspectAndProbe(inspector), this::sendActivity);
     stateFile = AgentStateFile.open(postgres.stateDir(), settings.cluster(), settings.node());
     server =
         new LocalPostgres(
@@ -172,9 +179,19 @@ public final class Agent implements AutoCloseable {
               speeds.onLocalCommit(took);
             },
             new HostNames());
-    volumes = new VolumeWatch(() -> DiskSpace.measure(postgres), server.gate());
+    clientProbe = new ClientProbe(server::settings, server.gate(), this::wakeLoop);
+    storageWaits = new StorageWaits(postgres);
+    volumes =
+        new VolumeWatch(
+            () -> DiskSpace.measure(postgres),
+            () -> DiskSpace.listDirectories(postgres),
+            server.gate());
     volumeReporter =
-        new VolumeReporter(server, message -> sendToAll(link -> link.send(message)), onIteration);
+        new VolumeReporter(
+            server,
+            message -> sendToAll(link -> link.send(message)),
+            storageWaits,
+            () -> onVolumeStall(onIteration));
     serverWatch = new ServerWatch(postgres, settings.cluster().name());
     peerProber =
         new PeerProber(
@@ -262,6 +279,32 @@ public final class Agent implements AutoCloseable {
             .name("control")
             .uncaughtExceptionHandler((_, e) -> onLoopFailure(e))
             .unstarted(loop);
+  }
+
+  /** So {@code check} judges by a commit that began after the operator's command. */
+  private ActivityInspector.Result inspectAndProbe(ActivityInspector inspector) {
+    Deadline due = Deadline.after(CLIENT_PROBE_TIMEOUT);
+    clientProbe.request();
+    ActivityInspector.Result found = inspector.inspect();
+    clientProbe.awaitAttempts(due);
+    return found;
+  }
+
+  private void sendActivity(ActivityFound found) {
+    ActivityFound answer =
+        found.toBuilder()
+            .setClientProbe(ApiEnums.CLIENT_PROBE_STATE.write(clientProbe.state()))
+            .build();
+    sendToAll(link -> link.sendActivity(answer));
+  }
+
+  /**
+   * @param showAlive keeps systemd from restarting the agent, which would hang at its start
+   */
+  private void onVolumeStall(Runnable showAlive) {
+    showAlive.run();
+    checks.onVolumeStall();
+    clientProbe.requireCommit();
   }
 
   private void onLoopFailure(Throwable failure) {
@@ -433,7 +476,9 @@ public final class Agent implements AutoCloseable {
     links.close();
     commits.close();
     otherTools.close();
+    clientProbe.close();
     volumes.close();
+    storageWaits.close();
     speeds.close();
     role.close();
     verifier.close();
@@ -682,6 +727,7 @@ public final class Agent implements AutoCloseable {
     if (made.memory().goal().managesServer()) {
       report = report.with(condition.addCondition(report.facts(), details, speeds.speed()));
     }
+    report = clientProbe.addResult(report);
     speeds.onReport(report, details);
     standIn.onReport(report);
     checks.onReport(report);

@@ -7,7 +7,9 @@ import dev.primacy.core.id.Epoch;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.HungPrimaryStop;
 import dev.primacy.core.node.VolumeSample;
+import dev.primacy.monitor.speed.StorageWaits;
 import dev.primacy.wire.VolumeMapper;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -22,30 +24,43 @@ final class VolumeReporter {
 
   private final LocalPostgres server;
   private final Consumer<AgentMessage.Builder> send;
-  private final Runnable showAlive;
+  private final Runnable onStall;
+  private final StorageWaits waits;
   private volatile List<VolumeSample> slow = List.of();
   private volatile HungPrimaryStop stop = HungPrimaryStop.INITIAL;
   private volatile boolean hasKilled;
+  private volatile boolean mayServeWrites;
 
   /**
-   * @param showAlive keeps systemd from restarting the agent, which would hang at its start
+   * @param onStall called three times a second while a volume is stalled
    */
-  VolumeReporter(LocalPostgres server, Consumer<AgentMessage.Builder> send, Runnable showAlive) {
+  VolumeReporter(
+      LocalPostgres server,
+      Consumer<AgentMessage.Builder> send,
+      StorageWaits waits,
+      Runnable onStall) {
     this.server = server;
     this.send = send;
-    this.showAlive = showAlive;
+    this.waits = waits;
+    this.onStall = onStall;
   }
 
   void onSamples(List<VolumeSample> all) {
     boolean wasSlow = !slow.isEmpty();
-    slow = all.stream().filter(VolumeSample::isSlowOrFailing).toList();
+    Duration wait =
+        waits.observe(mayServeWrites && all.stream().anyMatch(VolumeSample::isSlowOrFailing));
+    slow =
+        all.stream()
+            .filter(VolumeSample::isSlowOrFailing)
+            .map(volume -> volume.clientWait().isZero() ? volume.withClientWait(wait) : volume)
+            .toList();
     if (wasSlow || !slow.isEmpty()) {
       send.accept(AgentMessage.newBuilder().setVolumes(VolumeMapper.write(slow)));
     }
     boolean isStalled = HungPrimaryStop.needsKill(slow);
     server.setVolumeStalled(isStalled);
     if (isStalled) {
-      showAlive.run();
+      onStall.run();
     } else if (slow.isEmpty()) {
       hasKilled = false;
     }
@@ -53,6 +68,7 @@ final class VolumeReporter {
 
   synchronized void onReport(AgentReport report) {
     stop = stop.withReport(report);
+    mayServeWrites = stop.isPrimary() || report.memory().goal().asPrimary().isPresent();
   }
 
   void onConfirmation(NodeStanding standing) {

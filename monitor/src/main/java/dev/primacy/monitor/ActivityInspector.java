@@ -83,9 +83,17 @@ public final class ActivityInspector {
   }
 
   public Result inspect() {
-    Deadline due = Deadline.after(INVENTORY_WAIT);
-    try (SuperuserSession session = SuperuserSession.open(config, QUERY_TIMEOUT)) {
-      session.execute("set statement_timeout = " + QUERY_TIMEOUT.toMillis());
+    return inspect(QUERY_TIMEOUT, INVENTORY_WAIT);
+  }
+
+  /**
+   * Like {@link #inspect()}, for a caller that can wait longer for a query and for the scan of the
+   * databases.
+   */
+  public Result inspect(Duration queryTimeout, Duration scanTimeout) {
+    Deadline due = Deadline.after(scanTimeout);
+    try (SuperuserSession session = SuperuserSession.open(config, queryTimeout)) {
+      session.execute("set statement_timeout = " + queryTimeout.toMillis());
       return new Result.Found(inspect(session).setInventory(inventory.awaitOrGetLast(due)).build());
     } catch (SQLException e) {
       // The driver's own message would name localhost:5432.

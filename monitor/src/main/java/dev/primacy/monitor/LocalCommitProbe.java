@@ -75,7 +75,7 @@ final class LocalCommitProbe implements AutoCloseable {
     commits.start(INTERVAL, () -> gate.run(ChangeKind.TEST_COMMITS, this::commit));
   }
 
-  private void commit() {
+  private void commit() throws SQLException {
     try {
       SuperuserSession open = session;
       if (open == null || !open.isKept()) {
@@ -94,8 +94,8 @@ final class LocalCommitProbe implements AutoCloseable {
       idleUntil = Deadline.after(INTERVAL_WHILE_IDLE);
       committed.accept(Duration.ofNanos(System.nanoTime() - since));
     } catch (SQLException e) {
-      // If the server accepts no session, the regular observations notice it.
       close();
+      throw e;
     } finally {
       committingSince = null;
     }

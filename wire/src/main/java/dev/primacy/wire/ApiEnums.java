@@ -2,6 +2,7 @@ package dev.primacy.wire;
 
 import dev.primacy.api.v1.Absence;
 import dev.primacy.api.v1.AcceptedFence;
+import dev.primacy.api.v1.ClientProbeState;
 import dev.primacy.api.v1.DefectKind;
 import dev.primacy.api.v1.FailoverBlocker;
 import dev.primacy.api.v1.FailoverCheck;
@@ -42,6 +43,7 @@ import dev.primacy.core.preflight.ForcedFailoverPreflight;
 import dev.primacy.core.preflight.SwitchoverPreflight;
 import dev.primacy.core.preflight.ZoneLoss;
 import dev.primacy.core.recovery.RecoveryPlan;
+import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.speed.Measurement;
 import dev.primacy.core.view.NoActionReason;
 import dev.primacy.core.view.StalledCommits;
@@ -72,6 +74,8 @@ public final class ApiEnums {
       EnumMapping.of(DisplayedNode.State.class, NodeState.class);
   public static final EnumMapping<Defect.Kind, DefectKind> DEFECT_KIND =
       EnumMapping.of(Defect.Kind.class, DefectKind.class);
+  public static final EnumMapping<ClientProbeResult.State, ClientProbeState> CLIENT_PROBE_STATE =
+      EnumMapping.of(ClientProbeResult.State.class, ClientProbeState.class);
   static final EnumMapping<Measurement.Part, MeasuredPart> MEASURED_PART =
       EnumMapping.of(Measurement.Part.class, MeasuredPart.class);
   static final EnumMapping<Measurement.State, MeasuredState> MEASURED_STATE =

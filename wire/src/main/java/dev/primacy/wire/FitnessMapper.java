@@ -3,6 +3,8 @@ package dev.primacy.wire;
 import dev.primacy.api.v1.HostDefect;
 import dev.primacy.core.node.Defect;
 import dev.primacy.core.node.HostCondition;
+import dev.primacy.core.speed.ClientProbeResult;
+import java.time.Duration;
 import java.util.List;
 
 /** Converts the condition of a host to protobuf and back. */
@@ -17,6 +19,15 @@ public final class FitnessMapper {
         .setOutdated(condition.outdated())
         .setSpeed(SpeedMapper.write(condition.speed()))
         .addAllLostAtFailover(condition.lostAtFailover())
+        .setClientProbe(write(condition.clientProbe()))
+        .build();
+  }
+
+  private static dev.primacy.api.v1.ClientProbeResult write(ClientProbeResult probe) {
+    return dev.primacy.api.v1.ClientProbeResult.newBuilder()
+        .setState(ApiEnums.CLIENT_PROBE_STATE.write(probe.state()))
+        .setError(probe.error())
+        .setLastingMillis(probe.lasting().toMillis())
         .build();
   }
 
@@ -27,7 +38,15 @@ public final class FitnessMapper {
         condition.getClientRulesList(),
         condition.getOutdated(),
         SpeedMapper.read(condition.getSpeed()),
-        condition.getLostAtFailoverList());
+        condition.getLostAtFailoverList(),
+        read(condition.getClientProbe()));
+  }
+
+  private static ClientProbeResult read(dev.primacy.api.v1.ClientProbeResult probe) {
+    return new ClientProbeResult(
+        ApiEnums.CLIENT_PROBE_STATE.find(probe.getState()).orElse(ClientProbeResult.State.PENDING),
+        probe.getError(),
+        Duration.ofMillis(probe.getLastingMillis()));
   }
 
   /** Converts defects to protobuf, in their order. */

@@ -13,7 +13,7 @@ public final class SpeedMapper {
 
   /** Rounds times down to the units of the message. */
   public static dev.primacy.api.v1.NodeSpeed write(NodeSpeed speed) {
-    var builder = dev.primacy.api.v1.NodeSpeed.newBuilder();
+    var builder = dev.primacy.api.v1.NodeSpeed.newBuilder().setRetransmits(speed.retransmits());
     speed.measurements().forEach(each -> builder.addMeasurements(write(each)));
     speed.commit().map(TimeUnit.MICROSECONDS::convert).ifPresent(builder::setCommitMicros);
     speed.sinceSick().map(Duration::toMillis).ifPresent(builder::setSickMillisAgo);
@@ -43,7 +43,8 @@ public final class SpeedMapper {
         speed.getMeasurementsList().stream().flatMap(each -> read(each).stream()).toList(),
         Optional.of(ofMicros(speed.getCommitMicros())).filter(_ -> speed.hasCommitMicros()),
         Optional.of(Duration.ofMillis(speed.getSickMillisAgo()))
-            .filter(_ -> speed.hasSickMillisAgo()));
+            .filter(_ -> speed.hasSickMillisAgo()),
+        speed.getRetransmits());
   }
 
   private static Optional<Measurement> read(dev.primacy.api.v1.Measurement found) {

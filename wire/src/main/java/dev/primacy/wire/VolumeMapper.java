@@ -19,6 +19,7 @@ public final class VolumeMapper {
           .setPath(one.path())
           .setWriteMillis(one.writeTime().toMillis())
           .setStalledMillis(one.stalledFor().toMillis())
+          .setClientWaitMillis(one.clientWait().toMillis())
           .setError(one.error().orElse(""));
     }
     return all.build();
@@ -34,7 +35,8 @@ public final class VolumeMapper {
                 readMillis(one.getWriteMillis()),
                 readMillis(one.getStalledMillis()),
                 Optional.of(one.getError()).filter(text -> !text.isEmpty()),
-                Optional.empty()))
+                Optional.empty(),
+                readMillis(one.getClientWaitMillis())))
         .toList();
   }
 

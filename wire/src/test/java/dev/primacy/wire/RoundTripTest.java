@@ -26,6 +26,7 @@ import dev.primacy.core.order.NodeToAsk;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.order.RecordCopy;
+import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.speed.Measurement;
 import dev.primacy.core.speed.NodeSpeed;
 import dev.primacy.core.speed.Throughput;
@@ -285,8 +286,11 @@ class RoundTripTest {
                             20,
                             Optional.of(new Throughput(4, 5)))),
                     Optional.of(Duration.ofMillis(6)),
-                    Optional.of(Duration.ZERO)),
-                List.of("the slot cdc")),
+                    Optional.of(Duration.ZERO),
+                    true),
+                List.of("the slot cdc"),
+                new ClientProbeResult(
+                    ClientProbeResult.State.HOST_FAULT, "no fork", Duration.ofSeconds(3))),
             LocalFacts.CheckpointStage.PACED);
     return new AgentReport(N1, settings, new Incarnation(1, 8), memory, facts, new MonoTime(-7));
   }

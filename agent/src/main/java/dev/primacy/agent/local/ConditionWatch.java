@@ -9,6 +9,7 @@ import dev.primacy.core.node.Defect.Kind;
 import dev.primacy.core.node.HostCondition;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.speed.NodeSpeed;
 import dev.primacy.monitor.RecentInventory;
 import dev.primacy.wire.FitnessMapper;
@@ -24,9 +25,12 @@ import java.util.stream.Stream;
 public final class ConditionWatch {
   private final NodeId node;
   private final RecentInventory inventory;
+  private final HandoverCosts costs;
   private boolean archives;
+  private boolean isPrimary;
 
-  public ConditionWatch(NodeId node, RecentInventory inventory) {
+  public ConditionWatch(NodeId node, RecentInventory inventory, HandoverCosts costs) {
+    this.costs = costs;
     this.node = node;
     this.inventory = inventory;
   }
@@ -37,6 +41,7 @@ public final class ConditionWatch {
         facts.server() instanceof ObservedServer.Primary
             || facts.server() instanceof ObservedServer.Standby;
     if (answers) {
+      isPrimary = facts.server() instanceof ObservedServer.Primary;
       inventory.scanIfDue(facts.incarnation());
     }
     if (details.hasArchiver()) {
@@ -58,9 +63,12 @@ public final class ConditionWatch {
             last.found().getClientRulesList().stream().map(String::hashCode).toList(),
             answers && last.incarnation() != facts.incarnation(),
             speed,
-            details.getFindingsList().stream()
-                .flatMap(finding -> describeLoss(finding).stream())
-                .toList()));
+            Stream.concat(
+                    details.getFindingsList().stream()
+                        .flatMap(finding -> describeLoss(finding).stream()),
+                    costs.list(isPrimary && speed.isSick()).stream())
+                .toList(),
+            ClientProbeResult.PENDING));
   }
 
   private static Optional<String> describeLoss(ServerFinding finding) {

@@ -7,8 +7,6 @@ import dev.primacy.os.TaskSupervisor;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Answers managers who ask for the activity on this agent's own server before a switchover. Each
@@ -21,8 +19,6 @@ public final class ActivityResponder {
    * more.
    */
   private static final int MAX_CONCURRENT = 2;
-
-  private static final Logger LOGGER = LoggerFactory.getLogger(ActivityResponder.class);
 
   private final Supplier<ActivityInspector.Result> inspector;
   private final Consumer<ActivityFound> answers;
@@ -45,9 +41,7 @@ public final class ActivityResponder {
       ActivityFound.Builder answer = ActivityFound.newBuilder().setQuestion(question.getQuestion());
       switch (inspector.get()) {
         case ActivityInspector.Result.Found(var found) -> answer.setFound(found);
-        case ActivityInspector.Result.Failed(var reason) ->
-            LOGGER.warn(
-                "cannot check the server for what a switchover would interrupt: {}", reason);
+        case ActivityInspector.Result.Failed(var reason) -> answer.setError(reason);
       }
       answers.accept(answer.build());
     } finally {

@@ -42,7 +42,8 @@ final class ActivityResponderTest {
   void whatCouldNotBeFoundOutIsAnsweredToo() throws InterruptedException {
     new ActivityResponder(() -> new ActivityInspector.Result.Failed("full"), answers::add)
         .handle(question(7));
-    assertThat(next().hasFound()).isFalse();
+    assertThat(next())
+        .isEqualTo(ActivityFound.newBuilder().setQuestion(7).setError("full").build());
   }
 
   @Test

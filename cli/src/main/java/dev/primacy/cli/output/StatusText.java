@@ -212,6 +212,9 @@ public final class StatusText {
     if (COMMITS_WAIT.isIn(found)) {
       return style.colorize(Tone.BAD, WRITES_HANG);
     }
+    if (DiagnosticCode.NEW_CLIENTS_FAIL.isIn(found)) {
+      return style.colorize(Tone.BAD, "new clients fail");
+    }
     if (DiagnosticCode.PRIMARY_SICK.isIn(found)) {
       return style.colorize(Tone.BAD, "primary sick");
     }

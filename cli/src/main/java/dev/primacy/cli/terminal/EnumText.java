@@ -20,6 +20,7 @@ public final class EnumText {
           VERDICT_UNREACHABLE,
           VERDICT_FROZEN,
           VERDICT_STORAGE_HUNG,
+          VERDICT_REFUSES_CLIENTS,
           VERDICT_DUPLICATE,
           VERDICT_PROMOTION_FAILED,
           VERDICT_NOT_FOLLOWED,
@@ -93,6 +94,7 @@ public final class EnumText {
       case SEEN_RUNNING_REPORTED -> "the server runs";
       case SEEN_UNRESPONSIVE_REPORTED -> "the server does not answer its agent";
       case SEEN_COMMIT_STUCK -> "a test commit hangs on the server's disk";
+      case SEEN_LOGIN_FAILED -> "a new connection fails";
       case SEEN_MEASURED -> "a measurement";
       case SEEN_AGENT_SILENT -> "the agent is silent";
       case SEEN_MEMORY_LOST -> "the agent has lost its state";

@@ -49,7 +49,7 @@ record AvailabilitySample(Availability kind, MonoTime at) {
     if (state.isReplaced() || !(state.hasHadPrimary() || state.isObserved())) {
       return atPresent(NOT_EXPECTED, view);
     }
-    if (view.hasVerdict(Verdict.STORAGE_HUNG)) {
+    if (view.isPrimaryBroken()) {
       return atPresent(UNAVAILABLE, view);
     }
     if (reports.isEmpty()) {

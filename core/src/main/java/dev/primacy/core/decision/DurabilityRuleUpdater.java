@@ -267,12 +267,27 @@ final class DurabilityRuleUpdater {
     if (!isCurrent(a)
         || acknowledgesFalsely(a)
         || isServerDown(a.node())
-        || view.hasStalledVolume(a.node()) // it may still acknowledge, but could not detach
+        || hasOwnStalledVolume(a.node())
         || isAgentSilent(a.node())) {
       return true;
     }
     MonoTime missing = view.missingSince().get(a);
     return missing != null && view.now().since(missing).compareTo(view.times().drop()) >= 0;
+  }
+
+  /**
+   * Such a standby may still acknowledge, but perhaps could not detach. If the primary shares the
+   * fault, a new rule gains nothing, and its agent may hang when it writes that rule.
+   */
+  private boolean hasOwnStalledVolume(NodeId node) {
+    return view.hasAnyStalledVolume(node)
+        && view
+            .observations(primaryEpoch.primary())
+            .volumes()
+            .listSlow(view.now(), view.times())
+            .stream()
+            .filter(volume -> volume.isStalledFor(view.times().drop()))
+            .noneMatch(volume -> volume.isEssential() || !view.hasStalledVolume(node));
   }
 
   private boolean mayEnterRule(SyncStandbyGrant a) {

@@ -35,7 +35,6 @@ import dev.primacy.core.operation.Operation.Promoting;
 import dev.primacy.core.operation.Operation.Steady;
 import dev.primacy.core.operation.Operation.StoppingPrimary;
 import dev.primacy.core.preflight.FailoverReadiness;
-import dev.primacy.core.preflight.SickPrimary;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.NoActionReason;
 import dev.primacy.core.view.OtherSite;
@@ -87,11 +86,19 @@ public final class Failover {
 
   private static Decision watchPrimary(ClusterView view) {
     Verdict verdict = view.judgement().verdict();
+    Optional<DegradedPrimary> degraded = DegradedPrimary.find(view);
+    Optional<DegradedPrimary.Obstacle> obstacle = degraded.flatMap(DegradedPrimary::findObstacle);
+    if (degraded.isPresent() && obstacle.isEmpty()) {
+      return begin(view, degraded.get().verdict(), degraded.get().collectEvidence());
+    }
     if (verdict == Verdict.HEALTHY) {
-      return SickPrimary.find(view)
-          .filter(sick -> sick.findObstacle().isEmpty())
-          .map(sick -> begin(view, Verdict.SICK, sick.collectEvidence()))
-          .orElseGet(() -> resetFailoverCountIfStable(view));
+      return resetFailoverCountIfStable(view);
+    }
+    if (obstacle.isPresent() && degraded.orElseThrow().fault() != DegradedPrimary.Fault.LATENCY) {
+      return new Hold(
+          obstacle.get() == DegradedPrimary.Obstacle.TOO_EARLY
+              ? NoActionReason.PRIMARY_SUSPECTED
+              : NoActionReason.NOBODY_COULD_REPLACE_IT);
     }
     return NoActionReason.forVerdict(verdict)
         .<Decision>map(Hold::new)
@@ -105,7 +112,7 @@ public final class Failover {
   private static Decision resetFailoverCountIfStable(ClusterView view) {
     ClusterState state = view.state();
     boolean calm = view.hasOperationLasted(state.policy().budget().calm());
-    return calm && state.failovers() > 0 && !SickPrimary.hasMoveFailed(view)
+    return calm && state.failovers() > 0 && !DegradedPrimary.hasMoveFailed(view)
         ? new Commit(new ResumeFailovers())
         : new Hold(NoActionReason.PRIMARY_HEALTHY);
   }
@@ -116,13 +123,7 @@ public final class Failover {
    */
   private static Decision begin(ClusterView view, Verdict verdict, List<Observation> evidence) {
 
-    List<FailoverCandidate> potential = FailoverCandidate.listPotential(view);
-    CandidateProof proof = new CandidateProof(view, potential);
-    boolean replaceable =
-        FailoverReadiness.mayOneBePromoted(view, potential)
-            && proof.findFences(Optional.empty()).isPresent()
-            && proof.proveCompleteness().isPresent();
-    if (!replaceable || (verdict == Verdict.FROZEN && doAllVolumesWait(view))) {
+    if (!isReplaceable(view)) {
       return new Hold(NoActionReason.NOBODY_COULD_REPLACE_IT);
     }
     NodeId lost = view.state().primaryEpochs().getLast().primary();
@@ -133,12 +134,17 @@ public final class Failover {
     return new Commit(new BeginEpoch(view.nextEpoch(), cause));
   }
 
-  /** Shared storage that hangs can freeze the primary before any volume counts as stalled. */
-  private static boolean doAllVolumesWait(ClusterView view) {
-    return view.state().nodes().ids().stream()
-        .allMatch(node ->
-            view.observations(node).volumes().listSlow(view.now(), view.times()).stream()
-                .anyMatch(volume -> volume.stalledFor().isPositive()));
+  /**
+   * Whether a failover could get its evidence. A server that only refuses clients is fenced by its
+   * agent.
+   */
+  static boolean isReplaceable(ClusterView view) {
+    List<FailoverCandidate> potential = FailoverCandidate.listPotential(view);
+    CandidateProof proof = new CandidateProof(view, potential);
+    return FailoverReadiness.mayOneBePromoted(view, potential)
+        && (view.hasVerdict(Verdict.REFUSES_CLIENTS)
+            || proof.findFences(Optional.empty()).isPresent())
+        && proof.proveCompleteness().isPresent();
   }
 
   private static Decision detachAndChoose(ClusterView view, ChoosingPrimary begun) {

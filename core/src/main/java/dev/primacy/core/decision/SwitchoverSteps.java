@@ -4,6 +4,7 @@ import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.decision.Decision.Commit;
 import dev.primacy.core.decision.Decision.Hold;
 import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.LocalFacts;
@@ -44,7 +45,9 @@ public final class SwitchoverSteps {
         view.findReportEvenIfLate(target)
             .filter(r -> ClusterView.isRunning(r.server()))
             .isPresent();
-    if (runs && isPacing(view, switchover.request().from())) {
+    // A checkpoint needs a new session. It only shortens the stop, which needs just a signal.
+    boolean skipsCheckpoint = view.hasVerdict(Verdict.REFUSES_CLIENTS);
+    if (runs && !skipsCheckpoint && isPacing(view, switchover.request().from())) {
       return new Hold(NoActionReason.PACING_CHECKPOINT);
     }
     Optional<OperationProblem> firstProblem =
@@ -59,7 +62,7 @@ public final class SwitchoverSteps {
     }
     boolean written =
         view.runningPrimary().filter(p -> p.checkpointed() >= switchover.index()).isPresent();
-    if (written) {
+    if (written || skipsCheckpoint) {
       return awaitPoolers(view, switchover);
     }
     return isLateBy(view, Duration.ZERO)

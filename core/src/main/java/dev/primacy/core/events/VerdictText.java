@@ -29,6 +29,12 @@ public final class VerdictText {
           findObservation(cause, Observation.Seen.VOLUME_FAILED)
               .map(seen -> "on " + node + ", " + seen.detail())
               .orElse("commits hang on the disk of " + node);
+      case REFUSES_CLIENTS ->
+          node
+              + " accepts no new connections"
+              + findObservation(cause, Observation.Seen.LOGIN_FAILED)
+                  .map(seen -> ": " + seen.detail())
+                  .orElse("");
       case OVERLOADED -> "PostgreSQL on " + node + " is too slow for its agent, but answers others";
       case STOPPING -> "PostgreSQL on " + node + " is shutting down";
       case REPLACED_ON_REQUEST -> "an operator wants to replace " + node;

@@ -41,7 +41,9 @@ public record Observation(
     /** The server answered, with a certificate that the observer refuses. */
     UNVERIFIED,
     /** The agent's test writes hang or fail. The detail names the volume. */
-    VOLUME_FAILED
+    VOLUME_FAILED,
+    /** The agent's client probe cannot connect. The detail has the error. */
+    LOGIN_FAILED
   }
 
   @Override

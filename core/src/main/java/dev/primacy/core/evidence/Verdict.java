@@ -24,8 +24,10 @@ public enum Verdict {
   UNREACHABLE,
   /** Its host accepts connections, but the server answers neither managers nor standbys. */
   FROZEN,
-  /** One of its volumes hangs or refuses writes, or its test commit is stuck. */
+  /** Its clients need a volume that hangs or refuses writes, or its test commit is stuck. */
   STORAGE_HUNG,
+  /** Its server runs, but a fault of its host keeps it from starting new sessions. */
+  REFUSES_CLIENTS,
   /**
    * Its server does not answer its own agent, but answers others. This is never a reason for a
    * failover.

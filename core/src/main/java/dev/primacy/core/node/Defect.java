@@ -22,6 +22,7 @@ public record Defect(Kind kind, String subject, String cure) {
     COLLATION_MISMATCH(
         Weight.CRITICAL, "sorts text by another collation version than a database has recorded"),
     VOLUME_HUNG(Weight.CRITICAL, "has a volume that hangs or refuses writes"),
+    REFUSES_CLIENTS(Weight.CRITICAL, "accepts no new connections"),
     DISK_FULL(Weight.CRITICAL, "has a full disk"),
     DAMAGED_PAGES(Weight.CRITICAL, "has damaged pages"),
     MISSING_SOFTWARE(Weight.SERIOUS, "lacks a locale, an extension or a library"),

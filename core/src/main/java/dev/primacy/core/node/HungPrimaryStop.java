@@ -48,7 +48,8 @@ public record HungPrimaryStop(AgentMemory memory, boolean isPrimary) {
    * volume.
    */
   public boolean isDueAtAgentFailure(List<VolumeSample> volumes) {
-    return isManagedPrimary() && volumes.stream().anyMatch(volume -> volume.error().isPresent());
+    return isManagedPrimary()
+        && volumes.stream().anyMatch(volume -> volume.isEssential() && volume.error().isPresent());
   }
 
   private boolean isManagedPrimary() {

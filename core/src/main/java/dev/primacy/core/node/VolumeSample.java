@@ -16,6 +16,8 @@ import java.util.Optional;
  *     completed no other write either
  * @param error why the file system refuses writes; a lack of space or permission does not count
  * @param counters empty without a block device, as with NFS, tmpfs, Btrfs or ZFS
+ * @param clientWait how long a statement has waited for storage without progress. If the volume
+ *     holds data and refuses writes, how long that has lasted
  */
 public record VolumeSample(
     String content,
@@ -23,7 +25,12 @@ public record VolumeSample(
     Duration writeTime,
     Duration stalledFor,
     Optional<String> error,
-    Optional<Counters> counters) {
+    Optional<Counters> counters,
+    Duration clientWait) {
+
+  /** The content of a volume that holds neither the data directory nor WAL. */
+  public static final String TABLESPACE = "tablespace";
+
   private static final Duration SLOW = Duration.ofMillis(100);
 
   /**
@@ -32,6 +39,18 @@ public record VolumeSample(
    * @param at when they were read, which happens about once a second
    */
   public record Counters(long operations, long bytes, MonoTime at) {}
+
+  public VolumeSample withClientWait(Duration wait) {
+    return new VolumeSample(content, path, writeTime, stalledFor, error, counters, wait);
+  }
+
+  /**
+   * Whether it holds the data directory or WAL. A server can change its role without the other
+   * volumes.
+   */
+  public boolean isEssential() {
+    return !content.equals(TABLESPACE);
+  }
 
   /** Whether the managers must hear of this volume. */
   public boolean isSlowOrFailing() {

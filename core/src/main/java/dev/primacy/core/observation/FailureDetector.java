@@ -9,6 +9,7 @@ import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.VolumeSample;
 import dev.primacy.core.safeguard.Safeguards;
+import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.time.MonoTime;
 import java.util.List;
 import java.util.Optional;
@@ -84,26 +85,48 @@ public final class FailureDetector {
             ? toEvidence(node, observations.volumes().listStalled(now, times))
             : collectStorageFailures(node);
     return ofVolumes.isEmpty()
-        ? ofServer
+        ? judgeLogins(node, observations, ofServer)
         : new VerdictWithEvidence(
             isLostAnyway ? ofServer.verdict() : Verdict.STORAGE_HUNG,
             Stream.concat(ofServer.evidence().stream(), ofVolumes.stream()).toList(),
             ofServer.reachedByOthers());
   }
 
-  /**
-   * A queue that advances is no failure, unless it lasts for minutes while another node has none.
-   */
+  /** Open sessions, also the agent's own, may work while no new client gets in. */
+  private VerdictWithEvidence judgeLogins(
+      NodeId node, NodeObservations observations, VerdictWithEvidence ofServer) {
+    if (ofServer.verdict() != Verdict.HEALTHY && ofServer.verdict() != Verdict.OVERLOADED) {
+      return ofServer;
+    }
+    NodeObservations.Heard heard = observations.report().orElseThrow();
+    ClientProbeResult probe = heard.report().facts().condition().clientProbe();
+    return probe.isHostFault()
+        ? new VerdictWithEvidence(
+            Verdict.REFUSES_CLIENTS,
+            List.of(
+                new Observation(
+                    "agent " + node,
+                    Seen.LOGIN_FAILED,
+                    now.millisSince(heard.at()),
+                    "",
+                    probe.error())),
+            true)
+        : ofServer;
+  }
+
+  /** A queue that advances is no failure, unless clients wait in it for minutes. */
   private List<Observation> collectStorageFailures(NodeId node) {
     NodeObservations own = observationsByNode.getOrDefault(node, NodeObservations.NOTHING);
-    List<VolumeSample> failed = own.volumes().listFailed(now, times);
-    if (!failed.isEmpty() || !own.volumes().wasJustSlow(now, times) || !isAnyNodeQuick()) {
+    List<VolumeSample> failed = own.volumes().listHarmful(now, times);
+    if (!failed.isEmpty() || !own.volumes().wasJustSlow(now, times)) {
       return toEvidence(node, failed);
     }
     long longest = times.stuck().toMillis() * LONGEST_QUEUE;
     List<VolumeSample> endless =
         own.volumes().listSlow(now, times).stream()
-            .filter(v -> v.writeTime().toMillis() >= longest)
+            .filter(v ->
+                v.writeTime().toMillis() >= longest
+                    && (v.isEssential() || v.clientWait().compareTo(times.stuck()) >= 0))
             .toList();
     boolean isCommitEndless =
         own.findFreshReport(now, times.silent())
@@ -113,12 +136,6 @@ public final class FailureDetector {
     return endless.isEmpty() && isCommitEndless
         ? List.of(buildAgentObservation(node, own, Seen.COMMIT_STUCK))
         : toEvidence(node, endless);
-  }
-
-  private boolean isAnyNodeQuick() {
-    return observationsByNode.values().stream()
-        .anyMatch(other ->
-            !other.isSilentFor(now, times.silent()) && !other.volumes().wasJustSlow(now, times));
   }
 
   private List<Observation> toEvidence(NodeId node, List<VolumeSample> volumes) {

@@ -11,18 +11,21 @@ import java.util.Optional;
  * What a manager has heard of one node's volumes (decision 0058). It arrives beside the reports,
  * also while the agent's loop hangs. So it is never evidence for a fence, and renews no lease.
  *
- * <p>A <em>stalled</em> volume keeps its node from becoming primary. A <em>failed</em> one also
- * ends its time as primary. The first state begins sooner and ends later, so that volumes which
- * hang and wake together move nothing.
+ * <p>A volume is <em>stalled</em> after half of {@code stuck}, and has <em>failed</em> after all of
+ * it. So volumes that hang together are all stalled before one has failed.
  *
  * @param slow the volumes that the agent last named as slow or failing
  * @param slowAt when it last named any
  * @param stalledAt when one was last stalled
+ * @param essentialStalledAt the same for the volumes of the data directory and WAL
  */
 public record VolumeObservations(
-    List<VolumeSample> slow, Optional<MonoTime> slowAt, Optional<MonoTime> stalledAt) {
+    List<VolumeSample> slow,
+    Optional<MonoTime> slowAt,
+    Optional<MonoTime> stalledAt,
+    Optional<MonoTime> essentialStalledAt) {
   public static final VolumeObservations NOTHING =
-      new VolumeObservations(List.of(), Optional.empty(), Optional.empty());
+      new VolumeObservations(List.of(), Optional.empty(), Optional.empty(), Optional.empty());
 
   public VolumeObservations {
     slow = List.copyOf(slow);
@@ -32,7 +35,10 @@ public record VolumeObservations(
     return new VolumeObservations(
         next,
         next.isEmpty() ? slowAt : Optional.of(now),
-        next.stream().anyMatch(volume -> isStalled(volume, times)) ? Optional.of(now) : stalledAt);
+        next.stream().anyMatch(volume -> isStalled(volume, times)) ? Optional.of(now) : stalledAt,
+        next.stream().anyMatch(volume -> volume.isEssential() && isStalled(volume, times))
+            ? Optional.of(now)
+            : essentialStalledAt);
   }
 
   /** Returns the slow or failing volumes, unless the agent has fallen silent. */
@@ -56,9 +62,26 @@ public record VolumeObservations(
         .toList();
   }
 
-  /** Whether a volume is stalled, or has only just woken. */
-  public boolean wasJustStalled(MonoTime now, Times times) {
-    return isWithin(times.grace(), stalledAt, now);
+  /**
+   * Returns the failed volumes that harm clients. Clients can go on for a while without the data
+   * volume, as during a snapshot, but no checkpoint can end.
+   */
+  public List<VolumeSample> listHarmful(MonoTime now, Times times) {
+    return listFailed(now, times).stream()
+        .filter(volume ->
+            volume.clientWait().compareTo(halveStuck(times)) >= 0
+                || (volume.isEssential() && volume.isStalledFor(times.patience())))
+        .toList();
+  }
+
+  /** Whether any volume was stalled within this time. */
+  public boolean wasStalledWithin(Duration time, MonoTime now) {
+    return isWithin(time, stalledAt, now);
+  }
+
+  /** Whether the volume of the data directory or of WAL was stalled within this time. */
+  public boolean wasEssentialStalledWithin(Duration time, MonoTime now) {
+    return isWithin(time, essentialStalledAt, now);
   }
 
   /** Whether a volume was slow so recently that a commit may still queue there. */

@@ -13,8 +13,11 @@ import dev.primacy.core.evidence.Completeness;
 import dev.primacy.core.evidence.FencingEvidence;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.Defect;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Operation;
+import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.NoActionReason;
 import dev.primacy.core.wal.Position;
@@ -194,8 +197,14 @@ public record ForcedFailoverPreflight(
     List<Finding> found = new ArrayList<>();
     boolean known = state.nodes().find(to).isPresent();
     found.add(new Finding(Check.NODE_KNOWN, known, to + (known ? " is known" : " is unknown")));
+    Optional<String> fault =
+        state
+            .primary()
+            .filter(_ -> view.hasVerdict(Verdict.HEALTHY))
+            .flatMap(primary -> describeFault(view, primary));
     boolean healthy =
         state.primary().isPresent()
+            && fault.isEmpty()
             && view.hasVerdict(Verdict.HEALTHY)
             && !UnfollowedPrimary.isSuspected(view);
     found.add(
@@ -204,15 +213,8 @@ public record ForcedFailoverPreflight(
             !healthy,
             healthy
                 ? "the primary is healthy; to replace it without loss: primacy switchover"
-                : SwitchoverPreflight.describePrimary(view)));
-    found.add(
-        new Finding(
-            Check.NODE_ANSWERS,
-            node.isPresent(),
-            "the agent of %s %s"
-                .formatted(
-                    to,
-                    node.isPresent() ? "answers" : "does not answer, or its node has no data")));
+                : fault.orElseGet(() -> SwitchoverPreflight.describePrimary(view))));
+    found.add(checkNode(view, to, node.isPresent()));
     PromotionPriority promotion =
         state.nodes().find(to).map(n -> n.settings().promotion()).orElse(PromotionPriority.NEUTRAL);
     found.add(
@@ -223,6 +225,60 @@ public record ForcedFailoverPreflight(
                 + view.fitness().describeIfUnfit(to).map(words -> "; but " + words).orElse("")));
     node.ifPresent(r -> found.add(checkHoldsMostWal(r, candidates)));
     return found;
+  }
+
+  /** The managers may keep such a primary, but a switchover could hang on it. */
+  private static Optional<String> describeFault(ClusterView view, NodeId primary) {
+    ClientProbeResult probe = view.fitness().clientProbeOf(primary);
+    return describeStalledVolume(view, primary)
+        .or(() ->
+            Optional.of("a new client of " + primary + " fails: " + probe.error())
+                .filter(_ -> probe.hasFailed()))
+        .or(() ->
+            Optional.of(primary + " " + Defect.Kind.SLOW.description())
+                .filter(_ -> view.fitness().speedOf(primary).isSlowWithoutLoad()));
+  }
+
+  private static Optional<String> describeStalledVolume(ClusterView view, NodeId node) {
+    return view.observations(node).volumes().listStalled(view.now(), view.times()).stream()
+        .findFirst()
+        .map(volume -> "on " + node + ", " + volume.describe());
+  }
+
+  private static Finding checkNode(ClusterView view, NodeId to, boolean isCandidate) {
+    if (view.hasStalledVolume(to)) {
+      return new Finding(
+          Check.NODE_ANSWERS,
+          false,
+          describeStalledVolume(view, to).orElse("a volume of " + to + " has only just recovered")
+              + "; a promotion must write there");
+    }
+    if (isCandidate) {
+      return new Finding(Check.NODE_ANSWERS, true, "the agent of " + to + " answers");
+    }
+    return new Finding(
+        Check.NODE_ANSWERS,
+        false,
+        view.findFreshReport(to)
+            .map(report -> explainExclusion(view, report))
+            .orElse("the agent of " + to + " does not answer, or has not joined"));
+  }
+
+  private static String explainExclusion(ClusterView view, AgentReport report) {
+    NodeId node = report.node();
+    if (view.state().isOutOfService(node)) {
+      return node + " is paused or only observed";
+    }
+    return switch (report.server()) {
+      case ObservedServer.Primary _ -> node + " already runs as a primary";
+      case ObservedServer.Unresponsive(String reason, _) ->
+          "PostgreSQL on " + node + " does not answer its agent: " + reason;
+      case ObservedServer.Unusable(String reason) ->
+          "the data of " + node + " are unusable: " + reason;
+      case ObservedServer.Absent _ -> node + " has no data";
+      case ObservedServer.Standby _, ObservedServer.Down _ ->
+          "the data of " + node + " must be rebuilt first";
+    };
   }
 
   private static FailoverCandidate findFurthest(

@@ -139,7 +139,8 @@ public final class SwitchoverPreflight {
     return switch (failed) {
       case TARGET_KNOWN, TARGET_MAY_BE_PRIMARY, OLD_PRIMARY_RESTARTS -> true;
       case TARGET_FIT -> !view.fitness().conditionOf(target).outdated();
-      case NOTHING_ELSE_UNDER_WAY, PRIMARY_HEALTHY -> view.hasVerdict(Verdict.DUPLICATE);
+      case NOTHING_ELSE_UNDER_WAY -> view.hasVerdict(Verdict.DUPLICATE);
+      case PRIMARY_HEALTHY -> view.hasVerdict(Verdict.DUPLICATE) || view.isPrimaryBroken();
       case TARGET_STREAMS ->
           view.observations(target).duplicate()
               || state.isObserved(target)
@@ -201,12 +202,15 @@ public final class SwitchoverPreflight {
             : "the cluster has no steady primary yet; to see why: primacy status",
         OperationProblem.of(Kind.OTHER_OPERATION));
     Optional<ObservedServer.Primary> primary = view.runningPrimary();
+    boolean canStop =
+        primary.isPresent()
+            && (view.hasVerdict(Verdict.HEALTHY) || view.hasVerdict(Verdict.REFUSES_CLIENTS));
     addFinding(
         Check.PRIMARY_HEALTHY,
-        primary.isPresent() && view.hasVerdict(Verdict.HEALTHY),
+        canStop,
         view.hasVerdict(Verdict.DUPLICATE)
             ? "two agents claim to be the primary; to see their hosts: primacy status"
-            : describePrimary(view),
+            : describePrimary(view) + (canStop ? "" : adviseFailover()),
         OperationProblem.forUnhealthyPrimary(view.judgement().verdict()));
     if (view.state().primary().filter(target::equals).isPresent()) {
       primary.ifPresent(running -> checkRestart(view.state().primaryEpochs().getLast(), running));
@@ -221,6 +225,13 @@ public final class SwitchoverPreflight {
     if (known && primary.isPresent()) {
       checkTarget(view.state().primaryEpochs().getLast(), primary.get());
     }
+  }
+
+  private String adviseFailover() {
+    return view.isPrimaryBroken() && !view.state().primary().equals(Optional.of(target))
+        ? "; it cannot hand over cleanly, so type: primacy failover %s --to %s"
+            .formatted(view.state().id(), target)
+        : "";
   }
 
   private void checkTarget(PrimaryEpoch primaryEpoch, ObservedServer.Primary primary) {
@@ -384,7 +395,11 @@ public final class SwitchoverPreflight {
     return view.state()
         .primary()
         .map(node ->
-            VerdictText.describe(new EpochCause(node, view.judgement().verdict(), List.of())))
+            VerdictText.describe(
+                new EpochCause(
+                    node,
+                    view.judgement().verdict(),
+                    view.isPrimaryBroken() ? view.judgement().evidence() : List.of())))
         .orElse("there is no primary");
   }
 

@@ -12,12 +12,16 @@ import java.util.Optional;
  * @param commit how long a commit takes, with its wait for standbys; empty on a standby, and while
  *     no application writes or waits for a disk
  * @param sinceSick how long ago the node was last sick; empty if this agent has never found that
+ * @param retransmits whether the host's open TCP connections keep losing packets
  */
 public record NodeSpeed(
-    List<Measurement> measurements, Optional<Duration> commit, Optional<Duration> sinceSick) {
+    List<Measurement> measurements,
+    Optional<Duration> commit,
+    Optional<Duration> sinceSick,
+    boolean retransmits) {
 
   public static final NodeSpeed UNKNOWN =
-      new NodeSpeed(List.of(), Optional.empty(), Optional.empty());
+      new NodeSpeed(List.of(), Optional.empty(), Optional.empty(), false);
 
   public NodeSpeed {
     measurements = List.copyOf(measurements);

@@ -20,10 +20,13 @@ public final class SpeedMeter {
 
   private record Commit(MonoTime at, Duration time) {}
 
+  private static final int MIN_RETRANSMISSION_ROUNDS = 3;
+
   private final Duration window;
   private final SortedMap<String, SpeedHistory> volumes = new TreeMap<>();
   private final SortedMap<String, SpeedHistory> links = new TreeMap<>();
   private final Deque<Commit> commits = new ArrayDeque<>();
+  private final Deque<MonoTime> retransmissions = new ArrayDeque<>();
   private Optional<MonoTime> sickAt = Optional.empty();
 
   /**
@@ -54,6 +57,11 @@ public final class SpeedMeter {
     commits.add(new Commit(now, time));
   }
 
+  /** Records that open TCP connections have lost packets since the last round. */
+  public void addRetransmissions(MonoTime now) {
+    retransmissions.add(now);
+  }
+
   /** Whether the link to this node should be tested often, because it is new or not well. */
   public boolean needsCloserLook(String node) {
     SpeedHistory link = links.get(node);
@@ -69,10 +77,15 @@ public final class SpeedMeter {
     List<Measurement> all = new ArrayList<>();
     volumes.values().forEach(volume -> volume.measure(now, isAnyBusy).ifPresent(all::add));
     links.values().forEach(link -> link.measure(now, false).ifPresent(all::add));
-    if (new NodeSpeed(all, Optional.empty(), Optional.empty()).isSick()) {
+    if (new NodeSpeed(all, Optional.empty(), Optional.empty(), false).isSick()) {
       sickAt = Optional.of(now);
     }
-    return new NodeSpeed(all, averageCommits(now), sickAt.map(now::since));
+    retransmissions.removeIf(at -> now.since(at).compareTo(window) > 0);
+    return new NodeSpeed(
+        all,
+        averageCommits(now),
+        sickAt.map(now::since),
+        retransmissions.size() >= MIN_RETRANSMISSION_ROUNDS);
   }
 
   /** A median would hide lost packets, which delay a minority of commits for long. */

@@ -12,6 +12,7 @@ import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.node.VolumeSample;
 import dev.primacy.core.observation.NodeHighWaterMark;
 import dev.primacy.core.observation.NodeObservations;
 import dev.primacy.core.observation.StreamProgress;
@@ -357,31 +358,46 @@ public record ClusterView(
                 : Optional.empty());
   }
 
-  /** Whether commits wait for the primary's own disk longer than a slow disk would explain. */
+  /** Whether the primary runs, but a fault of its host keeps it from serving its clients. */
+  public boolean isPrimaryBroken() {
+    return hasVerdict(Verdict.STORAGE_HUNG) || hasVerdict(Verdict.REFUSES_CLIENTS);
+  }
+
+  /** Whether this running primary could not serve its clients if it were reinstated. */
   public boolean isStuck(NodeId node, ObservedServer.Primary primary) {
     return hasFailedVolume(node)
         || observations(node).volumes().isCommitStuck(primary.commitWaitMillis(), now, times)
-        || (hasVerdict(Verdict.STORAGE_HUNG)
-            && state.primaryEpochs().getLast().primary().equals(node));
-  }
-
-  /** Whether one of the node's volumes hangs or refuses writes, so that no step waits for it. */
-  public boolean hasFailedVolume(NodeId node) {
-    return !observations(node).volumes().listFailed(now, times).isEmpty();
+        || (isPrimaryBroken() && state.primaryEpochs().getLast().primary().equals(node));
   }
 
   /**
-   * Like {@link #hasFailedVolume}, but it begins sooner and ends later. Such a node is no
-   * successor.
+   * Whether the node's data or WAL volume hangs or refuses writes, so that no step waits for it.
+   */
+  public boolean hasFailedVolume(NodeId node) {
+    return observations(node).volumes().listFailed(now, times).stream()
+        .anyMatch(VolumeSample::isEssential);
+  }
+
+  /**
+   * Like {@link #hasFailedVolume}, but it begins sooner and ends later. Such a node cannot be
+   * promoted.
    */
   public boolean hasStalledVolume(NodeId node) {
-    return observations(node).volumes().wasJustStalled(now, times);
+    return observations(node).volumes().wasEssentialStalledWithin(times.grace(), now);
+  }
+
+  /**
+   * Like {@link #hasStalledVolume}, but a tablespace counts too. That only lowers a node's rank.
+   */
+  public boolean hasAnyStalledVolume(NodeId node) {
+    return observations(node).volumes().wasStalledWithin(times.grace(), now);
   }
 
   /** Returns since when a volume of the primary has completed no write; now, if all do. */
   public MonoTime findStartOfPrimaryVolumeStall() {
     return state.primary().stream()
         .flatMap(node -> observations(node).volumes().listSlow(now, times).stream())
+        .filter(volume -> volume.isEssential() || volume.clientWait().isPositive())
         .map(volume -> now.minusMillis(volume.stalledFor().toMillis()))
         .reduce(now, MonoTime::orEarlier);
   }
@@ -429,6 +445,7 @@ public record ClusterView(
           UNREACHABLE,
           FROZEN,
           STORAGE_HUNG,
+          REFUSES_CLIENTS,
           STOPPING,
           REPLACED_ON_REQUEST,
           BECOMING_PRIMARY,

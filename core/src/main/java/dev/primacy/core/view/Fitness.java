@@ -1,10 +1,12 @@
 package dev.primacy.core.view;
 
+import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.Defect;
 import dev.primacy.core.node.Defect.Kind;
 import dev.primacy.core.node.Defect.Weight;
 import dev.primacy.core.node.HostCondition;
+import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.speed.NodeSpeed;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -40,12 +42,22 @@ public record Fitness(ClusterView view) {
         .orElse(NodeSpeed.UNKNOWN);
   }
 
+  /** Returns what the node's client probe has found, unless its agent has fallen silent. */
+  public ClientProbeResult clientProbeOf(NodeId node) {
+    return view.findReportEvenIfLate(node)
+        .map(report -> report.facts().condition().clientProbe())
+        .orElse(ClientProbeResult.PENDING);
+  }
+
   /** Returns the defects that the node reports, and what it lacks of the last primary's setup. */
   public List<Defect> listDefects(NodeId node) {
     HostCondition own = conditionOf(node);
     List<Defect> all = new ArrayList<>(own.defects());
-    if (view.hasStalledVolume(node)) {
+    if (view.hasAnyStalledVolume(node)) {
       all.add(Defect.of(Kind.VOLUME_HUNG));
+    }
+    if (own.clientProbe().isHostFault()) {
+      all.add(Defect.of(Kind.REFUSES_CLIENTS));
     }
     if (own.speed().isSlowWithoutLoad()) {
       all.add(Defect.of(Kind.SLOW));
@@ -144,19 +156,20 @@ public record Fitness(ClusterView view) {
         + (defects.size() > MAX_NAMED ? " and more" : "");
   }
 
+  /** A fault that all nodes share must exclude none of them. */
   private boolean isNew(Defect defect) {
-    // A switchover must stay possible while all nodes are slow.
-    return defect.kind() == Kind.SLOW
-        ? !conditionOfPrimary().speed().isSlowWithoutLoad()
-        : !conditionOfPrimary().defects().contains(defect);
+    return findPrimary().filter(primary -> listDefects(primary).contains(defect)).isEmpty();
   }
 
   private HostCondition conditionOfPrimary() {
+    return findPrimary().map(this::conditionOf).orElse(HostCondition.UNKNOWN);
+  }
+
+  private Optional<NodeId> findPrimary() {
     return view.state()
         .lastConfirmedEpoch()
         .filter(_ -> !view.state().isStandbyCluster())
-        .map(last -> conditionOf(last.primary()))
-        .orElse(HostCondition.UNKNOWN);
+        .map(PrimaryEpoch::primary);
   }
 
   private static List<Defect> filter(List<Defect> defects, Kind kind) {

@@ -76,6 +76,7 @@ public enum NoActionReason {
           UNREACHABLE,
           FROZEN,
           STORAGE_HUNG,
+          REFUSES_CLIENTS,
           STATE_LOST,
           PROMOTION_FAILED,
           NOT_FOLLOWED,

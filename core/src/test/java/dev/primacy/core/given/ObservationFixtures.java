@@ -140,7 +140,8 @@ public final class ObservationFixtures {
       if (draft.hungVolume) {
         Duration waited = Duration.ofMinutes(1);
         var volume =
-            new VolumeSample("data", "/pg", waited, waited, Optional.empty(), Optional.empty());
+            new VolumeSample(
+                "data", "/pg", waited, waited, Optional.empty(), Optional.empty(), waited);
         observations = observations.withVolumes(List.of(volume), now, Policy.Times.DEFAULT);
       }
       if (draft.probed.isPresent()) {

@@ -25,7 +25,8 @@ final class HungPrimaryStopTest {
                 Duration.ofMillis(100),
                 Duration.ZERO,
                 Optional.empty(),
-                Optional.empty()));
+                Optional.empty(),
+                Duration.ZERO));
     assertThat(stop.isDueAfterReplacement(new Epoch(6), slow)).isTrue();
     assertThat(stop.isDueAtAgentFailure(slow)).isFalse();
   }
@@ -58,7 +59,13 @@ final class HungPrimaryStopTest {
     var volumes =
         List.of(
             new VolumeSample(
-                "data", "/data", waited, waited, Optional.ofNullable(error), Optional.empty()));
+                "data",
+                "/data",
+                waited,
+                waited,
+                Optional.ofNullable(error),
+                Optional.empty(),
+                waited));
 
     assertThat(stop.isDueAfterReplacement(new Epoch(confirmed), volumes))
         .as(why)

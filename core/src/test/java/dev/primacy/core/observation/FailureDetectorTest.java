@@ -63,18 +63,19 @@ final class FailureDetectorTest {
       delimiter = '|',
       textBlock =
           """
-          a volume hangs while commits work      | running |  10 | 10 |       |    0 | false | STORAGE_HUNG
-          but not for long yet                   | running |   9 |  9 |       |    0 | false | HEALTHY
-          the agent's loop hangs with it         | silent  |  10 | 10 |       |    0 | false | STORAGE_HUNG
-          a slow volume makes no report fresh    | silent  |   9 |  0 |       |    0 | false | AGENT_SILENT
-          an old message counts no longer        | running |  10 | 10 |       | 2001 | false | HEALTHY
-          it is read-only                        | running |   0 |  5 | EROFS |    0 | false | STORAGE_HUNG
-          one write has failed                   | running |   0 |  1 | EROFS |    0 | false | HEALTHY
-          the server has crashed of it           | exited  |   0 |  5 | EROFS |    0 | false | CRASHED
-          the commit queues behind a checkpoint  | stuck   |  60 |  0 |       |    0 | false | HEALTHY
-          that queue was seen a moment ago       | stuck   |  60 |  0 |       | 9000 | false | HEALTHY
-          a write never leaves the queue         | running | 300 |  0 |       |    0 | false | STORAGE_HUNG
-          but all disks are that slow            | stuck   | 300 |  0 |       |    0 | true  | HEALTHY
+          a volume hangs while commits work      | running |  10 | 10 |       |    0 | true  | STORAGE_HUNG
+          but not for long yet                   | running |   9 |  9 |       |    0 | true  | HEALTHY
+          the agent's loop hangs with it         | silent  |  10 | 10 |       |    0 | true  | STORAGE_HUNG
+          a slow volume makes no report fresh    | silent  |   9 |  0 |       |    0 | true  | AGENT_SILENT
+          an old message counts no longer        | running |  10 | 10 |       | 2001 | true  | HEALTHY
+          it is read-only                        | running |   0 |  5 | EROFS |    0 | true  | STORAGE_HUNG
+          one write has failed                   | running |   0 |  1 | EROFS |    0 | true  | HEALTHY
+          the server has crashed of it           | exited  |   0 |  5 | EROFS |    0 | true  | CRASHED
+          the commit queues behind a checkpoint  | stuck   |  60 |  0 |       |    0 | true  | HEALTHY
+          that queue was seen a moment ago       | stuck   |  60 |  0 |       | 9000 | true  | HEALTHY
+          a write never leaves the queue         | running | 300 |  0 |       |    0 | true  | STORAGE_HUNG
+          no client waits for the hung volume    | running |  29 | 29 |       |    0 | false | HEALTHY
+          but no server can do without it        | running |  30 | 30 |       |    0 | false | STORAGE_HUNG
           """)
   void tellsAHungVolumeFromABusyOne(
       String why,
@@ -83,7 +84,7 @@ final class FailureDetectorTest {
       int stalledSeconds,
       String error,
       int millisAgo,
-      boolean everywhere,
+      boolean clientsWait,
       Verdict verdict) {
     var slow =
         List.of(
@@ -93,12 +94,11 @@ final class FailureDetectorTest {
                 Duration.ofSeconds(writeSeconds),
                 Duration.ofSeconds(stalledSeconds),
                 Optional.ofNullable(error),
-                Optional.empty()));
+                Optional.empty(),
+                Duration.ofSeconds(clientsWait ? stalledSeconds : 0)));
     var all = observationsByNode(agent, "m1:answered:9", "b:999");
     all.replaceAll((node, known) ->
-        everywhere || node.equals(SUSPECT)
-            ? known.withVolumes(slow, ago(millisAgo), Times.DEFAULT)
-            : known);
+        node.equals(SUSPECT) ? known.withVolumes(slow, ago(millisAgo), Times.DEFAULT) : known);
 
     VerdictWithEvidence judgement =
         new FailureDetector(all, 3, Times.DEFAULT, NOW)

@@ -1,5 +1,6 @@
 package dev.primacy.manager.agents;
 
+import dev.primacy.api.v1.ActivityFound;
 import dev.primacy.api.v1.AgentMessage;
 import dev.primacy.api.v1.CheckConfiguration;
 import dev.primacy.api.v1.ConfigurationChecked;
@@ -7,7 +8,6 @@ import dev.primacy.api.v1.ManagerMessage;
 import dev.primacy.api.v1.NodeAdoptionPlan;
 import dev.primacy.api.v1.NodeReload;
 import dev.primacy.api.v1.PlanAdoption;
-import dev.primacy.api.v1.ServerActivity;
 import dev.primacy.core.cluster.ClusterConfiguration;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
@@ -88,10 +88,9 @@ public final class QuestionsToAgents {
   }
 
   /** Asks for backups, long transactions and other activity on the nodes' servers. */
-  public List<Optional<ServerActivity>> queryActivity(ClusterId cluster, List<NodeId> nodes) {
+  public List<ActivityFound> queryActivity(ClusterId cluster, List<NodeId> nodes) {
     return ask(cluster, nodes, TIMEOUT, (m, number) -> m.getInspectBuilder().setQuestion(number))
         .map(AgentMessage::getInspected)
-        .map(answer -> Optional.of(answer.getFound()).filter(_ -> answer.hasFound()))
         .toList();
   }
 

@@ -17,6 +17,7 @@ import dev.primacy.api.v1.PoolerStatus;
 import dev.primacy.api.v1.StatusResponse;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Collects the diagnostics of one cluster, in the order in which an operator should read them. */
 final class ClusterDiagnostics {
@@ -52,7 +53,15 @@ final class ClusterDiagnostics {
     addPoolers(found, cluster);
     cluster.getNodesList().forEach(node -> addNode(found, cluster, node));
     ZoneDiagnostics.addTo(found, cluster, status.getManagersList());
-    if (DiagnosticCode.PRIMARY_SICK.isIn(found)) {
+    if (DiagnosticCode.NEW_CLIENTS_FAIL.isIn(found)) {
+      found.removeIf(DiagnosticCode.NO_PRIMARY::matches); // it says the same, without the cause
+    }
+    if (Stream.of(
+            DiagnosticCode.PRIMARY_SICK,
+            DiagnosticCode.NEW_CLIENTS_FAIL,
+            DiagnosticCode.CLIENT_PROBE_REFUSED,
+            DiagnosticCode.CLIENT_PROBE_PENDING)
+        .anyMatch(code -> code.isIn(found))) {
       found.removeIf(PRIMARY_SERVES::matches);
     }
     if (!hasLeader || !PRIMARY_SERVES.isIn(found) || CONTROLLER_FAILED.isIn(found)) {

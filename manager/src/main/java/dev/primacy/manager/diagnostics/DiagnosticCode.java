@@ -47,6 +47,14 @@ public enum DiagnosticCode {
   UNEXPECTED_PRIMARY(SEVERITY_PROBLEM),
   /** Writes hang, because too few standbys acknowledge them. */
   COMMITS_WAIT(SEVERITY_PROBLEM),
+  /** A new client cannot connect to the primary, or cannot commit. */
+  NEW_CLIENTS_FAIL(SEVERITY_PROBLEM),
+  /** The primary refuses the agent's client probe, so nobody knows whether clients can commit. */
+  CLIENT_PROBE_REFUSED(SEVERITY_PROBLEM),
+  /** The first client probe of this primary has not ended yet. */
+  CLIENT_PROBE_PENDING(SEVERITY_WARNING),
+  /** A new client cannot connect to a standby. */
+  STANDBY_LOGIN_FAILS(SEVERITY_WARNING),
   /** The primary serves, but the managers wait for something. */
   MANAGERS_WAIT(SEVERITY_PROBLEM),
   /** The primary serves, and paces its checkpoints for a switchover or restart. */
@@ -201,7 +209,7 @@ public enum DiagnosticCode {
   UNLOGGED_DATA(SEVERITY_WARNING),
   /** The tags or the policy may keep writes from continuing. */
   WRITES_AT_RISK(SEVERITY_WARNING),
-  /** A server could not be inspected in time. */
+  /** A server could not be inspected. */
   NOT_INSPECTED(SEVERITY_WARNING),
 
   // Only before a switchover.

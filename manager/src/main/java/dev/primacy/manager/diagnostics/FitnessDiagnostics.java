@@ -107,7 +107,7 @@ public record FitnessDiagnostics(ClusterView view) {
   }
 
   private Optional<Diagnostic> findUnfitStandby(NodeId node) {
-    if (!mayBePrimary(node) || view.hasStalledVolume(node)) {
+    if (!mayBePrimary(node) || view.hasAnyStalledVolume(node)) {
       return Optional.empty();
     }
     return view.fitness().listNewMajorDefects(node).stream()

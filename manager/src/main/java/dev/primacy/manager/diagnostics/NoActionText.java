@@ -41,7 +41,7 @@ public final class NoActionText {
       case NO_ACTION_REASON_SUPERSEDED ->
           "other managers have taken over this cluster, and its agents no longer obey these";
       case NO_ACTION_REASON_PRIMARY_SUSPECTED ->
-          "the primary may have failed; there is no failover until the observers agree";
+          "the primary may have failed; there is no failover until the observers agree and the fault has lasted";
       case NO_ACTION_REASON_AGENT_SILENT_DATABASE_ANSWERS ->
           "no failover: the primary's agent is silent, but its database answers";
       case NO_ACTION_REASON_STANDBY_HEARS_PRIMARY ->

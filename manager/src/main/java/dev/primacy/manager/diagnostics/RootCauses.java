@@ -14,6 +14,7 @@ import dev.primacy.api.v1.NodeState;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Severity;
 import dev.primacy.api.v1.StatusResponse;
+import dev.primacy.core.node.Defect;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -83,7 +84,10 @@ public final class RootCauses {
           lacksOnlyStandbys(cluster) ? findStandbys(effect, RootCauses::isAway) : List.of();
       case "failover_in_doubt" ->
           findStandbys(effect, node -> node.getState() == NodeState.NODE_STATE_CONNECTING);
-      case "not_inspected" -> findOnNodes(effect, "volume_hung", "disk_full");
+      case "client_probe_refused", "standby_login_fails" -> findCauseOfError(effect);
+      case "not_inspected" ->
+          findOnNodes(
+              effect, "volume_hung", "disk_full", "new_clients_fail", "standby_login_fails");
       case "managers_wait" ->
           cluster.getWaiting() == NoActionReason.NO_ACTION_REASON_TOO_FEW_SYNC_STANDBYS
               ? standbys
@@ -106,8 +110,13 @@ public final class RootCauses {
                   "disk_full",
                   "server_not_ready")
               : List.of();
-      case "node_error", "no_wal_received", "server_crashed", "server_not_ready", "task_fails" ->
-          findCauseOfError(effect);
+      case "node_error", "no_wal_received", "server_crashed", "server_not_ready", "task_fails" -> {
+        List<Diagnostic> logins =
+            effect.getCode().equals("task_fails")
+                ? findOnNodes(effect, "new_clients_fail")
+                : List.of();
+        yield logins.isEmpty() ? findCauseOfError(effect) : logins;
+      }
       default -> List.of();
     };
   }
@@ -115,6 +124,9 @@ public final class RootCauses {
   private List<Diagnostic> findDefect(Diagnostic unfit) {
     if (says(unfit, "full disk")) {
       return findOnNodes(unfit, "disk_full");
+    }
+    if (says(unfit, Defect.Kind.REFUSES_CLIENTS.description())) {
+      return findOnNodes(unfit, "standby_login_fails");
     }
     if (says(unfit, "damaged pages")) {
       return findOnNodes(unfit, "checksum_failures");

@@ -1,8 +1,8 @@
 package dev.primacy.manager.diagnostics;
 
 import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.core.decision.DegradedPrimary;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.preflight.SickPrimary;
 import dev.primacy.core.speed.Measurement;
 import dev.primacy.core.speed.Measurement.Part;
 import dev.primacy.core.speed.NodeSpeed;
@@ -25,7 +25,7 @@ public record SpeedDiagnostics(ClusterView view) {
   public List<Diagnostic> find() {
     List<Diagnostic> found = new ArrayList<>();
     for (NodeId node : view.state().nodes().ids()) {
-      if (view.hasStalledVolume(node)) {
+      if (view.hasAnyStalledVolume(node)) {
         continue; // that has a finding of its own
       }
       List<Measurement> sick = speedOf(node).listSickParts(Duration.ZERO);
@@ -44,36 +44,14 @@ public record SpeedDiagnostics(ClusterView view) {
     String repair =
         "have the %s of %s repaired"
             .formatted(sick.getFirst().part() == Part.VOLUME ? "storage" : "network", node);
-    return SickPrimary.find(view)
+    return DegradedPrimary.find(view)
         .filter(primary -> primary.node().equals(node))
         .map(primary ->
             DiagnosticCode.PRIMARY_SICK.createFor(
-                node.name(), "the primary " + message, advise(primary, repair)))
+                node.name(), "the primary " + message, ClientDiagnostics.advise(primary, repair)))
         .orElseGet(() ->
             DiagnosticCode.NODE_SICK.createFor(
                 node.name(), message, "it ranks last as a successor; " + repair));
-  }
-
-  private String advise(SickPrimary primary, String repair) {
-    String cluster = view.state().id().name();
-    String orMove = "; %s, or type: primacy switchover %s".formatted(repair, cluster);
-    return switch (primary.findObstacle().orElse(SickPrimary.Obstacle.TOO_EARLY)) {
-      case TOO_EARLY ->
-          "if that lasts for %s, a standby that is well takes over; %s"
-              .formatted(Amounts.formatMillis(primary.limit().toMillis()), repair);
-      case SWITCHED_OFF -> "it stays primary, because failover.when_sick is false" + orMove;
-      case PAUSED -> "it stays primary until you type: primacy resume " + cluster;
-      case NOT_SYNCHRONOUS -> "it stays primary, because its commits wait for no standby" + orMove;
-      case WOULD_LOSE_DATA ->
-          "it stays primary, because a failover would lose %s; %s"
-              .formatted(String.join(" and ", primary.listLosses()), repair);
-      case ALREADY_MOVED ->
-          "it stays primary, because the last failover for a sickness has not helped; look for a common cause, or allow another failover with: primacy resume "
-              + cluster;
-      case NO_WELL_SUCCESSOR ->
-          "it stays primary, because too few standbys are well and up to date; " + repair;
-      case HARMLESS -> "it stays primary while applications hardly wait for it" + orMove;
-    };
   }
 
   private Diagnostic describeSlowPart(NodeId node, Measurement slow) {

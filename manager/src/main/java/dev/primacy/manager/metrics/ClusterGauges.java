@@ -83,7 +83,15 @@ final class ClusterGauges {
       return;
     }
     Optional<StalledCommits> commitWait = StalledCommits.of(view);
-    page.set(CLUSTER_PRIMARY_UP, view.isPrimaryUp() && commitWait.isEmpty(), cluster);
+    page.set(
+        CLUSTER_PRIMARY_UP,
+        view.isPrimaryUp()
+            && commitWait.isEmpty()
+            && state
+                .primary()
+                .filter(node -> view.fitness().clientProbeOf(node).hasFailed())
+                .isEmpty(),
+        cluster);
     page.set(CLUSTER_SILENCE_LIMIT, view.times().silent().toMillis() / MILLIS, cluster);
     if (view.runningPrimary().isPresent()) {
       page.set(

@@ -12,6 +12,7 @@ import dev.primacy.api.v1.NodeState;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.StatusResponse;
+import dev.primacy.manager.diagnostics.DiagnosticCode;
 import dev.primacy.manager.diagnostics.Diagnostics;
 import java.util.Comparator;
 import java.util.List;
@@ -74,10 +75,14 @@ public final class ClusterSummaries {
   private static Optional<Boolean> takesWrites(ClusterStatus cluster) {
     if (cluster.getPhase() == Phase.PHASE_FOLLOWING
         || COMMITS_WAIT.isIn(cluster.getDiagnosticsList())
+        || DiagnosticCode.NEW_CLIENTS_FAIL.isIn(cluster.getDiagnosticsList())
         || NO_PRIMARY.isIn(cluster.getDiagnosticsList())) {
       return Optional.of(false);
     }
-    return cluster.getFailoverBudget().getPrimaryUp() ? Optional.of(true) : Optional.empty();
+    return cluster.getFailoverBudget().getPrimaryUp()
+            && !DiagnosticCode.CLIENT_PROBE_REFUSED.isIn(cluster.getDiagnosticsList())
+        ? Optional.of(true)
+        : Optional.empty();
   }
 
   private static String shortenToOneLine(String problem) {

@@ -9,6 +9,7 @@ import static dev.primacy.manager.diagnostics.DiagnosticCode.SLOTS_MISSING;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.UNLOGGED_DATA;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.WRITES_AT_RISK;
 
+import dev.primacy.api.v1.ActivityFound;
 import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.ServerActivity;
 import dev.primacy.api.v1.ServerDetails;
@@ -40,7 +41,15 @@ final class PreflightWarnings {
   private static final int MAX_NAMED = 10;
 
   /** The old or new primary, with the activity on its server if its agent reported any. */
-  record Inspected(NodeId node, Optional<ServerActivity> found) {}
+  record Inspected(NodeId node, Optional<ServerActivity> found, String error) {
+    Inspected(NodeId node, Optional<ServerActivity> found) {
+      this(node, found, "");
+    }
+
+    Inspected(NodeId node, ActivityFound answer) {
+      this(node, Optional.of(answer.getFound()).filter(_ -> answer.hasFound()), answer.getError());
+    }
+  }
 
   private final List<Diagnostic> warnings = new ArrayList<>();
 
@@ -104,7 +113,13 @@ final class PreflightWarnings {
   }
 
   private void addIfSilent(Inspected node) {
-    if (node.found().isEmpty()) {
+    if (!node.error().isEmpty()) {
+      add(
+          NOT_INSPECTED,
+          node.node(),
+          "%s was not checked: %s".formatted(node.node(), node.error()),
+          "if that repeats, see PostgreSQL's log on that host");
+    } else if (node.found().isEmpty()) {
       add(
           NOT_INSPECTED,
           node.node(),

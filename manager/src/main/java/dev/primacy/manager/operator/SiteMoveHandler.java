@@ -102,9 +102,12 @@ record SiteMoveHandler(
   }
 
   private Optional<ServerActivity> inspect(ClusterState state, NodeId node) {
-    return new ServerInspections(clusters, agents)
-        .queryActivity(state.id(), List.of(node))
-        .getFirst()
+    return new Inspected(
+            node,
+            new ServerInspections(clusters, agents)
+                .queryActivity(state.id(), List.of(node))
+                .getFirst())
+        .found()
         .map(found -> {
           // The other site has no reports of this node, so it gets all defects here.
           var all = found.toBuilder();

@@ -23,6 +23,7 @@ import dev.primacy.manager.agents.PoolerStreams;
 import dev.primacy.manager.config.ManagerSettings;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
 import dev.primacy.manager.control.ReplicatedClusters;
+import dev.primacy.manager.diagnostics.ClientDiagnostics;
 import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.diagnostics.FitnessDiagnostics;
 import dev.primacy.manager.diagnostics.InspectedProblems;
@@ -120,6 +121,7 @@ public record StatusQueries(
       ClusterStatus.Builder shown =
           facts.toBuilder()
               .addAllPoolers(poolers.listStatuses(id))
+              .addAllDiagnostics(new ClientDiagnostics(view).find())
               .addAllDiagnostics(new SpeedDiagnostics(view).find())
               .addAllDiagnostics(new FitnessDiagnostics(view).find())
               .addAllDiagnostics(new SiteDiagnostics(view).find(facts.getSite().getPromotionLoss()))

@@ -5,8 +5,8 @@ import static dev.primacy.manager.diagnostics.DiagnosticCode.TARGET_DELAYED;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.WRITES_AT_RISK;
 
 import dev.primacy.api.Refusal;
+import dev.primacy.api.v1.ActivityFound;
 import dev.primacy.api.v1.Diagnostic;
-import dev.primacy.api.v1.ServerActivity;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.SwitchoverFinding;
@@ -14,6 +14,7 @@ import dev.primacy.api.v1.SwitchoverRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.decision.DegradedPrimary;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.Defect.Weight;
@@ -21,7 +22,6 @@ import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.operation.Switchover;
 import dev.primacy.core.preflight.ExpectedTakeover;
-import dev.primacy.core.preflight.SickPrimary;
 import dev.primacy.core.preflight.SwitchoverPreflight;
 import dev.primacy.core.preflight.SwitchoverPreflight.Check;
 import dev.primacy.core.view.ClusterView;
@@ -59,7 +59,7 @@ final class SwitchoverHandler {
    * switchover would interrupt. The results are in the order of the nodes.
    */
   interface Inquiry {
-    List<Optional<ServerActivity>> queryActivity(ClusterId cluster, List<NodeId> nodes);
+    List<ActivityFound> queryActivity(ClusterId cluster, List<NodeId> nodes);
   }
 
   /** Asks the agent of a standby to read the primary's cached pages. */
@@ -150,7 +150,10 @@ final class SwitchoverHandler {
     ServerDetails target =
         details.apply(cluster).getOrDefault(to, ServerDetails.getDefaultInstance());
     // A sick primary costs more than a cold cache.
-    if (clear && request.getPrewarm() && target.hasCache() && SickPrimary.find(view).isEmpty()) {
+    if (clear
+        && request.getPrewarm()
+        && target.hasCache()
+        && DegradedPrimary.find(view).isEmpty()) {
       long number = target.getCache().getRequest() + 1;
       prewarming.request(cluster, to, number);
       return buildResponse(from, to, findings, 0).setPrewarmRequest(number).build();
@@ -315,7 +318,7 @@ final class SwitchoverHandler {
    * request does not wait for answers of agents.
    */
   private List<Diagnostic> collectWarnings(ClusterId cluster, NodeId from, NodeId to) {
-    List<Optional<ServerActivity>> found = inquiry.queryActivity(cluster, List.of(from, to));
+    List<ActivityFound> found = inquiry.queryActivity(cluster, List.of(from, to));
     List<Diagnostic> all =
         new ArrayList<>(
             PreflightWarnings.collectForSwitchover(

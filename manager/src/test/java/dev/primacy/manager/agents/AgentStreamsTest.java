@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.Refusal;
+import dev.primacy.api.v1.ActivityFound;
 import dev.primacy.api.v1.CertificateStatus;
-import dev.primacy.api.v1.ServerActivity;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.ClusterState;
@@ -171,7 +171,8 @@ final class AgentStreamsTest {
                 .questions()
                 .queryActivity(state.id(), List.of(new NodeId("a"), new NodeId("b"))))
         .as("the agent of a has no stream here")
-        .containsExactly(Optional.empty(), Optional.of(ServerActivity.getDefaultInstance()));
+        .map(ActivityFound::hasFound)
+        .containsExactly(false, true);
   }
 
   @Test

@@ -41,7 +41,7 @@ final class QuestionsToAgentsTest {
                 node.node(),
                 question,
                 Optional.of(node.node().equals(A) ? BACKUP : ServerActivity.getDefaultInstance())));
-    assertThat(inspections.queryActivity(ORDERS, List.of(A, B)))
+    assertThat(query(List.of(A, B)))
         .containsExactly(Optional.of(BACKUP), Optional.of(ServerActivity.getDefaultInstance()));
   }
 
@@ -52,7 +52,7 @@ final class QuestionsToAgentsTest {
           answer(B, question, Optional.of(ServerActivity.getDefaultInstance()));
           answer(A, question, Optional.of(BACKUP));
         });
-    assertThat(inspections.queryActivity(ORDERS, List.of(A))).containsExactly(Optional.of(BACKUP));
+    assertThat(query(List.of(A))).containsExactly(Optional.of(BACKUP));
   }
 
   @Test
@@ -60,14 +60,13 @@ final class QuestionsToAgentsTest {
     inspections =
         new QuestionsToAgents((node, question) -> answer(node.node(), question, Optional.empty()));
     long began = System.nanoTime();
-    assertThat(inspections.queryActivity(ORDERS, List.of(A))).containsExactly(Optional.empty());
+    assertThat(query(List.of(A))).containsExactly(Optional.empty());
     assertThat(Duration.ofNanos(System.nanoTime() - began)).isLessThan(QuestionsToAgents.TIMEOUT);
   }
 
   @Test
   void aSilentNodeTimesOut() {
-    assertThat(inspections.queryActivity(ORDERS, List.of(A, B)))
-        .containsExactly(Optional.empty(), Optional.empty());
+    assertThat(query(List.of(A, B))).containsExactly(Optional.empty(), Optional.empty());
   }
 
   @Test
@@ -81,5 +80,11 @@ final class QuestionsToAgentsTest {
                     .setInspected(ActivityFound.getDefaultInstance())
                     .build()));
     assertThat(inspections.requestReload(ORDERS, List.of(A))).containsExactly(Optional.empty());
+  }
+
+  private List<Optional<ServerActivity>> query(List<NodeId> nodes) {
+    return inspections.queryActivity(ORDERS, nodes).stream()
+        .map(answer -> Optional.of(answer.getFound()).filter(_ -> answer.hasFound()))
+        .toList();
   }
 }

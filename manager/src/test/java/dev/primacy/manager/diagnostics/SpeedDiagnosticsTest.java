@@ -50,7 +50,7 @@ final class SpeedDiagnosticsTest {
           f ->
               f.condition(
                   HostCondition.UNKNOWN.withSpeed(
-                      new NodeSpeed(links, Optional.empty(), Optional.empty()))));
+                      new NodeSpeed(links, Optional.empty(), Optional.empty(), true))));
     }
   }
 

@@ -6,6 +6,7 @@ import static dev.primacy.manager.diagnostics.DiagnosticCode.NOT_INSPECTED;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLER_CANNOT_PAUSE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.api.v1.ActivityFound;
 import dev.primacy.api.v1.CacheStatus;
 import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.ServerActivity;
@@ -52,7 +53,12 @@ final class SwitchoverHandlerTest {
           FakeLog.applyingTo(cluster),
           (_, nodes) -> {
             asked.addAll(nodes);
-            return found;
+            return found.stream()
+                .map(one ->
+                    one.map(ActivityFound.newBuilder()::setFound)
+                        .orElseGet(ActivityFound::newBuilder)
+                        .build())
+                .toList();
           },
           _ -> details,
           (_, standby, node, _) ->

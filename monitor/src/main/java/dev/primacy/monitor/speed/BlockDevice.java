@@ -6,6 +6,7 @@ import dev.primacy.os.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -26,9 +27,14 @@ record BlockDevice(Path own, Set<Path> disks) {
   private static final int WRITES = 4;
   private static final int SECTORS_WRITTEN = 6;
   private static final int IN_FLIGHT = 8;
+  private static final int DISCARDS = 11;
+  private static final int SECTORS_DISCARDED = 13;
   private static final int SECTOR_BYTES = 512;
 
-  /** The counters at one moment. Writes are in sectors, because an empty flush is no progress. */
+  /**
+   * The counters at one moment. Writes are in sectors, because an empty flush is no progress. They
+   * include discards.
+   */
   record Reading(long written, long inFlight, long writtenByDisks, VolumeSample.Counters ofDisks) {
     /** Whether the device has written, or its requests queue behind another volume's writes. */
     boolean hasAdvancedSince(Reading earlier) {
@@ -72,21 +78,28 @@ record BlockDevice(Path own, Set<Path> disks) {
       long written = 0;
       for (Path disk : disks) {
         long[] columns = disk.equals(own) ? ofOwn : readColumns(disk);
-        operations += columns[READS] + columns[WRITES];
+        operations += columns[READS] + columns[WRITES] + columns[DISCARDS];
         read += columns[SECTORS_READ];
-        written += columns[SECTORS_WRITTEN];
+        written += columns[SECTORS_WRITTEN] + columns[SECTORS_DISCARDED];
       }
       var counters = new VolumeSample.Counters(operations, (read + written) * SECTOR_BYTES, now);
-      return Optional.of(new Reading(ofOwn[SECTORS_WRITTEN], ofOwn[IN_FLIGHT], written, counters));
+      return Optional.of(
+          new Reading(
+              ofOwn[SECTORS_WRITTEN] + ofOwn[SECTORS_DISCARDED],
+              ofOwn[IN_FLIGHT],
+              written,
+              counters));
     } catch (IOException e) {
       return Optional.empty();
     }
   }
 
   private static long[] readColumns(Path device) throws IOException {
-    return Stream.of(Files.readString(device.resolve("stat")).strip().split(" ", -1))
-        .filter(column -> !column.isEmpty())
-        .mapToLong(Long::parseUnsignedLong)
-        .toArray();
+    long[] columns =
+        Stream.of(Files.readString(device.resolve("stat")).strip().split(" ", -1))
+            .filter(column -> !column.isEmpty())
+            .mapToLong(Long::parseUnsignedLong)
+            .toArray();
+    return Arrays.copyOf(columns, SECTORS_DISCARDED + 1); // older kernels count no discards
   }
 }

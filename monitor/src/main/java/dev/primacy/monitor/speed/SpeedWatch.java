@@ -153,6 +153,9 @@ public final class SpeedWatch implements AutoCloseable {
     network = NetworkCounters.read(now);
     boolean showsLoss =
         earlier.flatMap(last -> network.filter(next -> next.showsLossSince(last))).isPresent();
+    if (showsLoss) {
+      meter.addRetransmissions(now);
+    }
     if ((showsLoss || isCommitSlow) && nextSearch.hasPassed()) {
       searchEnd = Deadline.after(SEARCH);
       nextSearch = Deadline.after(BETWEEN_SEARCHES);

@@ -12,6 +12,7 @@ import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.gate.ChangeGate;
 import dev.primacy.postgres.process.Libc;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -29,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class VolumeProbe {
   private static final int BLOCK_BYTES = 4096;
+  private static final int RELATION_DEPTH = 3; // version, database, file
   private static final Path SCHEDULER = Path.of("/proc/thread-self/schedstat");
 
   private final Path directory;
@@ -37,6 +39,8 @@ final class VolumeProbe {
   private final BackgroundTask writes = BackgroundTask.create("volume-probe");
   private volatile Optional<BlockDevice> device = Optional.empty();
   private volatile String content;
+  private volatile long deviceNumber;
+  private volatile boolean holdsFiles;
   private volatile boolean isListed = true;
 
   // Only the task uses these.
@@ -60,7 +64,16 @@ final class VolumeProbe {
   }
 
   VolumeSample sample() {
-    return timer.toSample(content, directory.toString());
+    VolumeSample sample = timer.toSample(content, directory.toString());
+    // Clients of such a volume get errors, and so are not seen waiting.
+    return sample.error().isPresent() && holdsFiles
+        ? sample.withClientWait(sample.stalledFor())
+        : sample;
+  }
+
+  /** Lists the disks under the volume again. LVM and multipath change them while it is mounted. */
+  void refreshDevice() {
+    device = BlockDevice.find(BlockDevice.ALL, deviceNumber);
   }
 
   /** Reads the counters, and begins a write unless one is in progress. */
@@ -81,6 +94,7 @@ final class VolumeProbe {
       forCore = readWaitForCore().minus(before);
     } catch (IOException e) {
       failure = findVolumeError(e);
+      holdsFiles = failure.isPresent() && mayHoldFiles();
       closeFile();
     }
     timer.finish(System.nanoTime(), forCore.abs(), failure);
@@ -91,10 +105,20 @@ final class VolumeProbe {
     }
   }
 
+  private boolean mayHoldFiles() {
+    try (Stream<Path> files =
+        Files.find(directory, RELATION_DEPTH, (_, found) -> found.isRegularFile())) {
+      return files.findAny().isPresent();
+    } catch (IOException | UncheckedIOException e) {
+      return true;
+    }
+  }
+
   /** Writes the block once, so that later writes need neither space nor the journal. */
   private FileChannel createFile() throws IOException {
     timer.begin(System.nanoTime());
-    device = BlockDevice.find(BlockDevice.ALL, (long) Files.getAttribute(directory, "unix:dev"));
+    deviceNumber = (long) Files.getAttribute(directory, "unix:dev");
+    refreshDevice();
     FileChannel open =
         FileChannel.open(AgentFile.TEST_WRITE.pathIn(directory), CREATE, WRITE, DELETE_ON_CLOSE);
     file = open;

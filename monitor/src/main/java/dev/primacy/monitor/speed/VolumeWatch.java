@@ -4,13 +4,17 @@ import dev.primacy.api.v1.Disk;
 import dev.primacy.core.node.VolumeSample;
 import dev.primacy.core.upkeep.AgentMode;
 import dev.primacy.os.BackgroundTask;
+import dev.primacy.postgres.datadir.MountPoints;
 import dev.primacy.postgres.gate.ChangeGate;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -26,20 +30,32 @@ public final class VolumeWatch implements AutoCloseable {
   private static final Duration TICK = Duration.ofSeconds(1).dividedBy(TICKS_PER_WRITE);
   private static final Duration BETWEEN_SEARCHES = Duration.ofSeconds(3);
 
+  /** Lists where PostgreSQL's directories lead, without touching a tablespace. */
+  public interface Directories {
+    Set<Path> list() throws IOException;
+  }
+
   private final Supplier<List<Disk>> listVolumes;
+  private final Directories directories;
   private final ChangeGate gate;
   private final BackgroundTask ticks = BackgroundTask.createCritical("volume-watch");
-  private final BackgroundTask searches = BackgroundTask.create("volume-search");
+  private final BackgroundTask layouts = BackgroundTask.create("volume-layout");
+
+  // Only the task layouts uses these.
+  private Map<VolumeProbe, List<String>> knownMounts = Map.of();
+  private Set<Path> knownDirectories = Set.of();
 
   // All guarded by this.
   private final Map<String, VolumeProbe> probes = new LinkedHashMap<>();
+  private BackgroundTask searches = BackgroundTask.create("volume-search");
   private boolean isServerRunning;
   private long tickCount;
 
   /**
    * @param listVolumes finds the file systems; it may hang, or leave out one that has failed
    */
-  public VolumeWatch(Supplier<List<Disk>> listVolumes, ChangeGate gate) {
+  public VolumeWatch(Supplier<List<Disk>> listVolumes, Directories directories, ChangeGate gate) {
+    this.directories = directories;
     this.listVolumes = listVolumes;
     this.gate = gate;
   }
@@ -80,11 +96,51 @@ public final class VolumeWatch implements AutoCloseable {
       return;
     }
     searches.start(BETWEEN_SEARCHES, () -> setVolumes(listVolumes.get()));
+    layouts.start(BETWEEN_SEARCHES, this::followLayout);
     probes.values().removeIf(VolumeProbe::isStopped);
     probes.values().forEach(VolumeProbe::advance);
     if (++tickCount % TICKS_PER_WRITE == 0) {
       probes.values().forEach(probe -> probe.startWrite(isServerRunning));
     }
+  }
+
+  /**
+   * Forgets a volume that an operator has dropped, linked elsewhere or unmounted, even if it hangs.
+   */
+  private void followLayout() throws IOException {
+    Set<Path> linked = listDirectories();
+    boolean isRelinked = !linked.containsAll(knownDirectories);
+    Map<VolumeProbe, List<String>> mounts = new HashMap<>();
+    for (VolumeProbe probe : listProbes()) {
+      Path path = Path.of(probe.sample().path());
+      List<String> mounted = MountPoints.identifyMountsOf(path);
+      mounts.put(probe, mounted);
+      probe.refreshDevice();
+      if (!knownMounts.getOrDefault(probe, mounted).equals(mounted)
+          || (isRelinked && !linked.contains(path))) {
+        forget(probe);
+      }
+    }
+    knownMounts = mounts;
+    knownDirectories = linked;
+  }
+
+  private Set<Path> listDirectories() {
+    try {
+      return directories.list();
+    } catch (IOException | NumberFormatException e) {
+      return knownDirectories; // the data are being rebuilt, or the observation reports the damage
+    }
+  }
+
+  private synchronized List<VolumeProbe> listProbes() {
+    return List.copyOf(probes.values());
+  }
+
+  private synchronized void forget(VolumeProbe probe) {
+    probe.stop();
+    searches.shutDown(); // it may hang on that volume for ever
+    searches = BackgroundTask.create("volume-search");
   }
 
   private synchronized void setVolumes(List<Disk> found) {

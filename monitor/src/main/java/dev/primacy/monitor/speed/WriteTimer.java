@@ -12,6 +12,9 @@ import java.util.Optional;
 final class WriteTimer {
   private long advancedAt;
   private boolean isWriting;
+  private boolean hasWritten; // since the last reading
+  private boolean haveCountersMoved; // since the last reading without a write in progress
+  private boolean areCountersTrusted = true;
   private Duration current = Duration.ZERO;
   private Duration last = Duration.ZERO;
   private Duration stalled = Duration.ZERO;
@@ -42,6 +45,7 @@ final class WriteTimer {
     current = Duration.ZERO;
     isWriting = false;
     error = failure;
+    hasWritten = failure.isEmpty();
     if (error.isEmpty()) {
       stalled = Duration.ZERO;
     }
@@ -53,6 +57,17 @@ final class WriteTimer {
         && reading.filter(next.get()::hasAdvancedSince).isPresent()) {
       stalled = Duration.ZERO;
     }
+    haveCountersMoved |=
+        reading.isEmpty()
+            || !next.map(BlockDevice.Reading::writtenByDisks)
+                .equals(reading.map(BlockDevice.Reading::writtenByDisks));
+    // Counters that miss the test write, as with queue/iostats = 0, would make a busy disk look
+    // idle.
+    if (hasWritten) {
+      areCountersTrusted = haveCountersMoved;
+    }
+    hasWritten = false;
+    haveCountersMoved &= isWriting;
     reading = next;
   }
 
@@ -63,6 +78,7 @@ final class WriteTimer {
         current.compareTo(last) > 0 ? current : last,
         stalled,
         error,
-        reading.map(BlockDevice.Reading::ofDisks));
+        reading.filter(_ -> areCountersTrusted).map(BlockDevice.Reading::ofDisks),
+        Duration.ZERO);
   }
 }

@@ -9,13 +9,17 @@ import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.upkeep.AgentMode;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.gate.ChangeGate;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,7 +40,7 @@ final class VolumeWatchTest {
     gate.setMode(AgentMode.PAUSED);
     Disk disk = Disk.newBuilder().setContent("data").setPath(data.toString()).build();
     Deadline limit = Deadline.after(Duration.ofMinutes(1));
-    try (VolumeWatch watch = new VolumeWatch(() -> List.of(disk), gate)) {
+    try (VolumeWatch watch = new VolumeWatch(() -> List.of(disk), Set::of, gate)) {
       watch.setServerRunning(true);
       watch.start(_ -> {});
       assertThat(limit.await(POLL, () -> isOpen(data) && DurableFiles.listNames(data).isEmpty()))
@@ -115,5 +119,71 @@ final class VolumeWatchTest {
         .contains(
             new BlockDevice.Reading(7, 2, 800, new VolumeSample.Counters(60, 512_000, NONE.at())));
     assertThat(BlockDevice.find(sys, 42)).isEmpty();
+  }
+
+  @Test
+  void discardsAreWork(@TempDir Path sys) throws IOException {
+    Files.writeString(
+        Files.createDirectory(sys.resolve("8:0")).resolve("stat"),
+        "0 0 0 0  0 0 0 0  1 0 0  5 0 2000 0  0 0\n");
+
+    assertThat(BlockDevice.find(sys, 0x800).flatMap(device -> device.read(NONE.at())))
+        .contains(
+            new BlockDevice.Reading(
+                2000, 1, 2000, new VolumeSample.Counters(5, 1_024_000, NONE.at())));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, false", "8, true"})
+  void trustsOnlyCountersThatSeeTheTestWrite(long sectors, boolean isTrusted) {
+    for (long round = 0; round < 3; round++) {
+      timer.recordCounters(
+          Optional.of(new BlockDevice.Reading(sectors * round, 0, sectors * round, NONE)));
+      timer.begin(round);
+      timer.finish(round, Duration.ZERO, Optional.empty());
+    }
+
+    assertThat(timer.toSample("", "").counters().isPresent()).isEqualTo(isTrusted);
+  }
+
+  @Test
+  void forgetsAHungVolumeToWhichNoLinkLeadsAnyMore(@TempDir Path hung, @TempDir Path next)
+      throws Exception {
+    Path pipe = AgentFile.TEST_WRITE.pathIn(hung); // to open it waits for a reader
+    assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor()).isZero();
+    ChangeGate gate = new ChangeGate();
+    gate.setMode(AgentMode.MANAGED);
+    List<Path> linked = new CopyOnWriteArrayList<>(List.of(hung));
+    Deadline limit = Deadline.after(Duration.ofSeconds(30));
+    try (VolumeWatch watch =
+        new VolumeWatch(
+            () ->
+                List.of(
+                    Disk.newBuilder()
+                        .setContent(VolumeSample.TABLESPACE)
+                        .setPath(linked.getFirst().toString())
+                        .build()),
+            () -> Set.copyOf(linked),
+            gate)) {
+      watch.start(_ -> {});
+      assertThat(
+              limit.await(
+                  POLL, () -> watch.sample().stream().anyMatch(VolumeSample::isSlowOrFailing)))
+          .isTrue();
+
+      linked.set(0, next);
+
+      assertThat(
+              limit.await(
+                  POLL,
+                  () ->
+                      watch.sample().stream()
+                          .map(VolumeSample::path)
+                          .toList()
+                          .equals(List.of(next.toString()))))
+          .isTrue();
+    } finally {
+      new RandomAccessFile(pipe.toFile(), "rw").close();
+    }
   }
 }

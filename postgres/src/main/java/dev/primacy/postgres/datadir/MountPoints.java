@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Finds out where file systems are mounted. */
 public final class MountPoints {
@@ -40,12 +41,28 @@ public final class MountPoints {
         .map(Path::of);
   }
 
+  /**
+   * Returns the IDs and devices of the mounts at and above a real path. It touches none of them.
+   */
+  public static List<String> identifyMountsOf(Path path) throws IOException {
+    return readRows()
+        .filter(row -> (path + "/").startsWith(toMountPoint(row) + "/"))
+        .map(row -> row[0] + " " + row[2])
+        .toList();
+  }
+
   private static List<String> readAll() throws IOException {
+    return readRows().map(MountPoints::toMountPoint).toList();
+  }
+
+  private static Stream<String[]> readRows() throws IOException {
     // Names may be in any encoding.
     return new String(Files.readAllBytes(TABLE), StandardCharsets.UTF_8)
         .lines()
-        .map(line -> line.split(" ", MOUNT_POINT + 2)[MOUNT_POINT])
-        .map(point -> point.replace("\\040", " "))
-        .toList();
+        .map(line -> line.split(" ", MOUNT_POINT + 2));
+  }
+
+  private static String toMountPoint(String[] row) {
+    return row[MOUNT_POINT].replace("\\040", " ");
   }
 }

@@ -1,6 +1,7 @@
 package dev.primacy.postgres.disk;
 
 import dev.primacy.api.v1.Disk;
+import dev.primacy.core.node.VolumeSample;
 import dev.primacy.core.units.Amounts;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.datadir.DataDirectory;
@@ -15,6 +16,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 
 /** Measures the free space on the disks of the data, the WAL and the tablespaces. */
 public final class DiskSpace {
@@ -41,12 +44,22 @@ public final class DiskSpace {
               ? data.walDirectory()
               : SeparateWalDisk.chooseWalLocation(config).orElse(config.dataDir()));
       for (Path tablespace : new Tablespaces(data).readLinks().values()) {
-        add(byDevice, "tablespace", tablespace);
+        add(byDevice, VolumeSample.TABLESPACE, tablespace);
       }
     } catch (IOException | NumberFormatException e) {
       // The data are being moved, or they are damaged, which the observation reports.
     }
     return List.copyOf(byDevice.values());
+  }
+
+  /**
+   * Returns where the data directory and its links lead. It touches no tablespace, which may hang.
+   */
+  public static Set<Path> listDirectories(LocalServerSettings config) throws IOException {
+    Set<Path> all = new TreeSet<>(new Tablespaces(config.directory()).readLinks().values());
+    all.add(config.dataDir().toRealPath());
+    all.add(config.directory().walDirectory().toRealPath());
+    return all;
   }
 
   private static void add(Map<Object, Disk> byDevice, String content, Path directory)

@@ -119,6 +119,16 @@ public final class RunningProcesses {
     return pid + " " + pages + " " + wakeUps + " " + unsent;
   }
 
+  /**
+   * Returns how often a sleeping process has gone to sleep; empty while it is runnable, or has
+   * ended.
+   */
+  public static Optional<Long> countSleeps(int pid) {
+    return find(pid)
+        .filter(process -> process.state() != 'R')
+        .map(_ -> readCounter(pid, "status", "voluntary_ctxt_switches:"));
+  }
+
   private static long readCounter(int pid, String file, String name) {
     return readProcFile(pid, file)
         .orElse("")

@@ -56,6 +56,18 @@ public final class SessionOptions {
     return format(forEveryRole(readMajorVersion(config)));
   }
 
+  /**
+   * Like {@link #forReplicationRole}, but it keeps the server's settings that can make clients
+   * fail.
+   */
+  public static String forClientProbe(LocalServerSettings config) throws IOException {
+    List<String> settings = forEveryRole(readMajorVersion(config));
+    settings.removeIf(one ->
+        one.matches(
+            "(synchronous_commit|default_transaction_read_only|local_preload_libraries)=.*"));
+    return format(settings);
+  }
+
   /** Returns the environment of a PostgreSQL program that logs in to another node. */
   public static Map<String, String> buildEnvironment(LocalServerSettings config, Address server)
       throws IOException {

@@ -27,6 +27,7 @@ public final class VerdictPoller implements AutoCloseable {
           Verdict.VERDICT_UNREACHABLE,
           Verdict.VERDICT_FROZEN,
           Verdict.VERDICT_STORAGE_HUNG,
+          Verdict.VERDICT_REFUSES_CLIENTS,
           Verdict.VERDICT_STATE_LOST);
 
   private final ChaosCluster cluster;

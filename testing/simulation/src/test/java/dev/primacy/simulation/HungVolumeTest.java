@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.VolumeSample;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.safeguard.Safeguards;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -87,10 +89,58 @@ final class HungVolumeTest {
     stage.standbys().forEach(node -> stage.agent(node).hangVolume(true));
     stage.pass(2 * stuck);
     stage.standbys().forEach(node -> stage.agent(node).hangVolume(false));
-    stage.pass(stage.state().policy().times().grace().toMillis() / 3);
+    stage.pass(stuck * 8 / 10);
     stage.agent(old).hangVolume(false);
     stage.pass(stuck);
 
     assertThat(stage.state().epoch()).isEqualTo(epoch);
+  }
+
+  @Test
+  void thePrimaryIsReplacedIfOnlyItsStandbysRecover() {
+    stage.nodes().forEach(node -> stage.agent(node).hangVolume(true));
+    stage.pass(2 * stuck);
+    stage.standbys().forEach(node -> stage.agent(node).hangVolume(false));
+
+    awaitOtherPrimary();
+  }
+
+  @Test
+  void noRuleChangesWhileAllVolumesHang() {
+    long revision = stage.state().revision();
+    for (NodeId node : Stream.concat(Stream.of(old), stage.standbys().stream()).toList()) {
+      stage.agent(node).hangVolume(true);
+      stage.pass(stuck / 10);
+    }
+    stage.pass(2 * stuck);
+
+    assertThat(stage.state().revision()).isEqualTo(revision);
+  }
+
+  @Test
+  void aHungTablespaceCostsThePrimaryOnlyIfClientsWaitForIt() {
+    stage.agent(old).hangVolume(true, VolumeSample.TABLESPACE, false);
+    stage.pass(4 * stuck);
+    assertThat(stage.state().epoch()).isEqualTo(epoch);
+
+    stage.agent(old).hangVolume(true, VolumeSample.TABLESPACE, true);
+    awaitOtherPrimary();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aTablespaceThatHangsEverywhereExcludesNoNode(boolean losesPower) {
+    stage
+        .nodes()
+        .forEach(node -> stage.agent(node).hangVolume(true, VolumeSample.TABLESPACE, true));
+    stage.pass(2 * stuck);
+    assertThat(stage.state().epoch()).isEqualTo(epoch);
+
+    if (losesPower) {
+      stage.agent(old).power(false);
+    } else {
+      hang(old, true);
+    }
+    awaitOtherPrimary();
   }
 }

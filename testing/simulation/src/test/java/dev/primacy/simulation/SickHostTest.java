@@ -37,7 +37,7 @@ final class SickHostTest {
   }
 
   private static Stage start(int nodes, int required) {
-    return start(ScenarioDraft.tight(1).nodes(nodes).required(required));
+    return start(ScenarioDraft.tight(1).nodes(nodes).required(required).maxLagLastSeen(1 << 20));
   }
 
   private static void set(Stage stage, NodeId node, Condition condition) {
@@ -72,6 +72,14 @@ final class SickHostTest {
           1, SICK_DISK,   WELL,                    false
           2, SICK_DISK,   WELL WELL,               false
           0, SICK_DISK,   WELL WELL,               false
+          1, SICK_UNUSED_DISK, WELL WELL,          false
+          1, DROPS_HANDSHAKES, WELL WELL,          false
+          1, TOO_MANY_CLIENTS, WELL WELL,          false
+          1, CANNOT_FORK, WELL WELL,               true
+          1, CANNOT_FORK, CANNOT_FORK WELL,        true
+          1, CANNOT_FORK, WELL,                    true
+          0, CANNOT_FORK, WELL WELL,               true
+          1, CANNOT_FORK, CANNOT_FORK CANNOT_FORK, false
           """)
   void onlyASickPrimaryMovesAndOnlyToNodesThatAreWell(
       int required, Condition primary, String standbys, boolean moves) {
@@ -87,7 +95,10 @@ final class SickHostTest {
 
     assertThat(stage.state().history())
         .map(past -> past.cause().verdict())
-        .isEqualTo(moves ? List.of(Verdict.SICK) : List.of());
+        .isEqualTo(
+            moves
+                ? List.of(primary == Condition.CANNOT_FORK ? Verdict.REFUSES_CLIENTS : Verdict.SICK)
+                : List.of());
     if (moves) {
       assertThat(stage.primary()).isIn(others);
       assertThat(conditions.get(others.indexOf(stage.primary()))).isEqualTo(Condition.WELL);
@@ -95,15 +106,28 @@ final class SickHostTest {
   }
 
   @Test
-  void aMoveThatDidNotHelpIsNotRepeated() {
+  void thePrimaryStaysIfItIsTheLastToAcceptLoginsAgain() {
+    Stage stage = start(3, 1);
+    stage.nodes().forEach(node -> set(stage, node, Condition.CANNOT_FORK));
+    stage.pass(LONG_MILLIS);
+    stage.standbys().forEach(node -> set(stage, node, Condition.WELL));
+    stage.pass(stage.state().policy().times().stuck().toMillis());
+
+    assertThat(stage.state().history()).isEmpty();
+    awaitFailover(stage);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"SICK_DISK", "CANNOT_FORK"})
+  void aMoveThatDidNotHelpIsNotRepeated(Condition fault) {
     Stage stage = start(3, 1);
     NodeId first = stage.primary();
-    set(stage, first, Condition.SICK_DISK);
+    set(stage, first, fault);
     awaitFailover(stage);
     awaitCommits(stage);
 
     set(stage, first, Condition.WELL);
-    set(stage, stage.primary(), Condition.SICK_DISK);
+    set(stage, stage.primary(), fault);
     stage.until("the cluster is whole", stage::isWell);
     stage.pass(LONG_MILLIS);
 
@@ -126,7 +150,7 @@ final class SickHostTest {
   }
 
   static LongStream seeds() {
-    return LongStream.rangeClosed(1, Long.getLong("seeds.sick", 10));
+    return LongStream.rangeClosed(1, Long.getLong("seeds.sick", 20));
   }
 
   @ParameterizedTest
@@ -142,7 +166,7 @@ final class SickHostTest {
                 SimulatedFault.CRASH_AGENT,
                 SimulatedFault.CUT_ONE_WAY,
                 SimulatedFault.CRASH_MANAGER));
-    set(stage, stage.primary(), Condition.SICK_DISK);
+    set(stage, stage.primary(), seed % 2 == 0 ? Condition.SICK_DISK : Condition.CANNOT_FORK);
     awaitFailover(stage);
 
     stage.world().faultScheduler().startFaults();

@@ -32,6 +32,7 @@ public final class HealthChecks {
   private volatile NodeStanding lastHeard = NodeStanding.getDefaultInstance();
   private volatile boolean hadStandbys;
   private volatile long handoverAt;
+  private volatile long volumeStalledAt;
   private volatile long firstReportAt;
   private volatile long managersHeardAtSeconds;
 
@@ -46,6 +47,7 @@ public final class HealthChecks {
     this.requestCommit = requestCommit;
     this.nanoTime = nanoTime;
     handoverAt = nanoTime.getAsLong() - HANDOVER.toNanos();
+    volumeStalledAt = handoverAt;
   }
 
   public void onReport(AgentReport report) {
@@ -67,6 +69,14 @@ public final class HealthChecks {
     Optional.of(buildChecks(report))
         .filter(PatroniChecks::isStreaming)
         .ifPresent(checks -> lastStreaming = Optional.of(new Timed<>(checks, now)));
+  }
+
+  /**
+   * Keeps the last report of a primary valid while a stalled volume may block the agent's loop. Its
+   * sessions only wait, and each health check still needs new evidence that it was not replaced.
+   */
+  public void onVolumeStall() {
+    volumeStalledAt = nanoTime.getAsLong();
   }
 
   /** Takes the {@link System#nanoTime} at which an acknowledged commit began. */
@@ -116,7 +126,10 @@ public final class HealthChecks {
   /** Empty while the agent knows nothing recent about its server. */
   Optional<PatroniChecks> findRecentChecks() {
     return latest
-        .filter(last -> isWithin(REPORT_IS_OLD, last.at()))
+        .filter(last ->
+            isWithin(REPORT_IS_OLD, last.at())
+                || (isWithin(HANDOVER, volumeStalledAt)
+                    && last.value().memory().goal().asPrimary().isPresent()))
         .map(last -> buildChecks(last.value()));
   }
 

@@ -6,9 +6,11 @@ import dev.primacy.api.v1.NodeStanding;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.control.HealthCheckFacts;
+import dev.primacy.core.decision.NodeGoals;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.PrimaryBuilder;
 import dev.primacy.core.given.StandbyBuilder;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
@@ -138,5 +140,17 @@ final class HealthChecksTest {
     assertThat(passing()).containsExactly("/replica", "/sync?lag=1MB", "/readiness");
     skipped += Duration.ofSeconds(6).toNanos();
     assertThat(passing()).containsExactly("/replica");
+  }
+
+  @Test
+  void thePrimarysLastReportHoldsWhileAStalledVolumeBlocksTheAgent() {
+    checks.onReport(
+        report(NodeGoals.computeGoal(cluster().view(), new NodeId("a")).orElseThrow(), PRIMARY));
+    skipped += Duration.ofMinutes(1).toNanos();
+    assertThat(checks.findRecentChecks()).isEmpty();
+
+    checks.onVolumeStall();
+
+    assertThat(checks.findRecentChecks()).isPresent();
   }
 }

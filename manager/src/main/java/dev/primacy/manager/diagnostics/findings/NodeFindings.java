@@ -111,7 +111,11 @@ public record NodeFindings(ClusterView view, Map<NodeId, ServerDetails> details)
     return ServerFinding.newBuilder()
         .setKind(ServerFindingKind.SERVER_FINDING_KIND_VOLUME_HUNG)
         .setName(volume.path())
-        .setCause(volume.describe() + "; this node cannot serve as primary until that ends")
+        .setCause(
+            volume.describe()
+                + (volume.isEssential()
+                    ? "; this node cannot serve as primary until that ends"
+                    : "; statements that need this tablespace wait or fail there"))
         .setRemedy("to see the cause, type on that host: journalctl -k -e")
         .build();
   }

@@ -47,6 +47,8 @@ public final class SimulatedAgent {
   private long incarnations;
   private long wellSince;
   private long volumeHungSince = -1;
+  private String hungContent = "data";
+  private boolean doClientsWait;
   private boolean powered = true;
   private boolean hostFrozen;
   private long hostThawedAt;
@@ -214,6 +216,15 @@ public final class SimulatedAgent {
    * for safety.
    */
   public void hangVolume(boolean on) {
+    hangVolume(on, "data", true);
+  }
+
+  /**
+   * Like {@link #hangVolume(boolean)}, for any volume, and whether or not clients are seen waiting.
+   */
+  public void hangVolume(boolean on, String content, boolean clientsWait) {
+    hungContent = content;
+    doClientsWait = clientsWait;
     volumeHungSince = on ? world.clock().micros() : -1;
     reportVolume();
   }
@@ -225,7 +236,13 @@ public final class SimulatedAgent {
             ? List.of()
             : List.of(
                 new VolumeSample(
-                    "data", "/data", waited, waited, Optional.empty(), Optional.empty()));
+                    hungContent,
+                    "/data",
+                    waited,
+                    waited,
+                    Optional.empty(),
+                    Optional.empty(),
+                    doClientsWait ? waited : Duration.ZERO));
     streams.values().forEach(stream -> stream.reportVolumes(slow));
     if (!slow.isEmpty()) {
       world.clock().after(world.scenario().heartbeat(), this::reportVolume);

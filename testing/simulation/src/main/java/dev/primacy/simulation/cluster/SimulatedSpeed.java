@@ -2,16 +2,19 @@ package dev.primacy.simulation.cluster;
 
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.speed.NodeSpeed;
 import dev.primacy.core.speed.SpeedMeter;
 import dev.primacy.core.speed.Throughput;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 
 /**
- * Gives an agent's real {@link SpeedMeter} the tests of a simulated disk and cable. Only these
- * tests are slow: the server and its connections keep their pace.
+ * Gives an agent's real {@link SpeedMeter} the tests of a simulated disk and cable. It also gives
+ * the client probe's result. Only these tests suffer: the server and its connections keep their
+ * pace.
  */
 public final class SimulatedSpeed {
 
@@ -20,7 +23,12 @@ public final class SimulatedSpeed {
     WELL(1, 800),
     SICK_DISK(900, 5),
     BUSY_DISK(900, 3000),
-    LOSSY_CABLE(1, 80);
+    LOSSY_CABLE(1, 80),
+    /** A firewall drops some new connections, and open ones lose nothing. */
+    DROPS_HANDSHAKES(1, 80),
+    SICK_UNUSED_DISK(900, 5),
+    CANNOT_FORK(1, 800),
+    TOO_MANY_CLIENTS(1, 800);
 
     private final int writeMillis;
     private final int operations;
@@ -35,6 +43,7 @@ public final class SimulatedSpeed {
   private Optional<Condition> condition = Optional.empty();
   private Optional<SpeedMeter> meter = Optional.empty();
   private long process;
+  private long setAtMicros;
   private MonoTime due = new MonoTime(0);
   private NodeSpeed last = NodeSpeed.UNKNOWN;
 
@@ -45,6 +54,7 @@ public final class SimulatedSpeed {
   /** Until the first call, the agent measures nothing. */
   public void set(Condition next) {
     condition = Optional.of(next);
+    setAtMicros = world.clock().micros();
   }
 
   AgentReport addTo(AgentReport report) {
@@ -53,8 +63,24 @@ public final class SimulatedSpeed {
             report.with(
                 report
                     .facts()
-                    .withCondition(report.facts().condition().withSpeed(measure(report, own)))))
+                    .withCondition(
+                        report
+                            .facts()
+                            .condition()
+                            .withSpeed(measure(report, own))
+                            .withClientProbe(probe(own)))))
         .orElse(report);
+  }
+
+  private ClientProbeResult probe(Condition own) {
+    Duration lasting = Duration.of(world.clock().micros() - setAtMicros, ChronoUnit.MICROS);
+    return switch (own) {
+      case CANNOT_FORK ->
+          new ClientProbeResult(ClientProbeResult.State.HOST_FAULT, "could not fork", lasting);
+      case TOO_MANY_CLIENTS ->
+          new ClientProbeResult(ClientProbeResult.State.FAILED, "too many clients", lasting);
+      default -> new ClientProbeResult(ClientProbeResult.State.SUCCEEDED, "", lasting);
+    };
   }
 
   private NodeSpeed measure(AgentReport report, Condition own) {
@@ -71,7 +97,10 @@ public final class SimulatedSpeed {
     Duration write = Duration.ofMillis(own.writeMillis);
     tests.addWrite("data", write, Optional.of(new Throughput(own.operations, 0)), now);
     if (report.server() instanceof ObservedServer.Primary) {
-      tests.addCommit(write, now);
+      tests.addCommit(own == Condition.SICK_UNUSED_DISK ? Duration.ofMillis(1) : write, now);
+    }
+    if (own == Condition.LOSSY_CABLE) {
+      tests.addRetransmissions(now);
     }
     world
         .agents()
@@ -90,6 +119,9 @@ public final class SimulatedSpeed {
   }
 
   private boolean losesPacket() {
-    return condition.equals(Optional.of(Condition.LOSSY_CABLE)) && world.random().chance(0.2);
+    return condition
+            .filter(own -> own == Condition.LOSSY_CABLE || own == Condition.DROPS_HANDSHAKES)
+            .isPresent()
+        && world.random().chance(0.2);
   }
 }

@@ -1,4 +1,4 @@
-package dev.primacy.core.preflight;
+package dev.primacy.core.decision;
 
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
@@ -6,12 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.ReplicatedCommand;
-import dev.primacy.core.decision.Decision;
-import dev.primacy.core.decision.Failover;
+import dev.primacy.core.decision.DegradedPrimary.Obstacle;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.ClusterBuilder;
+import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.HostCondition;
-import dev.primacy.core.preflight.SickPrimary.Obstacle;
+import dev.primacy.core.preflight.ForcedFailoverPreflight;
+import dev.primacy.core.preflight.SwitchoverPreflight;
+import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.speed.NodeSpeed;
 import java.util.List;
 import java.util.Optional;
@@ -20,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The simulator's {@code SickHostTest} has the cases in which other nodes are slow too. */
-final class SickPrimaryTest {
+final class DegradedPrimaryTest {
   private final ClusterBuilder cluster =
       aCluster()
           .withPrimary("a")
@@ -31,7 +33,7 @@ final class SickPrimaryTest {
           .facts("c", f -> f.volume(1, 30));
 
   private Optional<Obstacle> findObstacle() {
-    return SickPrimary.find(cluster.view()).orElseThrow().findObstacle();
+    return DegradedPrimary.find(cluster.view()).orElseThrow().findObstacle();
   }
 
   @Test
@@ -92,13 +94,14 @@ final class SickPrimaryTest {
                         List.of(),
                         false,
                         NodeSpeed.UNKNOWN,
-                        List.of("the slot old")))
+                        List.of("the slot old"),
+                        ClientProbeResult.SUCCEEDED))
                 .volume(900, 30));
     assertThat(findObstacle()).contains(Obstacle.WOULD_LOSE_DATA);
   }
 
   @ParameterizedTest
-  @CsvSource({"256,", "257, NO_WELL_SUCCESSOR"})
+  @CsvSource({"256,", "257, NO_BETTER_SUCCESSOR"})
   void promotesNoStandbyThatWouldReplayForLong(long megabytes, Obstacle expected) {
     for (String node : List.of("b", "c")) {
       cluster.sees(
@@ -116,7 +119,7 @@ final class SickPrimaryTest {
   void promotesNoUnfitStandby() {
     List.of("b", "c")
         .forEach(n -> cluster.facts(n, f -> f.defects("collation_mismatch=shop").volume(1, 30)));
-    assertThat(findObstacle()).contains(Obstacle.NO_WELL_SUCCESSOR);
+    assertThat(findObstacle()).contains(Obstacle.NO_BETTER_SUCCESSOR);
   }
 
   @Test
@@ -137,5 +140,55 @@ final class SickPrimaryTest {
 
     cluster.apply(new ReplicatedCommand.ResumeFailovers());
     assertThat(findObstacle()).isNotEqualTo(Optional.of(Obstacle.ALREADY_MOVED));
+  }
+
+  @Test
+  void needsACopyOfEachPhysicalSlot() {
+    List<String> slots = List.of(HostCondition.describePhysicalSlot("barman"));
+    var condition =
+        new HostCondition(
+            List.of(),
+            List.of(),
+            List.of(),
+            false,
+            NodeSpeed.UNKNOWN,
+            slots,
+            ClientProbeResult.SUCCEEDED);
+    cluster.facts("a", f -> f.condition(condition).volume(900, 30));
+    assertThat(findObstacle()).contains(Obstacle.WOULD_LOSE_DATA);
+
+    cluster.facts("c", f -> f.failoverSlots("barman"));
+    assertThat(findObstacle()).isEmpty();
+  }
+
+  @Test
+  void leavesNoHoleInTheArchive() {
+    List.of("b", "c")
+        .forEach(n -> cluster.facts(n, f -> f.defects("archive_at_risk").volume(1, 30)));
+
+    assertThat(findObstacle()).contains(Obstacle.WOULD_LOSE_DATA);
+  }
+
+  @Test
+  void anOperatorCanLeaveAPrimaryThatTheManagersKeep() {
+    cluster.facts("a", f -> f.failoverSlots("cdc"));
+
+    assertThat(ForcedFailoverPreflight.of(cluster.view(), new NodeId("b")).isPossible()).isTrue();
+  }
+
+  @Test
+  void eachRefusalGivesItsTrueReason() {
+    cluster.hungVolume("b").given(v -> v.judged(Verdict.STORAGE_HUNG));
+
+    assertThat(ForcedFailoverPreflight.of(cluster.view(), new NodeId("b")).findings())
+        .filteredOn(f -> !f.passed())
+        .singleElement()
+        .asString()
+        .contains("on b, the data volume (/pg) hangs");
+    assertThat(SwitchoverPreflight.check(cluster.view(), new NodeId("c")))
+        .filteredOn(f -> !f.passed())
+        .first()
+        .asString()
+        .containsPattern("primacy failover .* --to c");
   }
 }

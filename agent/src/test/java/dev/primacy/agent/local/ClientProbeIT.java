@@ -1,0 +1,154 @@
+package dev.primacy.agent.local;
+
+import static dev.primacy.agent.local.TestCluster.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.primacy.core.node.LocalFacts;
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.speed.ClientProbeResult;
+import dev.primacy.core.speed.ClientProbeResult.State;
+import dev.primacy.monitor.ActivityInspector;
+import dev.primacy.monitor.InventoryScan;
+import dev.primacy.monitor.RecentInventory;
+import dev.primacy.monitor.client.ClientProbe;
+import dev.primacy.monitor.speed.StorageWaits;
+import dev.primacy.os.ProgramRunner;
+import dev.primacy.postgres.process.Libc;
+import dev.primacy.postgres.session.SuperuserSession;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Tests what the agent finds out about the clients of a real server. */
+@ExtendWith(OrdinaryUser.class)
+class ClientProbeIT {
+
+  private TestCluster cluster;
+  private TestServer a;
+  private LocalFacts facts;
+  private ClientProbe probe;
+
+  @BeforeEach
+  void begin() throws IOException {
+    cluster = new TestCluster();
+    a = cluster.primary("a");
+    facts = a.facts();
+    probe = new ClientProbe(a.local::settings, a.local.gate(), () -> {});
+    awaitResult(State.SUCCEEDED, "");
+  }
+
+  @AfterEach
+  void end() throws IOException {
+    probe.close();
+    cluster.close();
+  }
+
+  private void awaitResult(State state, String error) {
+    await()
+        .untilAsserted(() -> {
+          probe.request();
+          ClientProbeResult found =
+              probe.observe(facts, new Goal.Paused(Goal.Paused.Serving.WRITES));
+          assertThat(found.state()).as(found.error()).isEqualTo(state);
+          assertThat(found.error()).contains(error);
+        });
+  }
+
+  @Test
+  void tellsAFaultOfTheHostFromOneThatWouldMove() throws Exception {
+    String role = "alter role " + a.config.replication().user();
+    try (SuperuserSession kept = a.session()) {
+      kept.execute("alter database primacy connection limit 0");
+      awaitResult(State.FAILED, "too many connections");
+      kept.execute("alter database primacy connection limit -1 allow_connections false");
+      awaitResult(State.LOCKED_OUT, "not currently accepting connections");
+      kept.execute("alter database primacy allow_connections true");
+      kept.execute(role + " nologin");
+      awaitResult(State.LOCKED_OUT, "not permitted to log in");
+      kept.execute(role + " login");
+      kept.execute("alter role all set default_transaction_read_only = on");
+      awaitResult(State.FAILED, "default_transaction_read_only");
+      kept.execute("alter system set session_preload_libraries = uninstalled");
+      kept.execute("select pg_reload_conf()");
+      awaitResult(State.HOST_FAULT, "uninstalled");
+    }
+  }
+
+  @Test
+  void quotesAPostmasterThatCannotFork() throws Exception {
+    run("prlimit", "--pid", String.valueOf(a.postmaster()), "--nproc=1:");
+
+    awaitResult(State.HOST_FAULT, "could not fork new process");
+  }
+
+  @Test
+  @Tag("nightly")
+  void aStoppedPostmasterIsAFaultOfTheHost() throws Exception {
+    Libc.kill(a.postmaster(), Libc.SIGSTOP);
+    try {
+      awaitResult(State.HOST_FAULT, "does not answer a new connection");
+    } finally {
+      Libc.kill(a.postmaster(), Libc.SIGCONT);
+    }
+    awaitResult(State.SUCCEEDED, "");
+  }
+
+  @Test
+  @Tag("nightly")
+  void aLockOnACatalogIsNot() throws Exception {
+    try (SuperuserSession kept = a.session()) {
+      kept.execute("begin; lock pg_db_role_setting");
+      awaitResult(State.FAILED, "the login has not ended");
+    }
+    awaitResult(State.SUCCEEDED, "");
+  }
+
+  @Test
+  void seesAClientThatHangsWhileItOpensAFile() throws Exception {
+    Path pipe = cluster.root().resolve("pipe");
+    run("mkfifo", pipe.toString());
+    try (StorageWaits waits = new StorageWaits(a.config);
+        SuperuserSession client = SuperuserSession.open(a.config, Duration.ofSeconds(2))) {
+      client.execute("set application_name = shop");
+      assertThatThrownBy(() -> client.execute("select pg_read_file('" + pipe + "')"))
+          .isInstanceOf(SQLException.class);
+      await().until(() -> waits.observe(true).toSeconds() >= 1);
+
+      Files.writeString(pipe, "");
+      await().until(() -> waits.observe(true).isZero());
+    }
+  }
+
+  @Test
+  void aSlowPrimaryNamesWhatASwitchoverWouldAskAbout() throws Exception {
+    a.execute("create unlogged table public.carts as select 1");
+    var costs =
+        new HandoverCosts(
+            new ActivityInspector(
+                a.config, new RecentInventory(InventoryScan.createScanner(a.config), () -> {})));
+    try (SuperuserSession backup = a.session()) {
+      backup.execute("set application_name = 'pgBackRest [backup]'");
+
+      await()
+          .untilAsserted(() ->
+              assertThat(costs.list(true))
+                  .contains("a running backup")
+                  .anyMatch(cost -> cost.contains("carts")));
+    }
+    a.execute("drop table public.carts");
+    await().until(() -> costs.list(true).isEmpty());
+  }
+
+  private static void run(String... command) {
+    assertThat(ProgramRunner.run(List.of(command), "", TestServer.PATIENCE).failure()).isEmpty();
+  }
+}

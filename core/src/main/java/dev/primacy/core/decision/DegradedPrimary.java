@@ -1,0 +1,369 @@
+package dev.primacy.core.decision;
+
+import dev.primacy.core.candidate.FailoverCandidate;
+import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.evidence.EpochCause;
+import dev.primacy.core.evidence.Observation;
+import dev.primacy.core.evidence.Verdict;
+import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.Defect;
+import dev.primacy.core.node.HostCondition;
+import dev.primacy.core.node.VolumeSample;
+import dev.primacy.core.observation.VolumeObservations;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.operation.OperationRecord;
+import dev.primacy.core.preflight.ExpectedTakeover;
+import dev.primacy.core.preflight.FailoverReadiness;
+import dev.primacy.core.speed.Measurement;
+import dev.primacy.core.speed.Measurement.Part;
+import dev.primacy.core.speed.Measurement.State;
+import dev.primacy.core.speed.NodeSpeed;
+import dev.primacy.core.units.Amounts;
+import dev.primacy.core.view.ClusterView;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * The rule for leaving a primary that still runs: its clients are harmed, and a successor would do
+ * better (decision 0063).
+ *
+ * <p>Only a fault of the primary's host counts, because the data and the load would move with the
+ * role. A primary that is merely slow still serves, so its move must also lose nothing.
+ *
+ * @param node the confirmed primary
+ */
+public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
+
+  /** What is wrong with the primary's host. */
+  public enum Fault {
+    /** Clients or the server itself wait for a volume that hangs or refuses writes. */
+    STORAGE,
+    /** The server cannot start new sessions. */
+    LOGINS,
+    /** A volume or the network is slow, and load does not explain that. */
+    LATENCY
+  }
+
+  /** Why a degraded primary keeps its role. */
+  public enum Obstacle {
+    /** {@code failover.when_sick} is false. */
+    SWITCHED_OFF,
+    PAUSED,
+    /** Commits wait for fewer standbys than they should, or for none. */
+    NOT_SYNCHRONOUS,
+    /** A failover would lose something else; see {@link #listLosses}. */
+    WOULD_LOSE_DATA,
+    /** Another failover for this fault was not long ago, and has not helped. */
+    ALREADY_MOVED,
+    /** The standbys have the same fault, or could not take over. */
+    NO_BETTER_SUCCESSOR,
+    /** Clients hardly wait for the slow volume or network. */
+    HARMLESS,
+    /** The fault may still end by itself. */
+    TOO_EARLY
+  }
+
+  private static final Duration HARMFUL = Duration.ofMillis(100);
+  // Longer than a day, so that a sickness that returns each night counts as one.
+  private static final Duration RELAPSE = Duration.ofHours(25);
+  // A standby replays this much in a few seconds.
+  private static final long LONGEST_REPLAY_BYTES = 256L << 20;
+
+  /** Returns empty unless the confirmed primary is degraded, and has not been ordered to stop. */
+  public static Optional<DegradedPrimary> find(ClusterView view) {
+    Operation operation = view.state().operation();
+    return view.state()
+        .primary()
+        .filter(_ ->
+            operation instanceof Operation.Steady
+                || operation instanceof Operation.PreparingSwitchover)
+        .flatMap(
+            node -> findFault(view, node).map(fault -> new DegradedPrimary(view, node, fault)));
+  }
+
+  private static Optional<Fault> findFault(ClusterView view, NodeId node) {
+    // Storage that hangs can freeze the server before any volume counts as failed.
+    if (view.hasVerdict(Verdict.STORAGE_HUNG)
+        || (view.hasVerdict(Verdict.FROZEN)
+            && view.observations(node).volumes().listSlow(view.now(), view.times()).stream()
+                .anyMatch(volume -> volume.stalledFor().isPositive()))) {
+      return Optional.of(Fault.STORAGE);
+    }
+    if (view.hasVerdict(Verdict.REFUSES_CLIENTS)) {
+      return Optional.of(Fault.LOGINS);
+    }
+    return Optional.of(Fault.LATENCY).filter(_ -> view.fitness().speedOf(node).isSick());
+  }
+
+  /** Returns the verdict that the failover records. */
+  Verdict verdict() {
+    return fault == Fault.LATENCY ? Verdict.SICK : view.judgement().verdict();
+  }
+
+  /**
+   * Returns how long the fault must last beside a better successor; by default 10 s for storage,
+   * and otherwise 15 s.
+   */
+  public Duration limit() {
+    return fault == Fault.STORAGE ? view.times().stuck() : view.times().patience().dividedBy(2);
+  }
+
+  /** Returns empty if the failover should begin. */
+  public Optional<Obstacle> findObstacle() {
+    if (view.state().isPaused()) {
+      return Optional.of(Obstacle.PAUSED);
+    }
+    Optional<Obstacle> cost = fault == Fault.LATENCY ? findCost() : Optional.empty();
+    if (cost.isPresent()) {
+      return cost;
+    }
+    if (hasFollowedTheRole()) {
+      return Optional.of(Obstacle.ALREADY_MOVED);
+    }
+    if (fault == Fault.LATENCY && !view.hasVerdict(Verdict.HEALTHY)) {
+      return Optional.of(Obstacle.TOO_EARLY); // a late report does not justify this decision
+    }
+    if (!hasBetterSuccessor(view.times().grace()) || !Failover.isReplaceable(view)) {
+      return Optional.of(Obstacle.NO_BETTER_SUCCESSOR);
+    }
+    // Hosts recover from a shared fault one by one, and the primary may be the last.
+    if (!hasLasted() || !hasBetterSuccessor(limit())) {
+      return Optional.of(Obstacle.TOO_EARLY);
+    }
+    return areClientsHarmed() ? Optional.empty() : Optional.of(Obstacle.HARMLESS);
+  }
+
+  private Optional<Obstacle> findCost() {
+    ClusterState state = view.state();
+    if (!state.policy().replacesSickPrimary()) {
+      return Optional.of(Obstacle.SWITCHED_OFF);
+    }
+    if (state.policy().required() == 0 || state.primaryEpochs().getLast().mayBeAsync()) {
+      return Optional.of(Obstacle.NOT_SYNCHRONOUS);
+    }
+    return Optional.of(Obstacle.WOULD_LOSE_DATA).filter(_ -> !listLosses().isEmpty());
+  }
+
+  /**
+   * A limit that load exceeds on every host, such as one on processes, looks like a host's fault.
+   */
+  private boolean hasFollowedTheRole() {
+    Optional<EpochCause> last = findLastCause(verdict(), view.state());
+    String error = view.fitness().clientProbeOf(node).error();
+    return switch (fault) {
+      case STORAGE -> false;
+      case LOGINS ->
+          last.filter(cause -> !cause.node().equals(node)).stream()
+              .flatMap(cause -> cause.evidence().stream())
+              .anyMatch(seen -> seen.detail().equals(error));
+      case LATENCY -> last.isPresent();
+    };
+  }
+
+  private boolean hasLasted() {
+    return switch (fault) {
+      case STORAGE -> true; // the verdict has waited for that
+      case LOGINS -> view.fitness().clientProbeOf(node).lasting().compareTo(limit()) >= 0;
+      case LATENCY -> !view.fitness().speedOf(node).listSickParts(limit()).isEmpty();
+    };
+  }
+
+  /** The verdicts on storage and logins already rest on what clients see. */
+  private boolean areClientsHarmed() {
+    if (fault != Fault.LATENCY) {
+      return true;
+    }
+    NodeSpeed speed = view.fitness().speedOf(node);
+    boolean waitsForStorage =
+        view.observations(node).volumes().listSlow(view.now(), view.times()).stream()
+            .anyMatch(volume -> volume.clientWait().compareTo(HARMFUL) >= 0);
+    boolean losesPackets = speed.retransmits() && speed.commit().isPresent();
+    return speed.commit().filter(latency -> latency.compareTo(HARMFUL) >= 0).isPresent()
+        || speed.listSickParts(limit()).stream()
+            .anyMatch(slow -> slow.part() == Part.LINK ? losesPackets : waitsForStorage);
+  }
+
+  /** Whether a standby could take over, and has been free of the primary's fault for so long. */
+  private boolean hasBetterSuccessor(Duration time) {
+    Stream<NodeId> standbys =
+        FailoverCandidate.listPotential(view).stream()
+            .map(FailoverCandidate::node)
+            .filter(id -> !id.equals(node) && view.state().nodes().mayBePromoted(id));
+    return switch (fault) {
+      case STORAGE -> standbys.anyMatch(id -> hasBetterStorage(id, time));
+      case LOGINS ->
+          standbys
+              .map(view.fitness()::clientProbeOf)
+              .anyMatch(probe -> probe.hasSucceededFor(time));
+      case LATENCY -> findTakeover().filter(takeover -> isWell(takeover, time)).isPresent();
+    };
+  }
+
+  /**
+   * A standby whose tablespace hangs is still better than a primary whose data or WAL volume does.
+   */
+  private boolean hasBetterStorage(NodeId id, Duration time) {
+    VolumeObservations own = view.observations(node).volumes();
+    VolumeObservations other = view.observations(id).volumes();
+    List<VolumeSample> harmful = own.listHarmful(view.now(), view.times());
+    if (!harmful.isEmpty() && harmful.stream().noneMatch(VolumeSample::isEssential)) {
+      return !other.wasStalledWithin(time, view.now());
+    }
+    // Without a failed volume, the primary's is only slow so far. Then a slow one is no better.
+    boolean areBothSlow =
+        harmful.isEmpty()
+            && Stream.of(own, other)
+                .allMatch(volumes ->
+                    volumes.listSlow(view.now(), view.times()).stream()
+                        .anyMatch(VolumeSample::isEssential));
+    return !areBothSlow && !other.wasEssentialStalledWithin(time, view.now());
+  }
+
+  /** Names what a failover would lose now, and what a switchover would therefore ask about. */
+  public List<String> listLosses() {
+    List<String> losses = new ArrayList<>(view.fitness().conditionOf(node).lostAtFailover());
+    findTakeover()
+        .map(ExpectedTakeover::candidate)
+        .ifPresent(next -> {
+          List<String> copies = listSlots(next);
+          copies.stream().map(HostCondition::describePhysicalSlot).forEach(losses::remove);
+          listSlots(node).stream()
+              .filter(slot -> !copies.contains(slot))
+              .forEach(slot -> losses.add("the slot " + slot));
+          if (!view.fitness().listDefects(next, Defect.Kind.ARCHIVE_AT_RISK).isEmpty()) {
+            losses.add("WAL that is not archived yet");
+          }
+        });
+    return losses.stream().distinct().toList();
+  }
+
+  private List<String> listSlots(NodeId id) {
+    return view.findFreshReport(id).map(report -> report.facts().failoverSlots()).orElse(List.of());
+  }
+
+  private Optional<ExpectedTakeover> findTakeover() {
+    return FailoverReadiness.of(view).flatMap(FailoverReadiness::takeover);
+  }
+
+  /** Without W other well standbys, the successor's commits would wait for a sick node again. */
+  private boolean isWell(ExpectedTakeover takeover, Duration time) {
+    NodeId next = takeover.candidate();
+    return isWell(next, time)
+        && !mayBeLineBetweenZones()
+        && view.fitness().listNewMajorDefects(next).isEmpty()
+        && takeover.followers().stream()
+                .filter(id -> isWell(id, time) && isLinkWell(next, id))
+                .count()
+            >= view.state().policy().required();
+  }
+
+  /**
+   * Links into a single other zone are one line, and the applications may be on the primary's side
+   * of it.
+   */
+  private boolean mayBeLineBetweenZones() {
+    List<String> others =
+        view.state().nodes().ids().stream()
+            .filter(id -> !id.equals(node))
+            .map(this::zoneOf)
+            .distinct()
+            .toList();
+    return others.size() == 1
+        && !others.contains(zoneOf(node))
+        && view.fitness().speedOf(node).listSickParts(Duration.ZERO).stream()
+            .allMatch(slow -> slow.part() == Part.LINK);
+  }
+
+  private String zoneOf(NodeId id) {
+    return view.state().nodes().find(id).orElseThrow().settings().zone();
+  }
+
+  private boolean isWell(NodeId id, Duration time) {
+    List<Measurement> volumes = view.fitness().speedOf(id).list(Part.VOLUME);
+    return !volumes.isEmpty()
+        && volumes.stream().allMatch(m -> m.hasBeen(State.WELL, time))
+        && !view.isStopPlanned(id)
+        && !view.lacksFsync(id)
+        && FailoverReadiness.keepsUp(view, id)
+        && view.runningStandby(id)
+            .filter(s -> !s.delayed() && s.unreplayedBytes() <= LONGEST_REPLAY_BYTES)
+            .isPresent();
+  }
+
+  /** Nodes on one host have no links at all. Otherwise a missing link is one without answers. */
+  private boolean isLinkWell(NodeId next, NodeId follower) {
+    List<Measurement> links = view.fitness().speedOf(follower).list(Part.LINK);
+    return (links.isEmpty() && view.fitness().speedOf(node).list(Part.LINK).isEmpty())
+        || links.stream().anyMatch(m -> m.leadsTo(next) && m.state() == State.WELL);
+  }
+
+  /**
+   * Returns the evidence for {@code explain}. For latency, that is the slow parts, and the same
+   * parts of the other nodes.
+   */
+  List<Observation> collectEvidence() {
+    if (fault != Fault.LATENCY) {
+      return view.judgement().evidence();
+    }
+    NodeSpeed own = view.fitness().speedOf(node);
+    List<Measurement> sick = own.listSickParts(limit());
+    List<Observation> evidence = new ArrayList<>();
+    sick.forEach(m ->
+        evidence.add(
+            buildObservation(
+                node, m.describe() + ", for " + Amounts.formatMillis(m.lasting().toMillis()))));
+    own.commit()
+        .ifPresent(time ->
+            evidence.add(buildObservation(node, "a commit takes " + Amounts.formatLatency(time))));
+    for (NodeId other : view.state().nodes().ids()) {
+      view.fitness().speedOf(other).measurements().stream()
+          .filter(m ->
+              !other.equals(node)
+                  && !m.leadsTo(node)
+                  && sick.stream().anyMatch(s -> s.part() == m.part()))
+          .forEach(m -> evidence.add(buildObservation(other, m.describe())));
+    }
+    return evidence;
+  }
+
+  private Observation buildObservation(NodeId by, String words) {
+    long ago =
+        view.observations(by).report().map(heard -> view.now().millisSince(heard.at())).orElse(0L);
+    return new Observation("agent " + by, Observation.Seen.MEASURED, ago, "", words);
+  }
+
+  /**
+   * Whether the sickness has followed the primary role. The count of failovers is then kept, and
+   * with it {@link Obstacle#ALREADY_MOVED}.
+   */
+  public static boolean hasMoveFailed(ClusterView view) {
+    return findLastCause(Verdict.SICK, view.state())
+        .map(EpochCause::node)
+        .flatMap(sick -> view.state().primary().filter(id -> !id.equals(sick)))
+        .flatMap(id -> view.fitness().speedOf(id).sinceSick())
+        .filter(ago -> ago.compareTo(RELAPSE) < 0 && view.hasOperationLasted(ago))
+        .isPresent();
+  }
+
+  /**
+   * Looks among the failovers that still count for one with this verdict. Its first attempt may
+   * have been superseded.
+   */
+  private static Optional<EpochCause> findLastCause(Verdict verdict, ClusterState state) {
+    int counted = 0;
+    for (OperationRecord past : state.history().reversed()) {
+      if (past.outcome() == OperationRecord.Outcome.CONFIRMED
+          && past.planned().isEmpty()
+          && ++counted > state.failovers()) {
+        break;
+      }
+      if (past.cause().verdict() == verdict) {
+        return Optional.of(past.cause()).filter(_ -> state.failovers() > 0);
+      }
+    }
+    return Optional.empty();
+  }
+}

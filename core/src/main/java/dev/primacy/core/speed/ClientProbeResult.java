@@ -1,0 +1,51 @@
+package dev.primacy.core.speed;
+
+import java.time.Duration;
+
+/**
+ * What the agent's client probe has found: a new connection to the clients' port and, on a primary,
+ * a commit.
+ *
+ * @param error why the last attempt failed, in PostgreSQL's own words if it gave any; otherwise
+ *     empty
+ * @param lasting how long all attempts have ended in this state, up to {@link #MAX_LASTING}. A
+ *     success has the maximum at once unless it follows a host fault
+ */
+public record ClientProbeResult(State state, String error, Duration lasting) {
+
+  /** Keeps the reports of a healthy node equal, so that only their changes travel. */
+  public static final Duration MAX_LASTING = Duration.ofHours(1);
+
+  public static final ClientProbeResult PENDING =
+      new ClientProbeResult(State.PENDING, "", Duration.ZERO);
+  public static final ClientProbeResult SUCCEEDED =
+      new ClientProbeResult(State.SUCCEEDED, "", MAX_LASTING);
+
+  /** The outcomes of an attempt. */
+  public enum State {
+    /** No attempt has ended since the server started or changed its role. */
+    PENDING,
+    SUCCEEDED,
+    /**
+     * The server refuses the probe's own role or database, which says nothing about other clients.
+     */
+    LOCKED_OUT,
+    /** The cause may follow the data or the load to another node, such as too many clients. */
+    FAILED,
+    /** The server cannot start any session, and the cause lies on its host. */
+    HOST_FAULT
+  }
+
+  public boolean hasSucceededFor(Duration time) {
+    return state == State.SUCCEEDED && lasting.compareTo(time) >= 0;
+  }
+
+  /** Whether new clients fail. */
+  public boolean hasFailed() {
+    return state == State.FAILED || isHostFault();
+  }
+
+  public boolean isHostFault() {
+    return state == State.HOST_FAULT;
+  }
+}

@@ -1,0 +1,254 @@
+package dev.primacy.monitor.client;
+
+import dev.primacy.core.id.Address;
+import dev.primacy.core.speed.ClientProbeResult.State;
+import dev.primacy.os.FailureText;
+import dev.primacy.os.TaskSupervisor;
+import dev.primacy.postgres.config.HostOwnedFiles;
+import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.process.Postmaster;
+import dev.primacy.postgres.process.RunningProcesses;
+import dev.primacy.postgres.session.OwnDatabase;
+import dev.primacy.postgres.session.SessionOptions;
+import dev.primacy.postgres.session.SuperuserSession;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.net.UnknownHostException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.postgresql.util.PSQLException;
+
+/**
+ * Does what a new client does: it connects to the clients' port, logs in as a role that is no
+ * superuser and, on a primary, commits. If that fails, it finds out whether the cause lies on this
+ * host.
+ */
+final class TestClient implements AutoCloseable {
+
+  /** How one attempt has ended. The error is empty after a success. */
+  record Outcome(State state, String error) {
+    static final Outcome SUCCEEDED = new Outcome(State.SUCCEEDED, "");
+  }
+
+  private static final int ANSWER_TIMEOUT_SECONDS = 4;
+  private static final int SLOW_LOGIN_TIMEOUT_SECONDS = 300;
+  private static final int MAX_ERROR_BYTES = 500;
+  private static final byte[] SSL_REQUEST =
+      ByteBuffer.allocate(8).putInt(8).putInt(80877103).array();
+
+  private static final String STATE =
+      "select current_setting('default_transaction_read_only')::bool, pg_snapshot_xmax(pg_current_snapshot())::text::bigint";
+  // A WAL message leaves no row behind, and logical decoding plugins ignore its prefix.
+  private static final String COMMIT =
+      "select pg_current_xact_id()::text::bigint, pg_logical_emit_message(true, 'primacy', '')";
+
+  private final Supplier<LocalServerSettings> settings;
+  private final boolean commits;
+  private final AtomicBoolean mustCommit = new AtomicBoolean(true);
+  private volatile @Nullable Connection connection;
+  private volatile boolean isClosed;
+
+  // Only the thread of an attempt uses these.
+  private long lastTransaction;
+  private boolean isLoginSlow;
+
+  TestClient(Supplier<LocalServerSettings> settings, boolean commits) {
+    this.settings = settings;
+    this.commits = commits;
+  }
+
+  void requireCommit() {
+    mustCommit.set(true);
+  }
+
+  /** Names what the attempt in progress waits for. */
+  String describeStep() {
+    return connection == null ? "the login" : "the commit";
+  }
+
+  /** Makes one attempt. Its commit waits for the synchronous standbys, without a time limit. */
+  Outcome run() {
+    LocalServerSettings config = settings.get();
+    try (Connection open = connect(config)) {
+      isLoginSlow = false;
+      connection = open;
+      return commits && !isClosed ? commit(open) : Outcome.SUCCEEDED;
+    } catch (SQLException e) {
+      requireCommit();
+      return connection == null
+          ? explainFailedLogin(config, e)
+          : new Outcome(State.FAILED, quote(e));
+    } catch (IOException e) {
+      return new Outcome(State.LOCKED_OUT, FailureText.describe(e));
+    } finally {
+      connection = null;
+    }
+  }
+
+  private Connection connect(LocalServerSettings config) throws SQLException, IOException {
+    Properties properties = new Properties();
+    properties.setProperty("user", config.replication().user());
+    properties.setProperty(
+        "password", HostOwnedFiles.readPassword(config.replication().passwordFile()));
+    // The certificate need not name the local address. With SCRAM, the server proves who it is.
+    properties.setProperty("sslmode", config.tlsDirectory().isRequired() ? "require" : "prefer");
+    properties.setProperty("requireAuth", "scram-sha-256,none");
+    properties.setProperty("gssEncMode", "disable");
+    properties.setProperty("ApplicationName", "primacy probe");
+    properties.setProperty("assumeMinServerVersion", "13");
+    properties.setProperty("options", SessionOptions.forClientProbe(config));
+    properties.setProperty("connectTimeout", String.valueOf(ANSWER_TIMEOUT_SECONDS));
+    properties.setProperty("sslResponseTimeout", String.valueOf(ANSWER_TIMEOUT_SECONDS * 1000));
+    properties.setProperty(
+        "socketTimeout",
+        String.valueOf(isLoginSlow ? SLOW_LOGIN_TIMEOUT_SECONDS : ANSWER_TIMEOUT_SECONDS));
+    return DriverManager.getConnection(
+        "jdbc:postgresql://" + findAddress(config) + "/" + OwnDatabase.NAME, properties);
+  }
+
+  /** Behind NAT, a host may be unable to reach the address that it publishes. */
+  private static Address findAddress(LocalServerSettings config) {
+    return switch (config.listen().host()) {
+      case "*", "0.0.0.0" -> new Address("127.0.0.1", config.listen().port());
+      case "::" -> new Address("::1", config.listen().port());
+      default -> config.listen();
+    };
+  }
+
+  /**
+   * Writes nothing if no client has written since the last commit here. An idle server with an
+   * {@code archive_timeout} would otherwise archive a WAL segment after each such time.
+   */
+  private Outcome commit(Connection open) throws SQLException {
+    open.setNetworkTimeout(Runnable::run, 0);
+    try (Statement statement = open.createStatement()) {
+      ResultSet state = statement.executeQuery(STATE);
+      state.next();
+      if (state.getBoolean(1)) {
+        return new Outcome(State.FAILED, "default_transaction_read_only is on");
+      }
+      // The agent's latency probe answers the last commit with one of its own.
+      if (mustCommit.getAndSet(false) || state.getLong(2) > lastTransaction + 2) {
+        ResultSet committed = statement.executeQuery(COMMIT);
+        committed.next();
+        lastTransaction = committed.getLong(1);
+      }
+      return Outcome.SUCCEEDED;
+    }
+  }
+
+  private Outcome explainFailedLogin(LocalServerSettings config, SQLException failure) {
+    isLoginSlow = false;
+    if (failure instanceof PSQLException refusal && refusal.getServerErrorMessage() != null) {
+      return new Outcome(classifyRefusal(config, refusal), quote(refusal));
+    }
+    Optional<Outcome> ofPort = findFaultOfPort(config);
+    isLoginSlow = ofPort.isEmpty() && SuperuserSession.isTimeout(failure);
+    return ofPort.orElse(
+        new Outcome(
+            State.FAILED,
+            isLoginSlow
+                ? "the login has not ended within " + ANSWER_TIMEOUT_SECONDS + " s"
+                : FailureText.describe(failure)));
+  }
+
+  /** The host is at fault only if another role fails in the same way in another database. */
+  private static State classifyRefusal(LocalServerSettings config, SQLException refusal) {
+    String code = String.valueOf(refusal.getSQLState());
+    if (code.startsWith("28")) {
+      return State.LOCKED_OUT;
+    }
+    if (SuperuserSession.isOutOfConnections(refusal) || SuperuserSession.isLost(refusal)) {
+      return State.FAILED;
+    }
+    try (SuperuserSession _ =
+        SuperuserSession.open(config, Duration.ofSeconds(ANSWER_TIMEOUT_SECONDS))) {
+      return SuperuserSession.lacksDatabase(refusal) || code.startsWith("42")
+          ? State.LOCKED_OUT
+          : State.FAILED;
+    } catch (SQLException second) {
+      return code.equals(second.getSQLState()) ? State.HOST_FAULT : State.FAILED;
+    }
+  }
+
+  /**
+   * Asks for TLS, which a new backend answers without a lock or a page. A postmaster that cannot
+   * fork sends its error instead, in a format that the driver discards.
+   */
+  private static Optional<Outcome> findFaultOfPort(LocalServerSettings config) {
+    Address address = findAddress(config);
+    try (Socket socket = new Socket()) {
+      socket.connect(
+          new InetSocketAddress(InetAddress.getByName(address.host()), address.port()),
+          ANSWER_TIMEOUT_SECONDS * 1000);
+      socket.setSoTimeout(ANSWER_TIMEOUT_SECONDS * 1000);
+      socket.getOutputStream().write(SSL_REQUEST);
+      byte[] answer = new byte[MAX_ERROR_BYTES];
+      int length = socket.getInputStream().read(answer);
+      if (length < 0) {
+        return Optional.of(
+            new Outcome(State.HOST_FAULT, address + " closes new connections at once"));
+      }
+      return Optional.of(
+              new Outcome(
+                  State.HOST_FAULT,
+                  new String(answer, 1, length - 1, StandardCharsets.UTF_8)
+                      .replaceAll("\\p{Cntrl}", " ")
+                      .strip()))
+          .filter(_ -> answer[0] == 'E');
+    } catch (UnknownHostException e) {
+      return Optional.of(new Outcome(State.LOCKED_OUT, FailureText.describe(e)));
+    } catch (SocketTimeoutException e) {
+      return Optional.of(
+          new Outcome(
+              isPostmasterBusy(config) ? State.FAILED : State.HOST_FAULT,
+              "%s does not answer a new connection within %d s"
+                  .formatted(address, ANSWER_TIMEOUT_SECONDS)));
+    } catch (IOException e) {
+      return Optional.of(new Outcome(State.HOST_FAULT, address + ": " + FailureText.describe(e)));
+    }
+  }
+
+  /** A storm of connections keeps the postmaster runnable, and would follow it to another host. */
+  private static boolean isPostmasterBusy(LocalServerSettings config) {
+    try {
+      return Postmaster.of(config.dataDir())
+          .flatMap(found -> RunningProcesses.countSleeps(found.pid()))
+          .isEmpty();
+    } catch (IOException e) {
+      return true; // the observation reports a data directory that cannot be read
+    }
+  }
+
+  private static String quote(SQLException failure) {
+    return String.valueOf(failure.getMessage()).lines().findFirst().orElse("");
+  }
+
+  /** Ends the wait for a commit in progress. */
+  @Override
+  public void close() {
+    isClosed = true;
+    Connection open = connection;
+    try {
+      if (open != null) {
+        open.abort(work -> TaskSupervisor.spawn("client-probe-close", work::run));
+      }
+    } catch (SQLException e) {
+      // It is closed already.
+    }
+  }
+}
