@@ -84,6 +84,27 @@ class ClientProbeIT {
   }
 
   @Test
+  void failsWhenOrdinaryRolesGetNoMoreConnections() throws Exception {
+    // From version 16 on, the probe's own role could still get in.
+    String key =
+        a.config.directory().readMajorVersion() >= 16
+            ? "reserved_connections"
+            : "superuser_reserved_connections";
+    a.execute(
+        "alter system set %s = %d"
+            .formatted(key, Integer.parseInt(a.sql("show max_connections")) - 4));
+    a.restartByHand();
+    facts = a.facts();
+
+    try (var _ = a.session();
+        var _ = a.session();
+        var _ = a.session();
+        var _ = a.session()) {
+      awaitResult(State.FAILED, "remaining connection slots are reserved");
+    }
+  }
+
+  @Test
   void quotesAPostmasterThatCannotFork() throws Exception {
     run("prlimit", "--pid", String.valueOf(a.postmaster()), "--nproc=1:");
 

@@ -8,6 +8,7 @@ import dev.primacy.api.v1.CheckResult;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.ServerFindingKind;
+import dev.primacy.api.v1.Severity;
 import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.cli.command.CommandContext;
@@ -16,6 +17,7 @@ import dev.primacy.cli.command.RemoteOptions;
 import dev.primacy.cli.command.Seconds;
 import dev.primacy.cli.output.DiagnosticText;
 import dev.primacy.cli.output.Format;
+import dev.primacy.manager.diagnostics.DiagnosticCode;
 import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.diagnostics.RootCauses;
 import dev.primacy.manager.diagnostics.ServerDiagnostics;
@@ -94,7 +96,7 @@ public final class CheckCommand implements Callable<Integer> {
 
   private final CommandContext context;
   private boolean hasSaidWhy;
-  private boolean lacksManager; // in the last check, whose lines may not show that code
+  private boolean mayPassSoon; // in the last check, whose lines may not show that code
 
   CheckCommand(CommandContext context) {
     this.context = context;
@@ -141,7 +143,7 @@ public final class CheckCommand implements Callable<Integer> {
   /** One late answer of a manager must not page anybody, and neither must an election. */
   private CheckResult checkBeyondStall() {
     CheckResult first = check();
-    if (!lacksManager) {
+    if (!mayPassSoon) {
       return first;
     }
     return new Poller(context.progress(), "the managers", STALL, INTERVAL)
@@ -201,12 +203,20 @@ public final class CheckCommand implements Callable<Integer> {
         found.add(missing.toBuilder().setCluster(each.getName()).build());
       }
     }
+    // What is not checked does not pass. For an alert, that moment after a promotion is no problem.
+    found.replaceAll(each ->
+        DiagnosticCode.CLIENT_PROBE_PENDING.matches(each)
+            ? each.toBuilder().setSeverity(Severity.SEVERITY_PROBLEM).build()
+            : each);
     found.sort(Comparator.comparing(Diagnostic::getSeverity));
     found.removeIf(each ->
         allowsPendingRestart
             && ServerDiagnostics.hasKind(
                 each, Set.of(ServerFindingKind.SERVER_FINDING_KIND_RESTART_PENDING)));
-    lacksManager = MANAGER_UNREACHABLE.isIn(found) || NO_LEADER.isIn(found);
+    mayPassSoon =
+        MANAGER_UNREACHABLE.isIn(found)
+            || NO_LEADER.isIn(found)
+            || DiagnosticCode.CLIENT_PROBE_PENDING.isIn(found);
     if (format == Format.TABLE) {
       found = new ArrayList<>(RootCauses.summarize(found, status));
     }

@@ -89,7 +89,7 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
     if (view.hasVerdict(Verdict.STORAGE_HUNG)
         || (view.hasVerdict(Verdict.FROZEN)
             && view.observations(node).volumes().listSlow(view.now(), view.times()).stream()
-                .anyMatch(volume -> volume.stalledFor().isPositive()))) {
+                .anyMatch(volume -> volume.isEssential() && volume.stalledFor().isPositive()))) {
       return Optional.of(Fault.STORAGE);
     }
     if (view.hasVerdict(Verdict.REFUSES_CLIENTS)) {
@@ -195,11 +195,22 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
     return switch (fault) {
       case STORAGE -> standbys.anyMatch(id -> hasBetterStorage(id, time));
       case LOGINS ->
-          standbys
-              .map(view.fitness()::clientProbeOf)
-              .anyMatch(probe -> probe.hasSucceededFor(time));
+          wouldSuccessorHaveStandbys()
+              && standbys
+                  .map(view.fitness()::clientProbeOf)
+                  .anyMatch(probe -> probe.hasSucceededFor(time));
       case LATENCY -> findTakeover().filter(takeover -> isWell(takeover, time)).isPresent();
     };
+  }
+
+  /**
+   * Open sessions still commit. They would stop if the successor needed this host as its standby.
+   */
+  private boolean wouldSuccessorHaveStandbys() {
+    return FailoverReadiness.of(view)
+        .flatMap(FailoverReadiness::blocker)
+        .filter(FailoverReadiness.Blocker.TOO_FEW_TO_ACKNOWLEDGE::equals)
+        .isEmpty();
   }
 
   /**

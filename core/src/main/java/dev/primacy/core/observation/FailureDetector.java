@@ -72,12 +72,21 @@ public final class FailureDetector {
       NodeId node, long grant, PrimaryAppointment appointment, Optional<MonoTime> suspectedSince) {
     NodeObservations observations = observationsByNode.getOrDefault(node, NodeObservations.NOTHING);
     VerdictWithEvidence ofServer =
-        judgeServer(node, grant, appointment, observations, suspectedSince);
+        judgeLogins(
+            node,
+            observations,
+            judgeServer(node, grant, appointment, observations, suspectedSince));
     if (observations.duplicate() || appointment == PrimaryAppointment.HELD_UNHEARD) {
       return ofServer;
     }
+    // A tablespace explains neither. If it hangs on all nodes, it must not hide a fault of this
+    // one.
+    boolean hasOwnFault =
+        (ofServer.verdict() == Verdict.FROZEN || ofServer.verdict() == Verdict.REFUSES_CLIENTS)
+            && !observations.volumes().wasEssentialStalledWithin(times.grace(), now);
     boolean isLostAnyway =
-        ofServer.isExitReported()
+        hasOwnFault
+            || ofServer.isExitReported()
             || ofServer.verdict() == Verdict.CRASHED
             || ofServer.verdict() == Verdict.STATE_LOST;
     List<Observation> ofVolumes =
@@ -85,7 +94,7 @@ public final class FailureDetector {
             ? toEvidence(node, observations.volumes().listStalled(now, times))
             : collectStorageFailures(node);
     return ofVolumes.isEmpty()
-        ? judgeLogins(node, observations, ofServer)
+        ? ofServer
         : new VerdictWithEvidence(
             isLostAnyway ? ofServer.verdict() : Verdict.STORAGE_HUNG,
             Stream.concat(ofServer.evidence().stream(), ofVolumes.stream()).toList(),
@@ -100,7 +109,7 @@ public final class FailureDetector {
     }
     NodeObservations.Heard heard = observations.report().orElseThrow();
     ClientProbeResult probe = heard.report().facts().condition().clientProbe();
-    return probe.isHostFault()
+    return probe.isHostFault() && probe.lasting().compareTo(times.grace()) >= 0
         ? new VerdictWithEvidence(
             Verdict.REFUSES_CLIENTS,
             List.of(

@@ -367,6 +367,10 @@ public record ClusterView(
   public boolean isStuck(NodeId node, ObservedServer.Primary primary) {
     return hasFailedVolume(node)
         || observations(node).volumes().isCommitStuck(primary.commitWaitMillis(), now, times)
+        // The client probe ends with the primary's epoch, so no later report shows that fault.
+        || (state.operation() instanceof Operation.ChoosingPrimary begun
+            && begun.cause().verdict() == Verdict.REFUSES_CLIENTS
+            && begun.cause().node().equals(node))
         || (isPrimaryBroken() && state.primaryEpochs().getLast().primary().equals(node));
   }
 

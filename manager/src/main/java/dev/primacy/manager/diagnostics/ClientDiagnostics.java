@@ -68,6 +68,7 @@ public record ClientDiagnostics(ClusterView view) {
                   failure,
                   "open sessions may still work; "
                       + DegradedPrimary.find(view)
+                          .filter(primary -> primary.fault() == DegradedPrimary.Fault.LOGINS)
                           .map(primary -> advise(primary, SEE_LOG))
                           .orElse(SEE_LOG)));
     };

@@ -86,7 +86,8 @@ public final class ClientProbe implements AutoCloseable {
       result = new ClientProbeResult(result.state(), result.error(), result.lasting().plus(passed));
     }
     running = running.map(passed::plus);
-    if (running.filter(time -> time.compareTo(ATTEMPT_TIMEOUT) > 0).isPresent()) {
+    if (!result.isHostFault()
+        && running.filter(time -> time.compareTo(ATTEMPT_TIMEOUT) > 0).isPresent()) {
       record(
           new TestClient.Outcome(
               State.FAILED,

@@ -2,6 +2,7 @@ package dev.primacy.monitor.client;
 
 import dev.primacy.core.id.Address;
 import dev.primacy.core.speed.ClientProbeResult.State;
+import dev.primacy.os.DurableFiles;
 import dev.primacy.os.FailureText;
 import dev.primacy.os.TaskSupervisor;
 import dev.primacy.postgres.config.HostOwnedFiles;
@@ -12,11 +13,11 @@ import dev.primacy.postgres.session.OwnDatabase;
 import dev.primacy.postgres.session.SessionOptions;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
-import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
@@ -25,6 +26,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -47,11 +49,23 @@ final class TestClient implements AutoCloseable {
   private static final int ANSWER_TIMEOUT_SECONDS = 4;
   private static final int SLOW_LOGIN_TIMEOUT_SECONDS = 300;
   private static final int MAX_ERROR_BYTES = 500;
+  private static final String REFUSED_BY_DRIVER = "08004";
+  // The lines of postmaster.pid.
+  private static final int PORT = 3;
+  private static final int LISTEN_ADDRESS = 5;
   private static final byte[] SSL_REQUEST =
       ByteBuffer.allocate(8).putInt(8).putInt(80877103).array();
 
+  private static final String ORDINARY_SLOTS =
+      "current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int - nullif(current_setting('reserved_connections', true)::int, 0)";
   private static final String STATE =
-      "select current_setting('default_transaction_read_only')::bool, pg_snapshot_xmax(pg_current_snapshot())::text::bigint";
+      "select current_setting('default_transaction_read_only')::bool, pg_snapshot_xmax(pg_current_snapshot())::text::bigint, (select count(*) from pg_stat_get_backend_idset()) > "
+          + ORDINARY_SLOTS;
+  // It leaves out the probe's two sessions.
+  private static final String IS_FULL =
+      "select count(*) - 2 >= "
+          + ORDINARY_SLOTS
+          + " from pg_stat_get_activity(null) where backend_type = 'client backend'";
   // A WAL message leaves no row behind, and logical decoding plugins ignore its prefix.
   private static final String COMMIT =
       "select pg_current_xact_id()::text::bigint, pg_logical_emit_message(true, 'primacy', '')";
@@ -82,6 +96,13 @@ final class TestClient implements AutoCloseable {
 
   /** Makes one attempt. Its commit waits for the synchronous standbys, without a time limit. */
   Outcome run() {
+    boolean wasLoginSlow = isLoginSlow;
+    Outcome first = attempt();
+    // The short timeout only serves to find a port that does not answer.
+    return isLoginSlow && !wasLoginSlow && !isClosed ? attempt() : first;
+  }
+
+  private Outcome attempt() {
     LocalServerSettings config = settings.get();
     try (Connection open = connect(config)) {
       isLoginSlow = false;
@@ -120,12 +141,22 @@ final class TestClient implements AutoCloseable {
         "jdbc:postgresql://" + findAddress(config) + "/" + OwnDatabase.NAME, properties);
   }
 
-  /** Behind NAT, a host may be unable to reach the address that it publishes. */
-  private static Address findAddress(LocalServerSettings config) {
-    return switch (config.listen().host()) {
-      case "*", "0.0.0.0" -> new Address("127.0.0.1", config.listen().port());
-      case "::" -> new Address("::1", config.listen().port());
-      default -> config.listen();
+  /**
+   * Returns where the server listens now; a changed setting may wait for its restart. Behind NAT, a
+   * host may be unable to reach the address that it publishes.
+   */
+  private static Address findAddress(LocalServerSettings config) throws IOException {
+    List<String> lines =
+        DurableFiles.read(config.dataDir().resolve("postmaster.pid")).orElse("").lines().toList();
+    Address listen =
+        lines.size() > LISTEN_ADDRESS && !lines.get(LISTEN_ADDRESS).isBlank()
+            ? new Address(
+                lines.get(LISTEN_ADDRESS).strip(), Integer.parseInt(lines.get(PORT).strip()))
+            : config.listen();
+    return switch (listen.host()) {
+      case "*", "0.0.0.0" -> new Address("127.0.0.1", listen.port());
+      case "::" -> new Address("::1", listen.port());
+      default -> listen;
     };
   }
 
@@ -141,6 +172,10 @@ final class TestClient implements AutoCloseable {
       if (state.getBoolean(1)) {
         return new Outcome(State.FAILED, "default_transaction_read_only is on");
       }
+      if (state.getBoolean(3) && hasOnlyReservedSlots()) {
+        return new Outcome(
+            State.FAILED, "too many clients: the remaining connection slots are reserved");
+      }
       // The agent's latency probe answers the last commit with one of its own.
       if (mustCommit.getAndSet(false) || state.getLong(2) > lastTransaction + 2) {
         ResultSet committed = statement.executeQuery(COMMIT);
@@ -151,18 +186,32 @@ final class TestClient implements AutoCloseable {
     }
   }
 
+  /**
+   * The replication role may use {@code reserved_connections}, but cannot tell clients from other
+   * processes.
+   */
+  private boolean hasOnlyReservedSlots() throws SQLException {
+    try (SuperuserSession session =
+        SuperuserSession.open(settings.get(), Duration.ofSeconds(ANSWER_TIMEOUT_SECONDS))) {
+      return session.queryOne(IS_FULL, row -> row.getBoolean(1));
+    }
+  }
+
   private Outcome explainFailedLogin(LocalServerSettings config, SQLException failure) {
     isLoginSlow = false;
     if (failure instanceof PSQLException refusal && refusal.getServerErrorMessage() != null) {
       return new Outcome(classifyRefusal(config, refusal), quote(refusal));
     }
     Optional<Outcome> ofPort = findFaultOfPort(config);
+    if (ofPort.isEmpty() && REFUSED_BY_DRIVER.equals(failure.getSQLState())) {
+      return new Outcome(State.LOCKED_OUT, quote(failure));
+    }
     isLoginSlow = ofPort.isEmpty() && SuperuserSession.isTimeout(failure);
     return ofPort.orElse(
         new Outcome(
             State.FAILED,
             isLoginSlow
-                ? "the login has not ended within " + ANSWER_TIMEOUT_SECONDS + " s"
+                ? "the login has not ended within " + SLOW_LOGIN_TIMEOUT_SECONDS + " s"
                 : FailureText.describe(failure)));
   }
 
@@ -190,8 +239,9 @@ final class TestClient implements AutoCloseable {
    * fork sends its error instead, in a format that the driver discards.
    */
   private static Optional<Outcome> findFaultOfPort(LocalServerSettings config) {
-    Address address = findAddress(config);
+    Address address = config.listen();
     try (Socket socket = new Socket()) {
+      address = findAddress(config);
       socket.connect(
           new InetSocketAddress(InetAddress.getByName(address.host()), address.port()),
           ANSWER_TIMEOUT_SECONDS * 1000);
@@ -210,16 +260,17 @@ final class TestClient implements AutoCloseable {
                       .replaceAll("\\p{Cntrl}", " ")
                       .strip()))
           .filter(_ -> answer[0] == 'E');
-    } catch (UnknownHostException e) {
-      return Optional.of(new Outcome(State.LOCKED_OUT, FailureText.describe(e)));
     } catch (SocketTimeoutException e) {
       return Optional.of(
           new Outcome(
               isPostmasterBusy(config) ? State.FAILED : State.HOST_FAULT,
               "%s does not answer a new connection within %d s"
                   .formatted(address, ANSWER_TIMEOUT_SECONDS)));
-    } catch (IOException e) {
+    } catch (ConnectException e) {
       return Optional.of(new Outcome(State.HOST_FAULT, address + ": " + FailureText.describe(e)));
+    } catch (IOException e) {
+      // The agent itself may lack a file descriptor, a local port or a name.
+      return Optional.of(new Outcome(State.FAILED, address + ": " + FailureText.describe(e)));
     }
   }
 

@@ -5,6 +5,7 @@ import dev.primacy.os.BackgroundTask;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.process.RunningProcesses;
 import dev.primacy.postgres.session.KeptSession;
+import dev.primacy.postgres.session.SuperuserSession;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -37,7 +38,7 @@ public final class StorageWaits implements AutoCloseable {
   private static final String CANDIDATES =
       """
       select pid from pg_stat_get_activity(null)
-      where backend_type in ('client backend', 'parallel worker') and state in ('active', 'disabled')
+      where (backend_type = 'io worker' or backend_type in ('client backend', 'parallel worker') and state in ('active', 'disabled'))
         and (wait_event is null or wait_event_type in ('IO', 'LWLock') or lower(wait_event) in ('bufferio', 'extend'))
         and (application_name <> 'primacy' or wait_event ilike 'wal%') and pid <> pg_backend_pid()
       order by query_start limit 50
@@ -91,6 +92,18 @@ public final class StorageWaits implements AutoCloseable {
   }
 
   private void runRound() throws SQLException {
+    try {
+      measure();
+    } catch (SQLException e) {
+      if (!SuperuserSession.isTimeout(e)) {
+        reset();
+        isAnswered.set(true); // an error is no wait, and the client probe reports it
+      }
+      throw e;
+    }
+  }
+
+  private void measure() throws SQLException {
     List<Sleep> sleeps =
         session.getOrOpen(0, QUERY_TIMEOUT).query(CANDIDATES, row -> row.getInt(1)).stream()
             .flatMap(pid -> findSleep(pid).stream())

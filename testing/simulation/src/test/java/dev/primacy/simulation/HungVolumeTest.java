@@ -128,18 +128,18 @@ final class HungVolumeTest {
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void aTablespaceThatHangsEverywhereExcludesNoNode(boolean losesPower) {
+  @ValueSource(strings = {"power", "freeze", "data"})
+  void aTablespaceThatHangsEverywhereExcludesNoNode(String fault) {
     stage
         .nodes()
         .forEach(node -> stage.agent(node).hangVolume(true, VolumeSample.TABLESPACE, true));
     stage.pass(2 * stuck);
     assertThat(stage.state().epoch()).isEqualTo(epoch);
 
-    if (losesPower) {
-      stage.agent(old).power(false);
-    } else {
-      hang(old, true);
+    switch (fault) {
+      case "power" -> stage.agent(old).power(false);
+      case "freeze" -> stage.agent(old).host().freeze();
+      default -> hang(old, true);
     }
     awaitOtherPrimary();
   }

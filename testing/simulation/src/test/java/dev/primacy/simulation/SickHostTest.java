@@ -77,7 +77,7 @@ final class SickHostTest {
           1, TOO_MANY_CLIENTS, WELL WELL,          false
           1, CANNOT_FORK, WELL WELL,               true
           1, CANNOT_FORK, CANNOT_FORK WELL,        true
-          1, CANNOT_FORK, WELL,                    true
+          1, CANNOT_FORK, WELL,                    false
           0, CANNOT_FORK, WELL WELL,               true
           1, CANNOT_FORK, CANNOT_FORK CANNOT_FORK, false
           """)

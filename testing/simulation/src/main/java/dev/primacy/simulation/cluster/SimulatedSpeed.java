@@ -68,11 +68,15 @@ public final class SimulatedSpeed {
                             .facts()
                             .condition()
                             .withSpeed(measure(report, own))
-                            .withClientProbe(probe(own)))))
+                            .withClientProbe(probe(report, own)))))
         .orElse(report);
   }
 
-  private ClientProbeResult probe(Condition own) {
+  private ClientProbeResult probe(AgentReport report, Condition own) {
+    if (report.server() instanceof ObservedServer.Primary
+        && report.memory().goal().asPrimary().isEmpty()) {
+      return ClientProbeResult.PENDING;
+    }
     Duration lasting = Duration.of(world.clock().micros() - setAtMicros, ChronoUnit.MICROS);
     return switch (own) {
       case CANNOT_FORK ->
