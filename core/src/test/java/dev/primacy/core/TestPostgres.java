@@ -20,6 +20,7 @@ public final class TestPostgres {
   public static final String OPTION = "postgresql";
 
   private static final int FIRST_WITH_FAILOVER_SLOTS = 17;
+  private static final int FIRST_WITH_REWIND_BEFORE_CHECKPOINT = 16;
   private static final Path NEWEST = Path.of("/opt/newest-postgresql/bin");
 
   private TestPostgres() {}
@@ -38,8 +39,17 @@ public final class TestPostgres {
    * Returns the version of the option if its standbys can copy logical slots, or else the newest.
    */
   public static Path withFailoverSlots() {
+    return chooseAtLeast(FIRST_WITH_FAILOVER_SLOTS);
+  }
+
+  /** Does the same for a rewind that does not wait for the new primary's first checkpoint. */
+  public static Path withRewindBeforeCheckpoint() {
+    return chooseAtLeast(FIRST_WITH_REWIND_BEFORE_CHECKPOINT);
+  }
+
+  private static Path chooseAtLeast(int oldest) {
     return readOption()
-        .filter(major -> major >= FIRST_WITH_FAILOVER_SLOTS)
+        .filter(major -> major >= oldest)
         .map(TestPostgres::requireInstalled)
         .orElse(NEWEST);
   }

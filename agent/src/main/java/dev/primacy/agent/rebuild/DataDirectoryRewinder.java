@@ -87,7 +87,7 @@ final class DataDirectoryRewinder {
   private boolean impossible;
   private String conninfo = "";
 
-  // The dry run finds where the histories part, and where recovery begins after the rewind.
+  // The dry run finds where the histories part, and where their last common checkpoint begins.
   private Lsn fork = Lsn.ZERO;
   private Lsn redo = Lsn.ZERO;
   private String segment = ""; // that the source wrote before the rewind
@@ -208,6 +208,10 @@ final class DataDirectoryRewinder {
               .formatted(source, foreign.get()));
     }
     return from.runCheckpoint(deadline)
+        .then(() -> {
+          slots.extendToCompletedCheckpoint(source);
+          return EffectOutcome.DONE;
+        })
         .then(() -> isRepeated() ? undoInterruptedAttempt(deadline) : EffectOutcome.DONE)
         .then(() -> dryRunWithArchive(lines, deadline))
         .then(() -> saveDivergedWal(lines, deadline));
@@ -466,9 +470,16 @@ final class DataDirectoryRewinder {
         draftDirectory()
             .segments()
             .findOldestBefore(control.consistentFrom(), control.segmentBytes());
-    boolean hasGap = oldest.isAfter(redo) || lacksWalAfterFork(control);
+    Lsn start = draftDirectory().readBackupStart().orElse(redo);
+    boolean hasLastingGap = oldest.isAfter(redo) || lacksWalAfterFork(control);
+    boolean hasGap = hasLastingGap || oldest.isAfter(start);
     if (hasGap && !hasArchive()) {
-      return lacksWal();
+      // The checkpoint that has removed the earlier WAL lets the next attempt start later.
+      return hasLastingGap
+          ? lacksWal()
+          : EffectOutcome.failed(
+              "%s has removed the WAL at %s, where recovery would start; the agent repeats the rewind"
+                  .formatted(source, start));
     }
     deleteSegmentsAbove(control.timeline());
     AgentFile.deleteStale(Fates::atRewind, AgentFile.Place.STATE, config.stateDir());

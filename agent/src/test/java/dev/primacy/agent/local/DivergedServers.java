@@ -2,6 +2,7 @@ package dev.primacy.agent.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.TestPostgres;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.node.LocalEffect.Detach;
 import dev.primacy.core.node.LocalEffect.Promote;
@@ -27,13 +28,20 @@ public final class DivergedServers implements AutoCloseable {
   public static final String LOST = "5";
   public static final LocalServerSettings.Times HURRY = hurry(LocalServerSettings.Times.DEFAULT);
 
-  public final TestCluster cluster = new TestCluster();
-  final TestServer a;
-  final TestServer b;
+  public final TestCluster cluster;
+  public final TestServer a;
+  public final TestServer b;
 
   DivergedServers() throws Exception {
+    this(TestPostgres.selected());
+  }
+
+  /** Runs the statements on {@code a} while {@code b} still follows it. */
+  public DivergedServers(Path binDir, String... shared) throws Exception {
+    cluster = new TestCluster(binDir);
     a = cluster.primary("a");
     b = cluster.standby("b", a, 11);
+    a.execute(shared);
     run(a, "create table public.t as select generate_series(1, 3) as n");
     TestCluster.await().until(() -> b.sql("select to_regclass('public.t')").equals("public.t"));
     b.does(new Detach());

@@ -1,5 +1,6 @@
 package dev.primacy.postgres.datadir;
 
+import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.process.Libc;
@@ -13,12 +14,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Reads and writes the files of one data directory, whether its server runs or not. */
 public record DataDirectory(Path path) {
 
   public static final String TOKEN = AgentFile.TOKEN.path();
   private static final String STANDBY_SIGNAL = "standby.signal";
+  private static final Pattern BACKUP_START =
+      Pattern.compile("START WAL LOCATION: ([0-9A-F]{1,8}/[0-9A-F]{1,8}) ");
 
   /** The kind of content at the path of the data directory. */
   public sealed interface Contents {
@@ -108,6 +113,14 @@ public record DataDirectory(Path path) {
   public boolean hasRunAsPrimary() throws IOException {
     // Until its first start, a copy has the control file of the primary.
     return Files.notExists(path.resolve("backup_label")) && readControlFile().hasRunAsPrimary();
+  }
+
+  /** Returns where the recovery of a copy starts; empty once a server has read its label. */
+  public Optional<Lsn> readBackupStart() throws IOException {
+    return DurableFiles.read(path.resolve("backup_label"))
+        .map(BACKUP_START::matcher)
+        .filter(Matcher::lookingAt)
+        .map(match -> Lsn.parse(match.group(1)));
   }
 
   /** Returns the timeline of the last checkpoint or restartpoint. */

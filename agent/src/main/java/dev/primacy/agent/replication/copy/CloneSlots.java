@@ -12,6 +12,7 @@ import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.gate.TaskWorker;
 import dev.primacy.postgres.session.Queries;
+import dev.primacy.postgres.session.SlotFeedback;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -35,6 +36,8 @@ public final class CloneSlots implements Subject<SortedMap<String, Lsn>, CloneSl
   private static final long CAUGHT_UP_BYTES = 16L << 20;
   private static final String UNDEFINED_OBJECT = "42704";
   private static final List<String> EXISTS_OR_NONE_FREE = List.of("42710", "53400", "55000");
+  private static final String REDO_BEFORE_SLOT =
+      "select redo_lsn from pg_control_checkpoint(), pg_replication_slots where slot_name = ? and redo_lsn < restart_lsn";
 
   private final Supplier<LocalServerSettings> config;
   private final Path slotsFile;
@@ -68,19 +71,44 @@ public final class CloneSlots implements Subject<SortedMap<String, Lsn>, CloneSl
     }
   }
 
-  /** Lets the source of a rewind keep its WAL, from its last checkpoint on. */
+  /** Lets the source of a rewind keep its WAL, from the newest checkpoint that has begun. */
   public synchronized void reserve(Address source) throws IOException, SQLException {
     try (Connection connection = new CopySource(config.get(), source).connectForReplication();
         Statement statement = connection.createStatement()) {
-      Optional<String> earlier =
-          listSlots().stream().filter(slot -> slot.startsWith(source + " ")).findFirst();
-      String name = earlier.isPresent() ? earlier.get().split(" ", 2)[1] : generateSlotName(source);
+      Optional<String> earlier = findSlotName(source);
+      String name = earlier.isPresent() ? earlier.get() : generateSlotName(source);
       statement.execute("CREATE_REPLICATION_SLOT " + name + " PHYSICAL RESERVE_WAL");
     } catch (SQLException e) {
       if (!EXISTS_OR_NONE_FREE.contains(String.valueOf(e.getSQLState()))) {
         throw e;
       }
     }
+  }
+
+  /**
+   * Moves the slot back to the last checkpoint that the source has completed. If that is older than
+   * the last common one, {@code pg_rewind} lets recovery start there. A new slot begins at the
+   * checkpoint in progress, whose end would remove that WAL.
+   */
+  public synchronized void extendToCompletedCheckpoint(Address source)
+      throws IOException, SQLException {
+    CopySource server = new CopySource(config.get(), source);
+    String name = findSlotName(source).orElse("");
+    try (Connection session = server.connect()) {
+      for (Lsn redo :
+          Queries.queryAll(session, REDO_BEFORE_SLOT, row -> Lsn.parse(row.getString(1)), name)) {
+        try (Connection walsender = server.connectForReplication()) {
+          SlotFeedback.send(walsender, name, redo);
+        }
+      }
+    }
+  }
+
+  private Optional<String> findSlotName(Address source) throws IOException {
+    return listSlots().stream()
+        .filter(slot -> slot.startsWith(source + " "))
+        .map(slot -> slot.split(" ", 2)[1])
+        .findFirst();
   }
 
   public void releaseAll() throws IOException {
