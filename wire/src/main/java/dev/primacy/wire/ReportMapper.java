@@ -168,6 +168,7 @@ public final class ReportMapper {
                 facts.hasTrouble() ? Optional.of(facts.getTrouble()) : Optional.empty(),
                 new TreeMap<>(facts.getLimitsMap()),
                 false,
+                false,
                 facts.hasShutdown()
                     ? Optional.of(readShutdown(facts.getShutdown()))
                     : Optional.empty(),

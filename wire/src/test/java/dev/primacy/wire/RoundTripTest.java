@@ -256,6 +256,7 @@ class RoundTripTest {
             Optional.of("disk full"),
             new TreeMap<>(Map.of("max_connections", 100L)),
             false,
+            false,
             Optional.of(
                 new LocalFacts.Shutdown(true, 4, "archiver", true, "PANIC: no space", true)),
             Optional.of(new Timeline(3, 77)),

@@ -245,6 +245,7 @@ record EffectRunner(
     if (instance.hasEnded()
         && instance.directory().inspectContents() instanceof DataDirectory.Contents.Data) {
       unlogged.prepareStart();
+      rebuilder.prepareStart();
     }
     EffectOutcome started = new ServerStarter(instance, observations).startAsCandidate(deadline);
     return instance.findPostmaster().filter(p -> p.isStarting() || p.isWarmStandby()).isPresent()

@@ -251,7 +251,8 @@ final class ManagedServer implements AutoCloseable {
         .orElse(turn.facts());
   }
 
-  private LocalFacts addEffectResults(LocalFacts seen) {
+  private LocalFacts addEffectResults(LocalFacts collected) {
+    LocalFacts seen = rebuilder.addStartFailure(collected);
     // While the next attempt copies, the cause of the last failure is gone.
     boolean copies =
         copying

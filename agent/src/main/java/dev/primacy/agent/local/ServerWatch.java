@@ -266,7 +266,10 @@ public final class ServerWatch {
                       SERVER_FINDING_KIND_NO_WAL_RECEIVED,
                       "",
                       "this standby receives no WAL, and PostgreSQL has logged: " + message,
-                      SEE_LOG)));
+                      message.contains("has already been removed")
+                          ? "unless a rebuild begins by itself, type: primacy reinit %s NODE"
+                              .formatted(cluster)
+                          : SEE_LOG)));
     }
     if (facts.server() instanceof ObservedServer.Unresponsive(String reason, _)
         && facts.trouble().isEmpty()

@@ -65,6 +65,8 @@ final class ArchiveReplay {
   private long first = Long.MAX_VALUE;
   private long furthest = -1;
   private int requests;
+  private long previous;
+  private int retriesBehind;
   private boolean supplied;
 
   ArchiveReplay(
@@ -155,7 +157,10 @@ final class ArchiveReplay {
   private boolean supplySegmentIfNeeded(String name) throws IOException, SQLException {
     long start = archive.computeStartPosition(name);
     first = Math.min(first, start);
-    if (start > furthest) {
+    // A start reads its checkpoint record first. Replay may then be stuck in an earlier segment.
+    retriesBehind = start >= furthest ? 0 : retriesBehind + (start <= previous ? 1 : 0);
+    previous = start;
+    if (start > furthest || retriesBehind >= REQUESTS_WHEN_STUCK) {
       furthest = start;
       requests = 0;
       supplied = false;

@@ -80,6 +80,25 @@ final class CloneMethods {
     }
   }
 
+  /** Returns whether WAL of the primary or the archive has fixed data that could not start. */
+  boolean replayAgain(DataDirectoryCloner cloner, Deadline deadline)
+      throws IOException, SQLException {
+    catchingUp = instance.directory().inspectContents() instanceof DataDirectory.Contents.Data;
+    try {
+      return catchingUp
+          && tryMethod(
+              "a second replay of the WAL",
+              () ->
+                  EffectOutcome.doneIf(
+                          !RecoveryWal.read(instance).mayLeaveHistory(),
+                          "it may have replayed diverged WAL")
+                      .then(() -> cloner.catchUpFromArchive(deadline)),
+              deadline);
+    } finally {
+      catchingUp = false;
+    }
+  }
+
   EffectOutcome copy(DataDirectoryCloner cloner, Deadline deadline)
       throws IOException, SQLException {
     Optional<String> command = instance.config().cluster().postgres().cloning().command();

@@ -20,6 +20,7 @@ import dev.primacy.core.wal.Lsn;
 import dev.primacy.monitor.IncarnationObservations;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
+import dev.primacy.os.FailureText;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.DrillNote;
@@ -58,6 +59,7 @@ public final class StandbyRebuilder {
   private final CloneSlots slots;
   private final Consumer<Copying> progress;
   private final CloneMethods methods;
+  private final RebuildCheck check;
   private final RewindAttempts attempts = new RewindAttempts();
   private final BackgroundTask cleanup = BackgroundTask.create("clone-remains");
 
@@ -71,11 +73,27 @@ public final class StandbyRebuilder {
     this.slots = slots;
     this.progress = progress;
     this.methods = new CloneMethods(instance, progress);
+    this.check = new RebuildCheck(instance);
   }
 
   /** Takes the options of the next clone from the goal. May be called from any thread. */
   public void recordGoal(Goal goal) {
     methods.recordGoal(goal);
+    check.recordGoal(goal);
+  }
+
+  /** Must be called before the server is started. */
+  public void prepareStart() throws IOException {
+    check.prepareStart();
+  }
+
+  /** Adds to the facts whether rebuilt data cannot start. */
+  public LocalFacts addStartFailure(LocalFacts facts) {
+    try {
+      return methods.isCatchingUp() ? facts : check.addTo(facts);
+    } catch (IOException e) {
+      return facts.withServer(new ObservedServer.Unresponsive(FailureText.describe(e)));
+    }
   }
 
   public EffectOutcome clone(Clone effect, Deadline deadline) throws IOException, SQLException {
@@ -84,11 +102,14 @@ public final class StandbyRebuilder {
       return failForInvalidAddress(effect.source());
     }
     awaitCleanup(deadline);
-    if (isDone(effect.token())) {
+    if (isDone(effect.token()) && !check.hasFailed()) {
       return EffectOutcome.DONE;
     }
     DataDirectoryCloner cloner =
         new DataDirectoryCloner(instance, slots, source, effect.token(), progress);
+    if (check.hasFailed()) {
+      return prepareClone(cloner).then(() -> repair(cloner, deadline));
+    }
     return prepareClone(cloner)
         .then(() ->
             instance.lock().runWithoutLock(() -> methods.catchUpFromArchive(cloner, deadline))
@@ -122,13 +143,27 @@ public final class StandbyRebuilder {
     }
   }
 
+  private EffectOutcome repair(DataDirectoryCloner cloner, Deadline deadline)
+      throws IOException, SQLException {
+    if (instance.lock().runWithoutLock(() -> methods.replayAgain(cloner, deadline))) {
+      check.reset(RebuildCheck.Repair.REPLAYED);
+      return EffectOutcome.DONE;
+    }
+    return replaceData(cloner, deadline);
+  }
+
   private EffectOutcome replaceData(DataDirectoryCloner cloner, Deadline deadline)
       throws IOException, SQLException {
     return runWithoutLock(() -> cloner.deleteOldDataIfRequested(deadline))
         .then(() -> runWithoutLock(() -> methods.copy(cloner, deadline)))
         .then(() -> runWithoutLock(() -> cloner.prepareSwap(deadline)))
         .then(() -> cloner.swapCopyIntoPlace(deadline))
-        .then(() -> runWithoutLock(cloner::deleteReplacedData));
+        .then(() -> {
+          if (check.hasFailed()) {
+            check.reset(RebuildCheck.Repair.CLONED);
+          }
+          return runWithoutLock(cloner::deleteReplacedData);
+        });
   }
 
   private static EffectOutcome failForInvalidAddress(String source) {

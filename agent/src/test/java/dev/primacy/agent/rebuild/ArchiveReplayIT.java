@@ -24,6 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 
 /** Standbys get the WAL that their primary has removed from the archive. */
@@ -148,6 +149,38 @@ class ArchiveReplayIT extends ArchivingFixture {
     c.does(order(c, restored, by("cp -a " + a.config.dataDir() + "/. \"%d\""), CloneOptions.NONE));
     assertThat(fallbacks(c)).singleElement().asString().contains("not in the primary's history");
     follows(c, restored, "1");
+  }
+
+  @Test
+  void replacesADamagedSegmentBeforeTheCheckpointRecord() throws Exception {
+    Path backup = cluster.root().resolve("backup");
+    a.execute("create table public.big with (fillfactor = 10) as select generate_series(1, 20000)");
+    try (SuperuserSession session = a.session()) {
+      var spread = new FutureTask<>(() -> session.query("select pg_backup_start('')", _ -> true));
+      Thread.startVirtualThread(spread);
+      String writes =
+          "select count(*) from pg_stat_activity where wait_event = 'CheckpointWriteDelay'";
+      TestCluster.await().until(() -> a.sql(writes).equals("1"));
+      a.execute("select pg_switch_wal()", "insert into public.t values (2)");
+      String during = writeAndRemove(a, 3);
+      var _ = spread.get();
+      String copy =
+          "cp -a %s %s; cp %s %2$s/pg_wal"
+              .formatted(a.config.dataDir(), backup, archive.resolve(during));
+      assertThat(new ShellCommand(copy).run(Deadline.after(patience)).failure()).isEmpty();
+      RebuildCheckIT.damage(backup.resolve("pg_wal").resolve(during));
+      Files.writeString(
+          backup.resolve("backup_label"),
+          session.<String>queryOne(
+              "select labelfile from pg_backup_stop(false)", row -> row.getString(1)));
+    }
+    writeAndRemove(a, 4);
+
+    TestServer b = cluster.server("b", true);
+    b.does(order(b, a, by("cp -a " + backup + "/. \"%d\""), CloneOptions.NONE));
+
+    assertThat(fallbacks(b)).isEmpty();
+    follows(b, a, "1 2 3 4");
   }
 
   @Test

@@ -138,7 +138,11 @@ public final class NodeEvents {
     }
     if (before.memory().rebuilt() < now.memory().rebuilt()) {
       told.clear();
-      log.accept(info("the data of " + now.node() + " now match the primary's"));
+      log.accept(
+          info(
+              "the new data of "
+                  + now.node()
+                  + " are in place; the rebuild is complete when it streams"));
     }
   }
 

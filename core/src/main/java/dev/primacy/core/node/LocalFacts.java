@@ -26,6 +26,8 @@ import java.util.stream.Stream;
  *     by name; empty while the server does not run
  * @param rewindPending whether a rewind has failed or was interrupted, and can be tried again; the
  *     managers are not told
+ * @param rebuildFailed whether the data that a rebuild has just made cannot start, and another
+ *     attempt is left; the managers are not told
  * @param shutdown present from the beginning of a shutdown until the next start
  * @param storedTimeline the newest timeline in the data directory; only a paused agent reads it
  * @param archivedTimeline the highest timeline number above its own that the agent has found in the
@@ -50,6 +52,7 @@ public record LocalFacts(
     Optional<String> trouble,
     SortedMap<String, Long> limits,
     boolean rewindPending,
+    boolean rebuildFailed,
     Optional<Shutdown> shutdown,
     Optional<Timeline> storedTimeline,
     int archivedTimeline,
@@ -119,6 +122,7 @@ public record LocalFacts(
         server,
         trouble,
         Collections.emptySortedMap(),
+        false,
         false,
         Optional.empty(),
         Optional.empty(),
@@ -193,6 +197,10 @@ public record LocalFacts(
     return copyWith(copy -> copy.rewindPending = pending);
   }
 
+  public LocalFacts withRebuildFailed(boolean failed) {
+    return copyWith(copy -> copy.rebuildFailed = failed);
+  }
+
   private LocalFacts copyWith(Consumer<Copy> change) {
     Copy copy = new Copy();
     change.accept(copy);
@@ -205,6 +213,7 @@ public record LocalFacts(
         copy.trouble,
         copy.limits,
         copy.rewindPending,
+        copy.rebuildFailed,
         copy.shutdown,
         copy.storedTimeline,
         copy.archivedTimeline,
@@ -223,6 +232,7 @@ public record LocalFacts(
     Optional<String> trouble = trouble();
     SortedMap<String, Long> limits = limits();
     boolean rewindPending = rewindPending();
+    boolean rebuildFailed = rebuildFailed();
     Optional<Shutdown> shutdown = shutdown();
     Optional<Timeline> storedTimeline = storedTimeline();
     int archivedTimeline = archivedTimeline();

@@ -119,14 +119,20 @@ final class StandbySteps {
    * Replaces the node's data. The copy may hold less than the node has acknowledged, so the agent
    * voids its grants. It saves that first: after a crash in between, the new data would otherwise
    * pass for the old.
+   *
+   * <p>The order stays in force until the managers let the node stream. If the new data cannot
+   * start, the rebuild counts as unfinished again, and a clone completes it.
    */
   static NodeControllerResult rebuild(Goal.Rebuild goal, StepContext context) {
+    boolean failed = context.facts().rebuildFailed();
     if (context.memory().rebuilt() >= goal.order()) {
-      return ensureDetached(context);
+      return failed
+          ? new Remember(context.memory().withCompletedRebuild(goal.order() - 1))
+          : ensureDetached(context);
     }
     boolean made =
         context.facts().token().isPresent() && context.facts().token().getAsLong() == goal.order();
-    if (made && context.isDown()) {
+    if (made && !failed && context.isDown()) {
       return new Remember(context.memory().withCompletedRebuild(goal.order()));
     }
     if (context.server() instanceof Unusable) {
@@ -155,7 +161,10 @@ final class StandbySteps {
   private static NodeControllerResult rewindOrClone(Goal.Rebuild goal, StepContext context) {
     boolean detached = context.server() instanceof Standby s && s.isDetached();
     boolean pending = context.facts().rewindPending();
-    boolean wanted = !goal.cloneOnly() && (pending || context.rewound() != goal.order());
+    boolean wanted =
+        !goal.cloneOnly()
+            && !context.facts().rebuildFailed()
+            && (pending || context.rewound() != goal.order());
     boolean interrupted =
         pending && context.server() instanceof Absent && context.facts().token().isEmpty();
     if (wanted && (detached || context.isDown() || interrupted)) {

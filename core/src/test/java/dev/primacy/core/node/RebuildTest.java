@@ -131,6 +131,19 @@ final class RebuildTest {
   }
 
   @Test
+  void dataThatCannotStartAreClonedUnderTheSameOrder() {
+    LocalFacts stuck = MADE.withServer(new ObservedServer.Unresponsive("starting"));
+    SteppedAgent agent = agent(remembering(REBUILD).rebuilt(50).token(50)).orderedAgain(stuck);
+    assertThat(agent.step(stuck)).as("a long replay").isEqualTo("rests: NO_ANSWER");
+
+    agent.step(stuck.withRebuildFailed(true));
+    assertThat(agent.memory().rebuilt()).isLessThan(50);
+    assertThat(agent.step(stuck.withRebuildFailed(true))).isEqualTo("stops it");
+    assertThat(agent.step(MADE.withRebuildFailed(true))).isEqualTo("clones b:5432");
+    assertThat(agent.step(MADE)).isEqualTo("remembers Rebuild, rebuilt by 50");
+  }
+
+  @Test
   void aCopyThatIsLostAgainIsNoCopyInTheMaking() {
     SteppedAgent agent = agent(remembering(REBUILD).rebuilt(50).token(50));
     assertThat(agent.step(new ObservedServer.Absent())).isEqualTo("rests: DATA_MISSED");

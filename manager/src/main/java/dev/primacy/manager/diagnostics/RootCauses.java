@@ -142,6 +142,11 @@ public final class RootCauses {
     if (says(error, "Read-only file system")) {
       return findOnNodes(error, "volume_hung");
     }
+    if (NODE_ERROR.matches(error) && says(error, "accepts no connections yet")) {
+      return findForEach(
+          error.getNodesList(),
+          filter(error, each -> each.getCode().equals("no_wal_received") && !isRefusedLogin(each)));
+    }
     if (isRefusedLogin(error)) {
       List<Diagnostic> role =
           filter(

@@ -324,6 +324,14 @@ final class DiagnosticsTest {
   }
 
   @Test
+  void aStandbyThatDoesNotOpenIsExplainedByItsReceiversError() {
+    disconnect(2, "requested WAL segment has already been removed")
+        .setTrouble("PostgreSQL accepts no connections yet: it still replays WAL");
+
+    assertThat(summarize()).map(Diagnostic::getCode).containsExactly("no_wal_received");
+  }
+
+  @Test
   void aDisconnectedStandbyHidesNoOtherCause() {
     cluster
         .setFailoverPossible(false)

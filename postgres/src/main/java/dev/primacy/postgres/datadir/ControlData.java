@@ -71,6 +71,11 @@ public record ControlData(Map<String, String> entries) {
         Lsn.parse(getEntry("Latest checkpoint location")));
   }
 
+  /** Where recovery starts, unless the data have a {@code backup_label}. */
+  public Lsn redo() throws IOException {
+    return Lsn.parse(getEntry("Latest checkpoint's REDO location"));
+  }
+
   public long getLong(String name) throws IOException {
     return Long.parseLong(getEntry(name));
   }

@@ -1,0 +1,61 @@
+package dev.primacy.agent.rebuild;
+
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.os.Deadline;
+import dev.primacy.postgres.LocalInstance;
+import dev.primacy.postgres.datadir.ControlData;
+import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.wal.HistoryFiles;
+import dev.primacy.postgres.wal.WholeRecords;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.Optional;
+
+/** The WAL that this node must replay before its data are consistent. */
+record RecoveryWal(LocalInstance instance, Lsn start, ControlData control) {
+
+  static RecoveryWal read(LocalInstance instance) throws IOException {
+    // In this order, because PostgreSQL updates the control file before it renames the label.
+    Optional<Lsn> label = instance.directory().readBackupStart();
+    Deadline deadline = Deadline.after(instance.config().times().patience());
+    ControlData control = ControlData.of(instance.config(), instance.directory(), deadline);
+    return new RecoveryWal(instance, label.orElse(control.redo()), control);
+  }
+
+  /** Reads every record, and returns the first segment that is missing or damaged. */
+  Optional<String> findGap() throws IOException {
+    Lsn end =
+        new Lsn(Math.max(control.consistentFrom().value(), control.checkpoint().lsn().value() + 1));
+    WholeRecords records =
+        new WholeRecords(instance.directory().walDirectory(), control.segmentBytes());
+    Lsn intact = records.findIntactEnd(control.timeline(), start, end);
+    if (!intact.isBefore(end)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        computeFileName(
+            records.continuesInNextSegment(control.timeline(), intact)
+                ? new Lsn(intact.value() + control.segmentBytes())
+                : intact));
+  }
+
+  /**
+   * Whether a fork's segment exists only on the old timeline. PostgreSQL then replays that one
+   * beyond the fork, which no later replay undoes.
+   */
+  boolean mayLeaveHistory() throws IOException {
+    DataDirectory data = instance.directory();
+    for (HistoryFiles.Fork fork : data.historyFiles().readForks(control.timeline())) {
+      if (data.segments().hasRecordAt(fork.timeline(), fork.lsn())
+          && Files.notExists(data.walDirectory().resolve(computeFileName(fork.lsn())))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private String computeFileName(Lsn position) throws IOException {
+    return new ArchivedSegments(instance, instance.directory(), control.segmentBytes())
+        .computeFileName(position.value(), control.timeline());
+  }
+}
