@@ -302,7 +302,7 @@ groups:
           code!~"controller_failed|disk_full|failover_delayed|failover_impossible|failover_slow|foreign_timeline|history_not_archived",
           code!~"manager_outside_group|manager_unreachable|managers_on_primary|no_primary|node_error|observed_node_not_ready",
           code!~"node_sick|primary_sick|new_clients_fail|client_probe_refused",
-          code!~"pause_overdue|paused|pooler_error|primary_in_doubt|restart_pending|role_change_failed|both_sites_writable|source_without_primary",
+          code!~"pause_overdue|paused|pooler_drained|pooler_error|primary_in_doubt|restart_pending|role_change_failed|both_sites_writable|source_without_primary",
           code!~"slot_near_limit|standby_not_ready|timeline_clash|unexpected_primary|unprotected_writer|unread_slot|volume_hung|zone_promise_broken"})
         for: 10m
         labels: {severity: warning}
@@ -337,7 +337,15 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "a pooler of {{ $labels.cluster }} may not follow the primary: run primacy check to see why"
+          summary: "clients of a pooler of {{ $labels.cluster }} may not reach the primary: run primacy check to see why"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/clients.md#a-pooler-does-not-follow-the-primary"
+
+      - alert: PrimacyPoolerDrained
+        expr: max by (cluster) (primacy_diagnostic{code="pooler_drained"})
+        for: 5m # keep this above drain_seconds of the playbook patch
+        labels: {severity: warning}
+        annotations:
+          summary: "a pooler of {{ $labels.cluster }} takes no new connections: run primacy check"
           runbook_url: "file:///usr/share/primacy/docs/runbooks/clients.md#a-pooler-does-not-follow-the-primary"
 
       - alert: PrimacyPoolerGone

@@ -99,8 +99,8 @@ def require_fit_standbys(cluster, name, accepted):
 
 
 class Step:
-    def __init__(self, host, epoch, is_leaving):
-        self.host, self.epoch, self.is_leaving = host, epoch, is_leaving
+    def __init__(self, host, epoch, is_leaving, is_drained):
+        self.host, self.epoch, self.is_leaving, self.is_drained = host, epoch, is_leaving, is_drained
 
     def run(self, command, *options):
         return subprocess.run([*shlex.split(self.host.command), command, *filter(None, [self.host.cluster]), *options],
@@ -139,6 +139,8 @@ class Step:
             self.require_same_primary(cluster)
             self.require_warm(cluster)
         for found in self.ask("check", "--allow-pending-restart", "--poolers", str(self.host.poolers))["diagnostics"]:
+            if self.is_drained and found["code"] == "pooler_drained":
+                continue  # the playbook's next task makes sure that another pooler is open
             if found["severity"] == "SEVERITY_PROBLEM" or found["code"] in STOPPING_WARNINGS:
                 raise NotYet(describe(found))
         if cluster:
@@ -200,7 +202,7 @@ def main():
                 accept=dict(type="list", elements="str"))
     module = AnsibleModule(dict(step=dict(required=True, choices=["leave", "confirm", "return"]), host=dict(type="dict", required=True, options=host),
                                 before=dict(type="int", required=True)))
-    step = Step(SimpleNamespace(**module.params["host"]), module.params["before"], module.params["step"] != "return")
+    step = Step(SimpleNamespace(**module.params["host"]), module.params["before"], module.params["step"] != "return", module.params["step"] == "confirm")
     try:
         if module.params["step"] == "confirm":
             step.wait(step.require_whole, for_warming=0)

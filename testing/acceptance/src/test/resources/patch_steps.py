@@ -25,13 +25,13 @@ class Cluster(unittest.TestCase):
                             durability=dict(required=1, sync_standbys=["pg2", "pg3"]), policy=dict(async_fallback=dict(mode="ASYNC_FALLBACK_MODE_BY_SIZE")))
         self.managers, self.found, self.costs = [{}] * 3, [], []
 
-    def leave(self, node, **more):
+    def leave(self, node, is_drained=False, **more):
         with tempfile.TemporaryDirectory() as directory:
             for name, answer in dict(status=dict(clusters=[self.cluster], managers=self.managers), check=dict(diagnostics=self.found),
                                      switchover=dict(to="pg2", findings=[], warnings=self.costs)).items():
                 Path(directory, name).write_text(json.dumps(answer))
             host = dict(command=f"sh -c 'cat {directory}/$0'", cluster="orders", node=node, is_manager=True, poolers=0, virtual_ip="", accept=[])
-            return patch_cluster.Step(SimpleNamespace(**host | more), 4, True).find_successor()
+            return patch_cluster.Step(SimpleNamespace(**host | more), 4, True, is_drained).find_successor()
 
     def assert_stays(self, node, why, **more):
         self.assertRaisesRegex(patch_cluster.Problem, why, self.leave, node, **more)
@@ -52,6 +52,11 @@ class Cluster(unittest.TestCase):
         self.assert_stays("", "manager_unreachable", cluster="")
         self.found, self.managers = [], [{}]
         self.assert_stays("pg2", "no majority")
+
+    def test_only_its_own_drain_is_no_obstacle(self):
+        self.found = [diagnostic("pooler_drained", "PROBLEM")]
+        self.assert_stays("pg2", "pooler_drained")
+        self.assertIsNone(self.leave("pg2", is_drained=True))
 
     def test_two_nodes_need_a_fallback(self):
         del self.nodes[2], self.cluster["durability"]["sync_standbys"][1]

@@ -31,6 +31,8 @@ tests:
       - {series: 'primacy_poolers{cluster="lost-a-new-one"}', values: '1+0x4 2+0x4 1+0x4'}
       - {series: 'primacy_poolers{cluster="lost-the-last"}', values: '1+0x9 0+0x4'}
       - {series: 'primacy_poolers{cluster="counted-twice"}', values: '1+0x4 2 1+0x8'}
+      - {series: 'primacy_diagnostic{severity="problem", code="pooler_drained", cluster="drained"}', values: '1+0x14'}
+      - {series: 'primacy_diagnostic{severity="problem", code="pooler_drained", cluster="being-patched"}', values: '_x10 1+0x4'}
       - {series: 'primacy_diagnostic{severity="problem", code="pooler_error", cluster="broken"}', values: '_x10 1+0x4'}
       - {series: 'primacy_diagnostic{severity="problem", code="pooler_error", cluster="mended"}', values: '1+0x9 stale'}
     promql_expr_test:
@@ -39,6 +41,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="PrimacyPoolerGone", cluster="lost-a-new-one"}', value: 1}
           - {labels: '{alertname="PrimacyPoolerGone", cluster="lost-the-last"}', value: 1}
+          - {labels: '{alertname="PrimacyPoolerDrained", cluster="drained"}', value: 1}
           - {labels: '{alertname="PrimacyPoolerInTrouble", cluster="broken"}', value: 1}
   - interval: 1m
     input_series:

@@ -100,7 +100,7 @@ public enum ManagerMetric implements Metric {
       "primacy_poolers_in_trouble",
       GAUGE,
       EVERY_MANAGER,
-      "How many adapters report that their pooler may not follow the primary.",
+      "How many adapters report that their pooler's clients may not reach the primary.",
       "cluster"),
   PROBE(
       "primacy_probe_seconds",

@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,7 +34,12 @@ public final class HaProxy implements Pooler {
 
   // The columns of `show stat`, which HAProxy never moves.
   private static final int STAT_NAME = 1;
+  private static final int STAT_STATUS = 17;
+  private static final int STAT_WEIGHT = 18;
+  private static final int STAT_TYPE = 32;
   private static final int STAT_LAST_CHECK = 36;
+  private static final int STAT_ADDRESS = 73;
+  private static final String TYPE_LISTENER = "3";
   private static final int ONLY_SERVERS = 4;
 
   // The port is closed, TLS fails, or the answer is late or wrong. A star marks a running check.
@@ -43,6 +49,7 @@ public final class HaProxy implements Pooler {
 
   private final Path socket;
   private final String backend;
+  private final BackgroundCheck portCheck = new BackgroundCheck("pooler-port");
   private long epoch;
   private boolean overrulesChecks;
 
@@ -70,8 +77,48 @@ public final class HaProxy implements Pooler {
         && !hasOtherWriter(newest.getTopology(), servers)) {
       keepUp(findServer(primary, servers));
     }
-    return PoolerAdapter.buildReportWithoutHold(
-        "HAProxy cannot hold transactions, so its connections are cut");
+    List<String[]> rows =
+        query("show stat %s -1 -1".formatted(backend))
+            .lines()
+            .map(line -> line.split(",", -1))
+            .filter(columns -> columns.length > STAT_ADDRESS)
+            .toList();
+    return PoolerAdapter.addProblem(
+        PoolerAdapter.buildReportWithoutHold(
+            "HAProxy cannot hold transactions, so its connections are cut")
+            .toBuilder(),
+        primary.getCertain() ? findDisabled(rows, findServer(primary, servers)) : Optional.empty(),
+        portCheck.poll(() -> findClosedPort(rows)));
+  }
+
+  /** Finds what an operator has taken out of service. No health check brings that back. */
+  private Optional<String> findDisabled(List<String[]> rows, String primary) {
+    return rows.stream()
+        .flatMap(row -> findEnablingCommand(row, primary).stream())
+        .map(command ->
+            "it is set to give %s no new clients; send to HAProxy's socket: %s"
+                .formatted(primary, command))
+        .findFirst();
+  }
+
+  private Optional<String> findEnablingCommand(String[] row, String primary) {
+    if (row[STAT_NAME].equals("FRONTEND") && row[STAT_STATUS].matches("STOP|PAUSED")) {
+      return Optional.of("enable frontend " + backend);
+    } else if (row[STAT_NAME].equals(primary) && row[STAT_WEIGHT].equals("0")) {
+      return Optional.of("set weight %s/%s 1".formatted(backend, primary));
+    } else if (row[STAT_NAME].equals(primary) && row[STAT_STATUS].matches("(MAINT|DRAIN).*")) {
+      return Optional.of("set server %s/%s state ready".formatted(backend, primary));
+    }
+    return Optional.empty();
+  }
+
+  /** HAProxy shows its ports only with {@code option socket-stats}. */
+  private static Optional<String> findClosedPort(List<String[]> rows) {
+    return rows.stream()
+        .filter(row -> row[STAT_TYPE].equals(TYPE_LISTENER))
+        .flatMap(row -> Address.parse(row[STAT_ADDRESS]).stream())
+        .flatMap(address -> PoolerHost.findClosedPort(address.host(), address.port()).stream())
+        .findFirst();
   }
 
   private List<String[]> listServers() throws IOException {

@@ -1,5 +1,7 @@
 package dev.primacy.pooler;
 
+import static dev.primacy.pooler.PgBouncerDatabase.WILDCARD;
+
 import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.PoolerInstruction;
 import dev.primacy.api.v1.PoolerReport;
@@ -28,13 +30,18 @@ import org.slf4j.LoggerFactory;
  * Makes one PgBouncer process follow the primary, and holds its clients while the primary changes.
  *
  * <p>Each step begins with what PgBouncer itself shows. So a restart of PgBouncer or of the adapter
- * needs no code of its own.
+ * needs no code of its own, except for {@link PausedDatabases}.
  */
 public final class PgBouncer implements Pooler {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(PgBouncer.class);
   private static final Duration COMMANDS = Duration.ofSeconds(3);
   private static final Duration LONGEST_LOGIN = Duration.ofSeconds(5);
+  private static final int MAX_LOGIN_RETRY_SECONDS = 1;
+  private static final int MAX_LISTED = 3;
+  private static final int MAX_SESSION_WARNINGS = 10;
+  private static final List<String> CLIENT_TIMEOUTS =
+      List.of("query_wait_timeout", "query_timeout", "client_login_timeout");
 
   /**
    * The longest waits of clients.
@@ -44,20 +51,12 @@ public final class PgBouncer implements Pooler {
    */
   public record Limits(Duration drain, Duration hold) {}
 
-  /** One row of {@code SHOW DATABASES}. */
-  private record Database(String name, String host, String port, boolean paused) {
-    boolean pointsTo(Address server) {
-      return host.equals(server.host()) && port.equals(Integer.toString(server.port()));
-    }
-
-    String formatCommand(String verb) {
-      return verb + " \"" + name + '"';
-    }
-  }
-
   private final Path socket;
   private final PgBouncerDatabasesFile file;
   private final Limits limits;
+  private final PausedDatabases pausedBehindWildcard;
+  private final BackgroundCheck portCheck = new BackgroundCheck("pooler-port");
+  private final BackgroundCheck fixedLinesCheck = new BackgroundCheck("pooler-lines");
 
   // Whether the adapter has to resume the paused databases. A previous adapter may have left some.
   private boolean holds = true;
@@ -74,6 +73,11 @@ public final class PgBouncer implements Pooler {
   private @Nullable PgBouncerConsole kept;
   // The path of pgbouncer.ini, as that console has shown it.
   private @Nullable String mainFile;
+  private boolean hasShowState;
+  private Optional<PgBouncerConfiguration> configuration = Optional.empty();
+  private List<Address> nodes = List.of();
+  // Where * has led since the last reload. The console does not show that line.
+  private Optional<Address> wildcardTarget = Optional.empty();
   private Optional<Address> logged = Optional.empty();
   // For each database whose clients wait without any server connection, when that becomes a
   // problem.
@@ -87,6 +91,8 @@ public final class PgBouncer implements Pooler {
     this.socket = socket;
     this.file = new PgBouncerDatabasesFile(databases);
     this.limits = limits;
+    pausedBehindWildcard =
+        new PausedDatabases(Path.of(socket + "." + databases.getFileName() + ".paused"));
     names = file.readDatabaseNames();
     if (names.isEmpty()) {
       throw new IOException(
@@ -101,7 +107,12 @@ public final class PgBouncer implements Pooler {
       // PgBouncer is down, and will start with the file. Below, its absence would hide a failure.
       file.pointTo(PoolerAdapter.parseAddress(topology.getPrimary()));
     }
+    nodes =
+        topology.getNodesList().stream()
+            .flatMap(node -> Address.parse(node.getAddress()).stream())
+            .toList();
     try {
+      readConfiguration();
       if (newest.getPauseFor() > switchover) {
         switchover = newest.getPauseFor();
         drain();
@@ -119,20 +130,129 @@ public final class PgBouncer implements Pooler {
         releaseClients();
       }
     }
+    Map<String, String> settings = queryValues("SHOW CONFIG");
+    limitLoginRetry(settings);
     names = file.readDatabaseNames();
     checkInclude();
-    return PoolerReport.newBuilder()
-        .setProblem(checkServerConnections(topology))
-        .setPausedFor(isDrained ? switchover : 0)
-        .setFailedFor(isDrained ? 0 : switchover)
-        .addAllWarnings(listWarnings())
-        .build();
+    return buildReport(topology, settings);
   }
 
   /**
-   * Returns a problem if clients wait in vain, as they do when TLS fails; otherwise an empty text.
+   * A client that connects during a pause makes PgBouncer begin a login, abort it, and count that
+   * as a failure. Its pool then waits for server_login_retry, 15 s by default, even for a new host.
+   * Each reload undoes this setting.
    */
-  private String checkServerConnections(Topology topology) throws IOException {
+  private void limitLoginRetry(Map<String, String> settings) throws IOException {
+    String seconds = settings.getOrDefault("server_login_retry", "0");
+    if (Double.parseDouble(seconds) > MAX_LOGIN_RETRY_SECONDS) {
+      run("SET server_login_retry = " + MAX_LOGIN_RETRY_SECONDS);
+      LOGGER.info(
+          "server_login_retry was lowered from {} s to {} s, because clients would wait so long for a new primary",
+          seconds,
+          MAX_LOGIN_RETRY_SECONDS);
+    }
+  }
+
+  private PoolerReport buildReport(Topology topology, Map<String, String> settings)
+      throws IOException {
+    PoolerReport.Builder report =
+        PoolerReport.newBuilder()
+            .setPausedFor(isDrained ? switchover : 0)
+            .setFailedFor(isDrained ? 0 : switchover)
+            .addAllWarnings(listWarnings())
+            .addAllWarnings(listShortTimeouts(settings));
+    Optional<String> fixed = findFixedLines();
+    fixed.ifPresent(lines -> report.addWarnings("these lines do not follow the primary: " + lines));
+    Optional<String> problem =
+        Stream.of(
+                findClosedDatabases(),
+                checkServerConnections(topology),
+                fixed.map(this::describeFixedLines))
+            .flatMap(Optional::stream)
+            .findFirst();
+    return PoolerAdapter.addProblem(
+        report, problem, portCheck.poll(() -> findClosedPort(settings)));
+  }
+
+  private static Optional<String> findClosedPort(Map<String, String> settings) {
+    int port = Integer.parseInt(settings.getOrDefault("listen_port", "6432"));
+    return Stream.of(settings.getOrDefault("listen_addr", "").split(",", -1))
+        .flatMap(host -> PoolerHost.findClosedPort(host.strip(), port).stream())
+        .findFirst();
+  }
+
+  /** Finds what somebody else has paused or disabled. */
+  private Optional<String> findClosedDatabases() throws IOException {
+    List<String> commands = new ArrayList<>();
+    if (hasShowState && "no".equals(queryValues("SHOW STATE").get("active"))) {
+      commands.add("RESUME");
+    }
+    for (PgBouncerDatabase database : listDatabases()) {
+      if (database.paused() && !holds) {
+        commands.add(database.formatCommand("RESUME"));
+      }
+      if (database.disabled()) {
+        commands.add(database.formatCommand("ENABLE"));
+      }
+    }
+    return summarize(commands)
+        .map(text ->
+            "databases are paused or disabled, so their clients wait or fail; run on PgBouncer's console: "
+                + text);
+  }
+
+  /** Finds the lines outside the adapter's file that lead to a node of this cluster. */
+  private Optional<String> findFixedLines() throws IOException {
+    Map<String, PgBouncerDatabase> byPlace = new TreeMap<>();
+    for (PgBouncerDatabase database :
+        configuration.isPresent()
+            ? configuration.get().listWritableDatabases()
+            : listAllDatabases()) {
+      if (!names.contains(database.name())) {
+        String place =
+            configuration.map(read -> read.locateDatabase(database.name())).orElse(mainFile);
+        byPlace.put("%s (%s)".formatted(place, database.name()), database);
+      }
+    }
+    List<Address> servers = nodes;
+    return fixedLinesCheck.poll(() ->
+        summarize(
+            byPlace.entrySet().stream()
+                .filter(line -> servers.stream().anyMatch(line.getValue()::resolvesTo))
+                .map(Map.Entry::getKey)
+                .toList()));
+  }
+
+  private String describeFixedLines(String lines) {
+    return "these lines lead to a fixed node, where writes fail unless it is the primary: %s; move them into %s, or mark one for readers with connect_query='set default_transaction_read_only=on'"
+        .formatted(lines, file.file());
+  }
+
+  private static Optional<String> summarize(List<String> items) {
+    String first = String.join(", ", items.stream().limit(MAX_LISTED).toList());
+    String rest =
+        items.size() > MAX_LISTED ? " and %d more".formatted(items.size() - MAX_LISTED) : "";
+    return items.isEmpty() ? Optional.empty() : Optional.of(first + rest);
+  }
+
+  private List<String> listShortTimeouts(Map<String, String> settings) {
+    List<String> warnings = new ArrayList<>();
+    for (String key : CLIENT_TIMEOUTS) {
+      double seconds = Double.parseDouble(settings.getOrDefault(key, "0"));
+      if (seconds > 0 && seconds < limits.hold().toSeconds()) {
+        warnings.add(
+            "%s in %s cuts clients that wait %s s for the new primary"
+                .formatted(
+                    key,
+                    configuration.map(read -> read.locateSetting(key)).orElse(mainFile),
+                    settings.get(key)));
+      }
+    }
+    return warnings;
+  }
+
+  /** Returns a problem if clients wait in vain, as they do when TLS fails. */
+  private Optional<String> checkServerConnections(Topology topology) throws IOException {
     List<String> waiting =
         holds || !topology.getPrimary().getCertain() ? List.of() : listUnconnectedDatabases();
     unconnected.keySet().retainAll(waiting);
@@ -140,17 +260,16 @@ public final class PgBouncer implements Pooler {
     return unconnected.entrySet().stream()
         .filter(each -> each.getValue().hasPassed())
         .map(each ->
-            "clients of %s wait, because PgBouncer gets no connection to PostgreSQL; its own log says why"
+            "clients of %s wait, because PgBouncer gets no connection to PostgreSQL; its own log says why, and if that shows a PAUSE, run RESUME on its console"
                 .formatted(each.getKey()))
-        .findFirst()
-        .orElse("");
+        .findFirst();
   }
 
   private List<String> listUnconnectedDatabases() throws IOException {
     List<Map<String, String>> pools = run("SHOW POOLS");
     return listDatabases().stream()
         .filter(database -> !database.paused())
-        .map(Database::name)
+        .map(PgBouncerDatabase::name)
         .filter(name ->
             hasAny(pools, name, "cl_waiting")
                 && !hasAny(pools, name, "sv_active", "sv_idle", "sv_used", "sv_tested"))
@@ -165,13 +284,29 @@ public final class PgBouncer implements Pooler {
   }
 
   private void checkInclude() throws IOException {
-    boolean isFirstCheck = mainFile == null;
-    String main = mainFile == null ? queryConfigFile() : mainFile;
-    mainFile = main;
-    Optional<PgBouncerConfiguration> configuration = PgBouncerConfiguration.read(main);
     if (configuration.isPresent()) {
       configuration.get().requireFrom(file.file(), names);
-    } else if (isFirstCheck) {
+    } else if (names.contains(WILDCARD)) {
+      throw new IOException(
+          "cannot tell which databases are behind *; give %s and its includes absolute paths, and let this user read them"
+              .formatted(mainFile));
+    }
+  }
+
+  private void readConfiguration() throws IOException {
+    String main = mainFile;
+    boolean isNewConsole = main == null;
+    if (main == null) {
+      main = queryValues("SHOW CONFIG").getOrDefault("conffile", "pgbouncer.ini");
+      // SHOW STATE came with PgBouncer 1.19.
+      hasShowState =
+          run("SHOW VERSION").stream()
+              .anyMatch(
+                  row -> !row.getOrDefault("version", "").matches("PgBouncer 1\\.1[0-8]\\b.*"));
+      mainFile = main;
+    }
+    configuration = PgBouncerConfiguration.read(main);
+    if (configuration.isEmpty() && isNewConsole) {
       LOGGER.warn(
           "cannot check whether {} includes {}, because a path is relative or a file is"
               + " unreadable; check it yourself",
@@ -180,12 +315,11 @@ public final class PgBouncer implements Pooler {
     }
   }
 
-  private String queryConfigFile() throws IOException {
-    return run("SHOW CONFIG").stream()
-        .filter(setting -> "conffile".equals(setting.get("key")))
-        .map(setting -> setting.getOrDefault("value", ""))
-        .findFirst()
-        .orElse("pgbouncer.ini");
+  private Map<String, String> queryValues(String command) throws IOException {
+    Map<String, String> values = new TreeMap<>();
+    run(command)
+        .forEach(row -> values.put(row.getOrDefault("key", ""), row.getOrDefault("value", "")));
+    return values;
   }
 
   private boolean shouldHold(Topology topology) {
@@ -195,7 +329,12 @@ public final class PgBouncer implements Pooler {
         && System.nanoTime() - heldSince < limits.hold().toNanos();
   }
 
-  private void holdClients() {
+  private void holdClients(List<PgBouncerDatabase> databases) {
+    pausedBehindWildcard.addAll(
+        databases.stream()
+            .map(PgBouncerDatabase::name)
+            .filter(name -> !names.contains(name))
+            .toList());
     if (!holds) {
       holds = true;
       heldSince = System.nanoTime();
@@ -206,13 +345,13 @@ public final class PgBouncer implements Pooler {
   private void drain() throws IOException {
     isDrained = false;
     Set<String> sessions = countSessionModeClients().keySet();
-    List<Database> databases =
+    List<PgBouncerDatabase> databases =
         listDatabases().stream().filter(d -> !sessions.contains(d.name())).toList();
-    holdClients();
+    holdClients(databases);
     // PAUSE answers only when its database is idle, so each database needs a console of its own.
     List<PgBouncerConsole> consoles = new ArrayList<>();
     try {
-      for (Database database : databases) {
+      for (PgBouncerDatabase database : databases) {
         consoles.add(PgBouncerConsole.open(socket, limits.drain()));
         consoles.getLast().send(database.formatCommand("PAUSE"));
       }
@@ -233,14 +372,14 @@ public final class PgBouncer implements Pooler {
    * Ends the connections of these databases, because the old primary may never answer. New clients
    * wait. A database that was drained has no connection to it, so its clients stay.
    */
-  private void killConnections(Predicate<Database> which) throws IOException {
+  private void killConnections(Predicate<PgBouncerDatabase> which) throws IOException {
     List<Map<String, String>> servers = run("SHOW SERVERS");
-    for (Database database : listDatabases()) {
+    for (PgBouncerDatabase database : listDatabases()) {
       boolean isIdle =
           database.paused()
               && servers.stream().noneMatch(row -> database.name().equals(row.get("database")));
       if (which.test(database) && !isIdle) {
-        holdClients();
+        holdClients(List.of(database));
         run(database.formatCommand("KILL"));
         LOGGER.info(
             "the connections of {} were terminated, because they may not lead to the primary",
@@ -251,8 +390,9 @@ public final class PgBouncer implements Pooler {
 
   /** Cuts even the clients that wait, so that they look for the other site. */
   private void dismissClients() throws IOException {
-    holdClients();
-    for (Database database : listDatabases()) {
+    List<PgBouncerDatabase> databases = listDatabases();
+    holdClients(databases);
+    for (PgBouncerDatabase database : databases) {
       run(database.formatCommand("KILL"));
     }
     logged = Optional.empty();
@@ -260,7 +400,10 @@ public final class PgBouncer implements Pooler {
   }
 
   private void pointTo(Address primary) throws IOException {
-    if (!pointsTo(primary)) {
+    boolean isWildcardOutdated =
+        names.contains(WILDCARD)
+            && !(wildcardTarget.equals(Optional.of(primary)) && file.pointsTo(primary));
+    if (isWildcardOutdated || !pointsTo(primary)) {
       if (!unreached.equals(Optional.of(primary))) {
         killConnections(database -> !database.pointsTo(primary));
         unreached = Optional.of(primary);
@@ -274,6 +417,7 @@ public final class PgBouncer implements Pooler {
             "PgBouncer does not load the file; see its log, and write below [databases]: %include "
                 + file.file());
       }
+      wildcardTarget = Optional.of(primary).filter(_ -> names.contains(WILDCARD));
       logged = Optional.empty();
     }
     if (!logged.equals(Optional.of(primary))) {
@@ -316,22 +460,24 @@ public final class PgBouncer implements Pooler {
   }
 
   private boolean pointsTo(Address primary) throws IOException {
-    return listDatabases().stream()
-        .filter(d -> d.pointsTo(primary))
-        .map(Database::name)
-        .toList()
-        .containsAll(names);
+    List<PgBouncerDatabase> databases = listDatabases();
+    List<String> loaded = databases.stream().map(PgBouncerDatabase::name).toList();
+    return databases.stream().allMatch(database -> database.pointsTo(primary))
+        && names.stream().allMatch(name -> name.equals(WILDCARD) || loaded.contains(name));
   }
 
   @Override
   public void releaseClients() throws IOException {
     isDrained = false;
     if (holds) {
-      List<Database> paused = listDatabases().stream().filter(Database::paused).toList();
-      for (Database database : paused) {
+      List<PgBouncerDatabase> paused =
+          listDatabases().stream().filter(PgBouncerDatabase::paused).toList();
+      for (PgBouncerDatabase database : paused) {
         run(database.formatCommand("RESUME"));
       }
+      resumeHiddenDatabases(paused);
       holds = false;
+      pausedBehindWildcard.clear();
       if (!paused.isEmpty()) {
         LOGGER.info(
             "clients continue after {} ms",
@@ -340,8 +486,21 @@ public final class PgBouncer implements Pooler {
     }
   }
 
+  private void resumeHiddenDatabases(List<PgBouncerDatabase> resumed) throws IOException {
+    for (String name : pausedBehindWildcard.list()) {
+      try {
+        if (resumed.stream().noneMatch(database -> database.name().equals(name))) {
+          run(PgBouncerDatabase.of(name, Map.of()).formatCommand("RESUME"));
+        }
+      } catch (PgBouncerConsole.CommandRefused e) {
+        LOGGER.debug("{} is no longer paused: {}", name, e.getMessage());
+      }
+    }
+  }
+
   private List<String> listWarnings() throws IOException {
     return countSessionModeClients().entrySet().stream()
+        .limit(MAX_SESSION_WARNINGS)
         .map(pool ->
             "%s is in session mode, so its client connections are cut (%d now)"
                 .formatted(pool.getKey(), pool.getValue()))
@@ -350,28 +509,39 @@ public final class PgBouncer implements Pooler {
 
   /** Returns the databases with clients in session mode, and the number of these clients. */
   private SortedMap<String, Integer> countSessionModeClients() throws IOException {
-
+    List<String> own = listDatabases().stream().map(PgBouncerDatabase::name).toList();
     SortedMap<String, Integer> clients = new TreeMap<>();
     for (Map<String, String> pool : run("SHOW POOLS")) {
       String database = pool.getOrDefault("database", "");
       int active = Integer.parseInt(pool.getOrDefault("cl_active", "0"));
-      if (names.contains(database) && "session".equals(pool.get("pool_mode")) && active > 0) {
+      if (own.contains(database) && "session".equals(pool.get("pool_mode")) && active > 0) {
         clients.merge(database, active, Integer::sum);
       }
     }
     return clients;
   }
 
-  private List<Database> listDatabases() throws IOException {
+  /** Returns the databases that the adapter controls. */
+  private List<PgBouncerDatabase> listDatabases() throws IOException {
+    boolean ownsWildcard =
+        configuration.isPresent() && configuration.get().takesFrom(file.file(), WILDCARD);
+    return listAllDatabases().stream()
+        .filter(database ->
+            names.contains(database.name()) || (ownsWildcard && isBehindWildcard(database)))
+        .toList();
+  }
 
+  /** The address protects another cluster's database whose line was removed without a reload. */
+  private boolean isBehindWildcard(PgBouncerDatabase database) {
+    return database.isControllable()
+        && !configuration.orElseThrow().hasDatabase(database.name())
+        && Stream.concat(nodes.stream(), wildcardTarget.stream()).anyMatch(database::pointsTo);
+  }
+
+  private List<PgBouncerDatabase> listAllDatabases() throws IOException {
     return run("SHOW DATABASES").stream()
-        .map(row ->
-            new Database(
-                row.getOrDefault("name", ""),
-                row.getOrDefault("host", ""),
-                row.getOrDefault("port", ""),
-                "1".equals(row.get("paused"))))
-        .filter(database -> names.contains(database.name()))
+        .map(row -> PgBouncerDatabase.of(row.getOrDefault("name", ""), row))
+        .filter(database -> !database.name().equals("pgbouncer")) // the console
         .toList();
   }
 

@@ -5,9 +5,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -20,13 +22,23 @@ final class PgBouncerConfiguration {
   // PgBouncer's own limit.
   private static final int DEEPEST_INCLUDE = 10;
 
-  private record Line(Path file, int number) {}
+  private static final String READ_ONLY =
+      "(?i).*default_transaction_read_only\\s*(=|to)\\s*(on|true).*";
+
+  private record Line(Path file, int number, String value) {
+    /** Omits the value, which may contain a password. */
+    @Override
+    public String toString() {
+      return file + ":" + number;
+    }
+  }
 
   private final String main;
   // As in PgBouncer, the last line of a database counts.
   private final Map<String, Line> databases = new HashMap<>();
+  private final Map<String, Line> settings = new HashMap<>();
   private Optional<Line> missingInclude = Optional.empty();
-  private boolean isInDatabases;
+  private String section = "";
 
   private PgBouncerConfiguration(String main) {
     this.main = main;
@@ -54,17 +66,55 @@ final class PgBouncerConfiguration {
       if (line.startsWith(INCLUDE)) {
         Path included = Path.of(line.substring(INCLUDE.length()).strip());
         if (included.isAbsolute() && Files.notExists(included)) {
-          missingInclude = Optional.of(new Line(file, i + 1));
+          missingInclude = Optional.of(new Line(file, i + 1, ""));
         } else {
           readFile(included, depth + 1);
         }
       } else if (line.startsWith("[")) {
-        isInDatabases = line.startsWith("[databases]");
-      } else if (isInDatabases && line.contains("=")) {
+        section = line;
+      } else if (line.contains("=") && !line.startsWith(";") && !line.startsWith("#")) {
         String name = line.substring(0, line.indexOf('=')).strip().replace("\"", "");
-        databases.put(name, new Line(file, i + 1));
+        Line found = new Line(file, i + 1, line.substring(line.indexOf('=') + 1));
+        if (section.startsWith("[databases]")) {
+          databases.put(name, found);
+        } else if (section.startsWith("[pgbouncer]")) {
+          settings.put(name, found);
+        }
       }
     }
+  }
+
+  boolean hasDatabase(String name) {
+    return databases.containsKey(name);
+  }
+
+  boolean takesFrom(Path file, String name) {
+    Line line = databases.get(name);
+    try {
+      return line != null && line.file().toRealPath().equals(file.toRealPath());
+    } catch (IOException _) {
+      return false; // a lost file must not keep clients paused
+    }
+  }
+
+  /** Returns all databases whose line does not say that it is for readers. */
+  List<PgBouncerDatabase> listWritableDatabases() {
+    List<PgBouncerDatabase> found = new ArrayList<>();
+    databases.forEach((name, line) -> {
+      Map<String, String> values = PgBouncerDatabasesFile.parseSettings(line.value());
+      if (!values.getOrDefault("connect_query", "").matches(READ_ONLY)) {
+        found.add(PgBouncerDatabase.of(name, values));
+      }
+    });
+    return found;
+  }
+
+  String locateDatabase(String name) {
+    return Objects.toString(databases.get(name), main);
+  }
+
+  String locateSetting(String key) {
+    return Objects.toString(settings.get(key), main);
   }
 
   /**
@@ -84,7 +134,7 @@ final class PgBouncerConfiguration {
       if (line == null) {
         throw new IOException("%s lacks this line below [databases]: %s".formatted(main, include));
       }
-      if (!line.file().toRealPath().equals(file.toRealPath())) {
+      if (!takesFrom(file, name)) {
         throw new IOException(
             "PgBouncer takes %s from %s:%d; remove that line, and make sure that [databases] has: %s"
                 .formatted(name, line.file(), line.number(), include));

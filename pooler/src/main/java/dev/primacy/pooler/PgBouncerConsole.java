@@ -24,6 +24,15 @@ final class PgBouncerConsole implements AutoCloseable {
   private static final int LONGEST_MESSAGE = 1 << 20;
   private static final int BYTES_AFTER_COLUMN_NAME = 18;
 
+  /** PgBouncer has answered with an error. */
+  static final class CommandRefused extends IOException {
+    private static final long serialVersionUID = 1;
+
+    CommandRefused(String error) {
+      super("PgBouncer says: " + error);
+    }
+  }
+
   private final ControlSocket socket;
 
   private PgBouncerConsole(ControlSocket socket) {
@@ -74,7 +83,7 @@ final class PgBouncerConsole implements AutoCloseable {
       switch (kind) {
         case 'T' -> columns = readColumns(body);
         case 'D' -> rows.add(readRow(columns, body));
-        case 'E' -> throw new IOException("PgBouncer says: " + readError(body));
+        case 'E' -> throw new CommandRefused(readError(body));
         case 'R' -> {
           if (body.readInt() != 0) {
             throw new IOException("it asks for a password");

@@ -7,7 +7,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -22,9 +24,9 @@ record PgBouncerDatabasesFile(Path file) {
   private static final Pattern SETTING =
       Pattern.compile("(\\w+)\\s*=\\s*('(?:[^']|'')*+'|[^\\s']++)\\s*");
   private static final Pattern DATABASE =
-      Pattern.compile("\\s*([\\w.-]+)\\s*=\\s*((?:" + SETTING + ")*+)");
+      Pattern.compile("\\s*([\\w.-]+|\\*)\\s*=\\s*((?:" + SETTING + ")*+)");
 
-  /** Returns the names under which clients ask for the databases. */
+  /** Returns the names under which clients ask for the databases, perhaps with {@code *}. */
   List<String> readDatabaseNames() throws IOException {
     List<String> lines = readLines();
     List<String> names = new ArrayList<>();
@@ -35,11 +37,21 @@ record PgBouncerDatabasesFile(Path file) {
       } else if (!COMMENT.matcher(lines.get(i)).matches()) {
         // The line may contain a password, so the message does not repeat it.
         throw new IOException(
-            "%s:%d: write one database by its name, such as: shop = dbname=shop; all else belongs in pgbouncer.ini"
+            "%s:%d: write one database by its name or as *, such as: shop = dbname=shop; all else belongs in pgbouncer.ini"
                 .formatted(file, i + 1));
       }
     }
     return names;
+  }
+
+  /** Parses what follows the name in a database's line. */
+  static Map<String, String> parseSettings(String text) {
+    Map<String, String> settings = new TreeMap<>();
+    SETTING
+        .matcher(text)
+        .results()
+        .forEach(setting -> settings.put(setting.group(1), setting.group(2).replace("'", "")));
+    return settings;
   }
 
   boolean pointsTo(Address primary) throws IOException {

@@ -114,10 +114,15 @@ public final class PoolerAdapter implements AutoCloseable {
     PoolerInstruction instruction =
         newest.getAndUpdate(known -> known.toBuilder().clearMayKeepPrimary().build());
     try {
-      send(pooler.applyInstruction(instruction));
-      if (!lastProblem.isEmpty()) {
-        lastProblem = "";
-        LOGGER.info("the pooler follows the primary again");
+      PoolerReport report = pooler.applyInstruction(instruction);
+      send(report);
+      if (!report.getProblem().equals(lastProblem)) {
+        lastProblem = report.getProblem();
+        if (lastProblem.isEmpty()) {
+          LOGGER.info("the pooler follows the primary again");
+        } else {
+          LOGGER.warn(lastProblem);
+        }
       }
     } catch (IOException e) {
       String problem = "the pooler may not follow the primary: " + describeFailure(e);
@@ -142,6 +147,15 @@ public final class PoolerAdapter implements AutoCloseable {
   /** The report of a pooler for which no switchover has to wait. */
   static PoolerReport buildReportWithoutHold(String why) {
     return PoolerReport.newBuilder().setPausedFor(Long.MAX_VALUE).addWarnings(why).build();
+  }
+
+  /** A closed port comes last, because the playbook patch goes on in spite of it. */
+  static PoolerReport addProblem(
+      PoolerReport.Builder report, Optional<String> problem, Optional<String> closedPort) {
+    return report
+        .setProblem(problem.or(() -> closedPort).orElse(""))
+        .setDrained(problem.isEmpty() && closedPort.isPresent())
+        .build();
   }
 
   static Address parseAddress(TopologyPrimary primary) throws IOException {

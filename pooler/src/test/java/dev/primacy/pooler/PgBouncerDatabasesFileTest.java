@@ -43,8 +43,8 @@ final class PgBouncerDatabasesFileTest {
   }
 
   @Test
-  void refusesAWildcardWithoutShowingItsPassword() throws IOException {
-    assertThatThrownBy(with("a =\n* = password=secret\n")::readDatabaseNames)
+  void refusesABrokenLineWithoutShowingItsPassword() throws IOException {
+    assertThatThrownBy(with("a =\nb = password='secret\n")::readDatabaseNames)
         .hasMessageContaining("orders.ini:2")
         .hasMessageNotContaining("secret");
   }

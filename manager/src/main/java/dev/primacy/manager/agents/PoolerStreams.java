@@ -108,6 +108,7 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
                 .setName(truncateToOneLine(report.getName()))
                 .setProblem(truncateToOneLine(report.getProblem()))
                 .setNotRestarted(report.getNotRestarted())
+                .setDrained(report.getDrained())
                 .build())
         .toList();
   }
@@ -198,6 +199,7 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
               : PoolerReport.newBuilder()
                   .setPausedFor(next.getPausedFor())
                   .setFailedFor(next.getFailedFor())
+                  .setDrained(next.getDrained())
                   .setName(truncateToOneLine(next.getName()))
                   .setProblem(truncateToOneLine(next.getProblem()))
                   .build();

@@ -5,6 +5,7 @@ import static dev.primacy.manager.diagnostics.DiagnosticCode.FAILOVER_READY;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.NODE_ERROR;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.NOT_RESTARTED;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLERS_READY;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLER_DRAINED;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.POOLER_ERROR;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.PRIMARY_SERVES;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.ZONE_LOSS_HARMLESS;
@@ -99,10 +100,18 @@ final class ClusterDiagnostics {
       }
       if (pooler.getProblem().isEmpty()) {
         working.add(pooler.getName());
+      } else if (pooler.getDrained()) {
+        found.add(
+            POOLER_DRAINED.create(
+                pooler.getName()
+                    + " is drained, so new clients need another pooler: "
+                    + pooler.getProblem(),
+                "unless its host is about to reboot, check the firewall there; to end a drain: nft delete table inet primacy_drain"));
       } else {
         found.add(
             POOLER_ERROR.create(
-                pooler.getName() + " may not follow the primary: " + pooler.getProblem(),
+                "clients of %s may not reach the primary: %s"
+                    .formatted(pooler.getName(), pooler.getProblem()),
                 "on its host, see: journalctl -u 'primacy-pooler@*'"));
       }
     }

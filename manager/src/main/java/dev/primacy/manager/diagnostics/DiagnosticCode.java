@@ -176,8 +176,10 @@ public enum DiagnosticCode {
   BACKUP_VERIFICATION(SEVERITY_OK),
   /** WAL reaches the archive. */
   ARCHIVER_WORKS(SEVERITY_OK),
-  /** A pooler may not follow the primary. */
+  /** The clients of a pooler may not reach the primary. */
   POOLER_ERROR(SEVERITY_PROBLEM),
+  /** The port of a pooler takes no new connections. */
+  POOLER_DRAINED(SEVERITY_PROBLEM),
   /** Fewer adapters are connected than `check --poolers` demands. */
   POOLER_MISSING(SEVERITY_PROBLEM),
   /** The adapters of these poolers run. */

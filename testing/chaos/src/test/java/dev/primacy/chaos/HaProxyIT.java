@@ -21,9 +21,12 @@ import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -32,6 +35,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class HaProxyIT {
 
   @TempDir Path directory;
+  private int port;
 
   @ParameterizedTest
   @CsvSource({
@@ -88,9 +92,44 @@ final class HaProxyIT {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "set server primary/n1 state drain, set server primary/n1 state ready",
+    "disable server primary/n1, set server primary/n1 state ready",
+    "set weight primary/n1 0, set weight primary/n1 1",
+    "disable frontend primary, enable frontend primary"
+  })
+  void reportsAPrimaryThatWasLeftWithoutClients(String command, String fix) throws IOException {
+    try (OtherProgram _ = startHaProxy("L7STS", 0, List.of())) {
+      HaProxy adapter = new HaProxy(directory.resolve("socket"), "primary");
+      awaitProblem(adapter, String::isEmpty);
+      var _ = ask(command);
+      awaitProblem(adapter, problem -> problem.contains(fix));
+      var _ = ask(fix);
+      awaitProblem(adapter, String::isEmpty);
+    }
+  }
+
+  @Test
+  void reportsADrainedPort() throws IOException {
+    try (OtherProgram _ = startHaProxy("L7STS", 0, List.of());
+        DrainedPort _ = DrainedPort.drain(port)) {
+      awaitProblem(
+          new HaProxy(directory.resolve("socket"), "primary"), text -> text.contains(":" + port));
+    }
+  }
+
+  private static void awaitProblem(HaProxy adapter, Predicate<String> expected) {
+    await()
+        .atMost(Duration.ofSeconds(15))
+        .ignoreExceptions()
+        .until(() -> adapter.applyInstruction(buildInstruction(true, true)).getProblem(), expected);
+  }
+
   /** HAProxy also plays the agent. It checks once, at its start. */
   private OtherProgram startHaProxy(String check, int lost, List<String> passing)
       throws IOException {
+    port = TestPorts.reserve();
     int healthy = TestPorts.reserve();
     int starting = TestPorts.reserve();
     int checked =
@@ -115,11 +154,14 @@ final class HaProxyIT {
         frontend healthy-agent
           bind 127.0.0.1:%d
           http-request return status 200
-        backend primary
+        listen primary
+          bind 127.0.0.1:%d
+          option socket-stats
           option httpchk
           server n1 127.0.0.1:%d check inter 1h
         """
-                .formatted(directory.resolve("socket"), forConnect, starting, healthy, checked)
+                .formatted(
+                    directory.resolve("socket"), forConnect, starting, healthy, port, checked)
             + passing.stream()
                 .map(name -> "  server %s 127.0.0.1:%d check inter 1h\n".formatted(name, healthy))
                 .collect(Collectors.joining()));

@@ -167,7 +167,7 @@ class PgBouncerIT {
   @Tag("nightly")
   void noSwitchoverWaitsForAnAdapterThatHasEndedAfterItsPgBouncer() throws IOException {
     var target = CLUSTER.testbed().standby(_ -> true);
-    Files.writeString(directory.resolve("orders.ini"), "* =\n", StandardOpenOption.APPEND);
+    Files.writeString(directory.resolve("orders.ini"), "[users]\n", StandardOpenOption.APPEND);
     awaitRefusal();
 
     bouncer.close();
@@ -180,7 +180,7 @@ class PgBouncerIT {
   @Test
   void aMistakeInTheFilePreventsTheSwitchoverAndHoldsNobody() throws IOException, SQLException {
     try (Connection client = connect("shop")) {
-      Files.writeString(directory.resolve("orders.ini"), "* =\n", StandardOpenOption.APPEND);
+      Files.writeString(directory.resolve("orders.ini"), "[users]\n", StandardOpenOption.APPEND);
       awaitRefusal();
       write(client);
       assertThat(said()).contains("orders.ini:4");
@@ -238,6 +238,18 @@ class PgBouncerIT {
             assertThat(Run.of(cluster, "check").out())
                 .anyMatch(
                     said -> said.startsWith("problem") && said.contains("clients of shop wait")));
+  }
+
+  @Test
+  void checkFailsWhileThePoolerIsDrained() {
+    try (DrainedPort _ = DrainedPort.drain(port)) {
+      awaitGauge("primacy_poolers_in_trouble", 1);
+      assertThat(Run.of(cluster, "check").out())
+          .anyMatch(said -> said.startsWith("problem") && said.contains(":" + port));
+      assertThat(String.join("", Run.of(cluster, "status", "--output", "json").out()))
+          .contains("pooler_drained", "nft delete table inet primacy_drain");
+    }
+    awaitGauge("primacy_poolers_in_trouble", 0);
   }
 
   private void awaitRefusal() {

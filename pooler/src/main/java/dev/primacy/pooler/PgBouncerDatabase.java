@@ -1,0 +1,46 @@
+package dev.primacy.pooler;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.primacy.core.id.Address;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** One row of {@code SHOW DATABASES}. */
+record PgBouncerDatabase(String name, String host, String port, boolean paused, boolean disabled) {
+
+  /** The name of the line for all databases that have none of their own. */
+  static final String WILDCARD = "*";
+
+  // The console takes 63 bytes, with the quotes.
+  private static final int MAX_NAME_BYTES = 61;
+
+  static PgBouncerDatabase of(String name, Map<String, String> values) {
+    return new PgBouncerDatabase(
+        name,
+        values.getOrDefault("host", ""),
+        values.getOrDefault("port", "5432"),
+        "1".equals(values.get("paused")),
+        "1".equals(values.get("disabled")));
+  }
+
+  boolean pointsTo(Address server) {
+    return host.equals(server.host()) && port.equals(Integer.toString(server.port()));
+  }
+
+  /** Like {@link #pointsTo}, but also knows other names of the host. It may block. */
+  boolean resolvesTo(Address server) {
+    return port.equals(Integer.toString(server.port()))
+        && Stream.of(host.split(",", -1))
+            .anyMatch(each -> PoolerHost.isSameHost(each.strip(), server.host()));
+  }
+
+  /** Whether a command can name it. Behind {@code *}, any client can choose a name. */
+  boolean isControllable() {
+    return name.matches("[^\"\\p{Cc}\\x{FFFD}]+") && name.getBytes(UTF_8).length <= MAX_NAME_BYTES;
+  }
+
+  String formatCommand(String verb) {
+    return verb + " \"" + name + '"';
+  }
+}
