@@ -8,7 +8,7 @@ import shutil
 
 from . import archive, configuration, standbys
 from .host import Problem, as_root, create_for_directory_owner, existing, is_mount_point, measure, read, require
-from .server import FIRST_THAT_KEEPS_STATISTICS, WORK
+from .server import FIRST_THAT_KEEPS_STATISTICS, WITHOUT_LOGGING, WORK
 
 PROGRAMS = ("postgres", "initdb", "pg_upgrade", "pg_dump", "pg_dumpall", "pg_restore", "pg_ctl", "pg_basebackup", "pg_rewind", "psql", "vacuumdb")
 OLDEST_TESTED, NEWEST_TESTED = 15, 18
@@ -161,7 +161,7 @@ def trial_restore(old, new):
 
     def restore(subject, *command):
         try:
-            trial.client(*command, file, database="template1")
+            trial.client(*command, file, database="template1", options=WITHOUT_LOGGING)
         except Problem as problem:
             raise Problem(f"pg_upgrade would fail, because PostgreSQL {version} refuses {subject} "
                           f"from {old.ask('show server_version')}:\n{problem}\n"

@@ -14,6 +14,8 @@ AGENT_STATE = Path("/var/lib/primacy/agent")
 WORK = Path("/var/lib/primacy/major-upgrade/work")
 # Settings of a role or a database must neither end nor redirect a superuser's statement.
 SESSION = "-c search_path=pg_catalog -c statement_timeout=0 -c lock_timeout=0 -c default_transaction_read_only=off"
+# A restore repeats the secrets of roles, subscriptions and user mappings. Its client still gets each error.
+WITHOUT_LOGGING = "-c log_min_messages=panic -c log_min_error_statement=panic -c track_activities=off -c pg_stat_statements.track=none"
 FIRST_WITH_LOGIN_TRIGGERS = 17
 FIRST_THAT_KEEPS_STATISTICS = 18
 

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from . import archive, checks, configuration, prediction, standbys, statistics
 from .host import Problem, as_root, create_for_directory_owner, delete, last_lines, make_directory, measure, read, rename, require, run, write
-from .server import AGENT_STATE, WORK, Server
+from .server import AGENT_STATE, WITHOUT_LOGGING, WORK, Server
 
 HOME = WORK.parent
 PROGRESS = HOME / "progress.json"
@@ -372,7 +372,7 @@ class Steps:
             # The lock lets the next step wait for a pg_upgrade whose step was killed.
             run("flock", "--close", WORK, new.bin / "pg_upgrade", "--link", "--username", old.user, *options,
                 "-b", old.bin, "-d", old.data, "-o", old.options_without_writers(),
-                "-B", new.bin, "-D", new.data, "-O", new.options_without_writers(**settings), cwd=WORK)
+                "-B", new.bin, "-D", new.data, "-O", new.options_without_writers(**settings), cwd=WORK, PGOPTIONS=WITHOUT_LOGGING)
         except Problem as problem:
             logs = new.data / "pg_upgrade_output.d"
             details = [last_lines(read(file)) for file in logs.rglob("*.txt")]

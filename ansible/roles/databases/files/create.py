@@ -26,10 +26,10 @@ ROLE_KEYS = {"name": str, "password": str, "member_of": list, **dict.fromkeys(AT
 DATABASE_KEYS = {"name": str, "owner": str, "extensions": list}
 TYPES = {str: "a text in quotes, and not empty", list: "a list", bool: "true or false"}
 SECRET = re.compile(r"SCRAM-SHA-256[$](\d+):([\w+/=]+)[$][\w+/=]+:[\w+/=]+")
-# No secret may reach the server's log, and no owner of a database may steer this superuser's session.
-SETTINGS = """log_statement=none log_min_error_statement=panic log_min_duration_statement=-1 log_min_duration_sample=-1
-    log_transaction_sample_rate=0 pg_stat_statements.track_utility=off track_activities=off search_path=pg_catalog role=none
-    statement_timeout=0 default_transaction_read_only=off client_min_messages=error""".split()
+# No owner of a database may steer this superuser's session.
+SETTINGS = "search_path=pg_catalog role=none statement_timeout=0 default_transaction_read_only=off client_min_messages=error".split()
+# Keeps the session's further statements out of the server's log and statistics, whichever setting or extension asks for them.
+HIDE = "set log_min_messages = panic; set log_min_error_statement = panic; set track_activities = off; set pg_stat_statements.track = 'none'"
 
 request = json.load(sys.stdin)
 
@@ -60,9 +60,16 @@ def rows(query, database="postgres"):
 
 
 def change(statement, database="postgres"):
-    print(SECRET.sub("...", statement) + ("" if database == "postgres" else f" (in {database})"), file=sys.stderr)
+    print(statement + ("" if database == "postgres" else f" (in {database})"), file=sys.stderr)
     if not request["dry_run"]:
         run("set search_path = public; " + statement, database)  # where extensions go
+
+
+def change_with_secret(statement, name, secret):
+    """An audit log gets the statement without the secret. psql sends each part on its own."""
+    print(statement + " password '...'", file=sys.stderr)
+    if not request["dry_run"]:
+        run(f"begin; {statement} /* next, Primacy sets its password */; {HIDE}; alter role {quoted(name)} password '{secret}'; commit")
 
 
 def quoted(name):
@@ -136,10 +143,11 @@ def create_role(role, current):
         key if wanted[key] else "no" + key for key, column in ATTRIBUTES.items() if key in wanted and wanted[key] != current.get(column)
     ]
     secret = secret_for(role["password"], current.get("rolpassword")) if "password" in role else current.get("rolpassword")
+    statement = " ".join(["alter" if current else "create", "role", quoted(role["name"]), *options])
     if secret != current.get("rolpassword"):
-        options.append(f"password '{secret}'")
-    if options:
-        change(f"{'alter' if current else 'create'} role {quoted(role['name'])} {' '.join(options)}")
+        change_with_secret(statement, role["name"], secret)
+    elif options:
+        change(statement)
     if secret:
         print(quoted(role["name"]), quoted(secret))
 

@@ -118,7 +118,10 @@ class Upgrade(unittest.TestCase):
         self.old.ask("""create table public."A pair" as select 1 a, 2 b; create statistics public.s on a, b from public."A pair";
             create table public.known as select 1; analyze public.known, public."A pair"; create table public.unknown as select 1""")
         self.old.ask("create schema primacy; create function primacy.checkpoint() returns void language sql as 'create table public.paced ()'")
+        self.old.ask("create role app password 'secret'")
+        write(self.old.config_file, f"{read(self.old.config_file)}\nlog_statement = ddl\nlogging_collector = on\nlog_directory = '{ROOT}/log'\n")
         self.assertEqual(self.convert(after_stop=self.subscribe()), ["standby"])
+        self.assertEqual([log for log in (WORK / "trial.log", *(ROOT / "log").iterdir()) if "SCRAM-SHA" in read(log)], [])
         traces = list(ROOT.glob("primary-*/autoprewarm.blocks"))
         self.open()
         # The standby comes first, because a read on the primary can send it page images.

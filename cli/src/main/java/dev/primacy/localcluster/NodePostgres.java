@@ -7,6 +7,7 @@ import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.ProgramRunner;
+import dev.primacy.postgres.session.SecretStatement;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -134,8 +135,11 @@ public final class NodePostgres {
   void createApplicationDatabase() {
     try {
       String password = Files.readString(plan.secretFile(LocalClusterLayout.APPLICATION)).strip();
+      String role = LocalClusterLayout.APPLICATION;
+      // psql sends each statement on its own.
       executeSql(
-          "create role %s login password '%s'".formatted(LocalClusterLayout.APPLICATION, password));
+          "create role %1$s login; %2$s; alter role %1$s password '%3$s'"
+              .formatted(role, SecretStatement.HIDE, password));
       executeSql(
           "create database %s owner %s"
               .formatted(LocalClusterLayout.APPLICATION, LocalClusterLayout.APPLICATION));

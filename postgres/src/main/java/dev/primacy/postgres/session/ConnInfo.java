@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /** The keys and values of a libpq connection string, such as {@code primary_conninfo}. */
 public record ConnInfo(Map<String, String> parameters) {
@@ -13,6 +14,9 @@ public record ConnInfo(Map<String, String> parameters) {
   private static final String OPTIONS = "options";
   private static final String PRIMARY_OPTION = "-c primacy.primary=";
   private static final String TARGET = "target_session_attrs";
+
+  private static final Pattern SECRET =
+      Pattern.compile("(password|secret|scram_\\w+_key)\\s*=|://[^/@:]*:[^/@]*@");
 
   public ConnInfo {
     parameters = Collections.unmodifiableMap(new LinkedHashMap<>(parameters));
@@ -68,6 +72,14 @@ public record ConnInfo(Map<String, String> parameters) {
     Map<String, String> changed = new LinkedHashMap<>(parameters);
     changed.put(key, value);
     return new ConnInfo(changed);
+  }
+
+  /**
+   * Whether an operator has written a secret into it. Primacy must not set such a value, because
+   * PostgreSQL logs each setting that a reload changes.
+   */
+  public static boolean hasSecret(String text) {
+    return SECRET.matcher(text).find();
   }
 
   public ConnInfo withAll(Map<String, String> options) {

@@ -147,6 +147,13 @@ class AnsibleCollectionIT {
         .contains("orders is a standby cluster");
   }
 
+  @Test
+  void noSecretOfARoleReachesTheServersLog(@TempDir Path directory)
+      throws IOException, InterruptedException {
+    String cases = Path.of("src/test/resources/create_roles.py").toRealPath().toString();
+    String _ = run(directory, "/usr/bin/python3", "-B", cases);
+  }
+
   /**
    * The cases are in Python, as the steps are. Their PgBouncer and firewall need a network of their
    * own.

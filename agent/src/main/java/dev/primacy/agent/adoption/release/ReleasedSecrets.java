@@ -43,7 +43,7 @@ record ReleasedSecrets(LocalServerSettings config) {
     Map<String, String> inForce = ConfigurationFiles.readEffectiveValues(config);
     Map<String, String> settings = copyTlsFiles(inForce);
     String conninfo = inForce.getOrDefault(OwnedSettings.PRIMARY_CONNINFO, "");
-    if (needsPrimacy(conninfo)) {
+    if (needsPrimacy(conninfo) && !ConnInfo.hasSecret(conninfo)) {
       settings.put(OwnedSettings.PRIMARY_CONNINFO, copyFilesOf(ConnInfo.parse(conninfo)).format());
     }
     // A primary needs them when it becomes a standby.

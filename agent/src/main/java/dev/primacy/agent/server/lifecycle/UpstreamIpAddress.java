@@ -71,7 +71,7 @@ public final class UpstreamIpAddress {
         instance.directory().readAutoConf().getValue(OwnedSettings.PRIMARY_CONNINFO).orElse("");
     Optional<Address> upstream =
         ConnInfo.parseUpstream(text).flatMap(u -> Address.parse(u.address()));
-    if (upstream.isEmpty()) {
+    if (upstream.isEmpty() || ConnInfo.hasSecret(text)) {
       return;
     }
     ConnInfo written = ConnInfo.parse(text);

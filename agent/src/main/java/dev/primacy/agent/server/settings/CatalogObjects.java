@@ -5,6 +5,7 @@ import dev.primacy.agent.replication.prewarm.PrimaryPages;
 import dev.primacy.agent.server.checkpoint.CheckpointSql;
 import dev.primacy.postgres.EpochMarkerTable;
 import dev.primacy.postgres.session.OwnDatabase;
+import dev.primacy.postgres.session.SecretStatement;
 import dev.primacy.postgres.session.SqlText;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.sql.SQLException;
@@ -22,15 +23,20 @@ public record CatalogObjects(SuperuserSession session) {
     }
   }
 
-  /**
-   * Sets a role's password. The driver computes the hash, so that the password never appears in a
-   * statement log.
-   */
+  /** Sets a role's password. The server gets only the SCRAM secret, and does not log it. */
   public void setPassword(String role, String password) throws SQLException {
-    session
-        .connection()
-        .unwrap(PGConnection.class)
-        .alterUserPassword(role, password.toCharArray(), "scram-sha-256");
+    session.execute(SecretStatement.buildPasswordNotice(role));
+    session.execute(SecretStatement.HIDE);
+    try {
+      session
+          .connection()
+          .unwrap(PGConnection.class)
+          .alterUserPassword(role, password.toCharArray(), "scram-sha-256");
+    } finally {
+      if (session.isOpen()) {
+        session.execute(SecretStatement.RESET);
+      }
+    }
   }
 
   public void createDatabase(String name, String owner) throws SQLException {

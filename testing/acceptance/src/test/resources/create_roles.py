@@ -1,0 +1,51 @@
+"""Tests the role databases on a server that records everything. It runs as root, in the collection's directory."""
+
+import json
+import shutil
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+BINARIES = max(Path("/usr/lib/postgresql").glob("*/bin/initdb")).parent
+SCRIPT = Path("roles/databases/files/create.py").read_text()
+SETTINGS = """listen_addresses= fsync=off shared_preload_libraries=pg_stat_statements,passwordcheck log_statement=all
+    log_min_duration_statement=0 log_transaction_sample_rate=1 log_parser_stats=on debug_print_parse=on""".split()
+
+
+def run(*command, text="", check=True):
+    return subprocess.run(command, input=text, user="postgres", cwd="/", capture_output=True, text=True, check=check)
+
+
+class Roles(unittest.TestCase):
+    def create(self, name, password):
+        request = dict(psql=f"{BINARIES}/psql", socket=self.data, port=5432, replication_role="copier", seconds=60, dry_run=False,
+                       roles=[dict(name=name, password=password)], databases=[])
+        return run("/usr/bin/python3", "-Ic", SCRIPT, text=json.dumps(request), check=False)
+
+    def ask(self, sql):
+        return run(BINARIES / "psql", "-XAtqh", self.data, "-c", sql).stdout
+
+    def test_the_log_has_each_change_but_no_secret(self):
+        self.data = tempfile.mkdtemp()
+        self.addCleanup(shutil.rmtree, self.data)
+        shutil.chown(self.data, "postgres")
+        log = Path(self.data, "log")
+        run(BINARIES / "initdb", "--no-sync", self.data)
+        run(BINARIES / "pg_ctl", "start", "-D", self.data, "-l", log, "-o", " -c ".join(["-k " + self.data, *SETTINGS]))
+        self.addCleanup(run, BINARIES / "pg_ctl", "stop", "-m", "immediate", "-D", self.data)
+
+        for password in "Hidden-1", "Hidden-2":
+            secret = self.create("app", password).stdout.split('"')[3]
+        self.assertEqual(self.create("app", "Hidden-2").stderr, "")
+        self.assertIn("user name", self.create("weak", "weak").stderr)
+
+        self.assertEqual(self.ask("select rolpassword from pg_authid where rolname in ('app', 'weak')"), secret + "\n")
+        recorded = log.read_text() + self.ask("create extension pg_stat_statements; select query from pg_stat_statements")
+        self.assertEqual([line for line in recorded.splitlines() if "SCRAM-SHA" in line or "Hidden" in line], [])
+        for change in 'create role "app" login', 'alter role "app"':
+            self.assertTrue("statement: " + change in recorded, change)
+
+
+if __name__ == "__main__":
+    unittest.main()
