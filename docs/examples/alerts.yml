@@ -199,10 +199,10 @@ groups:
           runbook_url: "file:///usr/share/primacy/docs/runbooks/nodes.md#an-agent-reports-an-error"
 
       - alert: PrimacyDiskFull
-        expr: max by (cluster, node) (primacy_diagnostic{code="disk_full"})
+        expr: max by (cluster, node) (primacy_diagnostic{code=~"disk_full|manager_disk_full"})
         labels: {severity: critical}
         annotations:
-          summary: "a disk of {{ $labels.node }} in {{ $labels.cluster }} is full, or nearly so: run primacy check"
+          summary: "a disk of {{ $labels.node }}{{ with $labels.cluster }} in {{ . }}{{ end }} is full, or nearly so: run primacy check"
           runbook_url: "file:///usr/share/primacy/docs/runbooks/disk.md#a-disk-is-nearly-full"
 
       - alert: PrimacyVolumeHung
@@ -214,11 +214,11 @@ groups:
           runbook_url: "file:///usr/share/primacy/docs/runbooks/disk.md#a-volume-hangs-or-is-read-only"
 
       - alert: PrimacyDiskLow
-        expr: max by (cluster, node) (primacy_diagnostic{code="disk_low"})
+        expr: max by (cluster, node) (primacy_diagnostic{code=~"disk_low|manager_disk_low"})
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "a disk of {{ $labels.node }} in {{ $labels.cluster }} has little free space: run primacy check"
+          summary: "a disk of {{ $labels.node }}{{ with $labels.cluster }} in {{ . }}{{ end }} has little free space: run primacy check"
           runbook_url: "file:///usr/share/primacy/docs/runbooks/disk.md#a-disk-is-nearly-full"
 
       - alert: PrimacySlotKeepsWal
@@ -300,7 +300,7 @@ groups:
           code!~"adoption_waits|archive_hole|archive_not_readable|archived_file_differs|archived_file_not_compared|archiver_fails|checksum_failures",
           code!~"archiver_lags|archiver_off|backup_verify_failed|backup_verify_overdue|certificate_expires|commits_wait",
           code!~"controller_failed|disk_full|failover_delayed|failover_impossible|failover_slow|foreign_timeline|history_not_archived",
-          code!~"manager_outside_group|manager_unreachable|managers_on_primary|no_primary|node_error|observed_node_not_ready",
+          code!~"manager_disk_full|manager_outside_group|manager_unreachable|managers_on_primary|no_primary|node_error|observed_node_not_ready",
           code!~"node_sick|primary_sick|new_clients_fail|client_probe_refused",
           code!~"pause_overdue|paused|pooler_drained|pooler_error|primary_in_doubt|restart_pending|role_change_failed|both_sites_writable|source_without_primary",
           code!~"slot_near_limit|standby_not_ready|timeline_clash|unexpected_primary|unprotected_writer|unread_slot|volume_hung|zone_promise_broken"})

@@ -174,6 +174,7 @@ public final class Manager implements AutoCloseable {
         new PeerService(
             settings,
             member,
+            peers.disks(),
             log::status,
             this::post,
             router,

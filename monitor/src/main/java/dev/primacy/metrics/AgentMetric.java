@@ -50,7 +50,7 @@ public enum AgentMetric implements Metric {
   DISK_FREE(
       "primacy_agent_disk_free_bytes",
       GAUGE,
-      "The free space on a disk with the data, the WAL or a tablespace.",
+      "The free space on a disk with the data, the WAL, a tablespace or the agent's state.",
       "content",
       "path"),
   DISK_SIZE(

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
+import java.nio.file.FileSystemException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -96,7 +97,10 @@ public final class DurableFiles {
       channel.force(true);
     } catch (IOException e) {
       Files.deleteIfExists(draft); // the disk may be full
-      throw e;
+      // The system's message for a failed write names no file.
+      throw e.getClass() == IOException.class
+          ? new FileSystemException(file.toString(), null, e.getMessage())
+          : e;
     }
     move(draft, file);
   }

@@ -11,6 +11,7 @@ import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.speed.NodeSpeed;
+import dev.primacy.monitor.DiskSpace;
 import dev.primacy.monitor.RecentInventory;
 import dev.primacy.wire.FitnessMapper;
 import java.util.ArrayList;
@@ -52,6 +53,7 @@ public final class ConditionWatch {
     List<Defect> defects =
         new ArrayList<>(FitnessMapper.readDefects(last.found().getDefectsList()));
     details.getFindingsList().stream()
+        .filter(finding -> !isAboutStateDisk(finding, details))
         .flatMap(finding -> classify(finding).stream())
         .distinct()
         .map(Defect::of)
@@ -69,6 +71,12 @@ public final class ConditionWatch {
                     costs.list(isPrimary && speed.isSick()).stream())
                 .toList(),
             ClientProbeResult.PENDING));
+  }
+
+  /** Neither a promotion nor a commit needs space there. */
+  private static boolean isAboutStateDisk(ServerFinding finding, ServerDetails details) {
+    return details.getDisksList().stream()
+        .anyMatch(disk -> DiskSpace.hasOnlyState(disk) && disk.getPath().equals(finding.getName()));
   }
 
   private static Optional<String> describeLoss(ServerFinding finding) {

@@ -16,12 +16,12 @@ import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.monitor.DiskSpace;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.InstalledProgram;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.datadir.InstalledVersion;
 import dev.primacy.postgres.datadir.LocalServerSettings;
-import dev.primacy.postgres.disk.DiskSpace;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -125,7 +125,7 @@ public final class ServerWatch {
   }
 
   void check(LocalFacts facts, ServerDetails details) {
-    disks = DiskSpace.measure(config);
+    disks = DiskSpace.measureWithState(config);
     findings.publish(
         "its disk space", disks.stream().flatMap(disk -> review(disk).stream()).toList());
     findings.publish("the permissions of its data", reviewPermissions(facts));
@@ -173,8 +173,13 @@ public final class ServerWatch {
 
   static Optional<ServerFinding> review(Disk disk) {
     String sentence =
-        DiskSpace.describe(disk) + "; without space, writes fail or PostgreSQL crashes";
-    String remedy = "enlarge the disk or free space, but delete no WAL file";
+        DiskSpace.describe(disk)
+            + (DiskSpace.hasOnlyState(disk)
+                ? "; writes continue, but without space the agent cannot rewind, clone or save a configuration, and PostgreSQL's log there is lost"
+                : "; without space, writes fail or PostgreSQL crashes");
+    String remedy =
+        "enlarge the disk or free space, but delete no "
+            + (DiskSpace.hasOnlyState(disk) ? "state file of the agent" : "WAL file");
     return DiskSpace.isFull(disk)
         ? Optional.of(
             Findings.problem(SERVER_FINDING_KIND_DISK_FULL, disk.getPath(), sentence, remedy))

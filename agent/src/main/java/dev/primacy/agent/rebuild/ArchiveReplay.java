@@ -222,7 +222,9 @@ final class ArchiveReplay {
 
   private EffectOutcome fetch(String name) throws IOException {
     if (lacksSpace()) {
-      return EffectOutcome.failed("the disk is nearly full");
+      return EffectOutcome.failed(
+          "the disk of %s is nearly full"
+              .formatted(CopySpace.lacksSpace(data.path(), 0) ? data.path() : data.walDirectory()));
     }
     if (fetchFromPrimary(name)) {
       return EffectOutcome.DONE;

@@ -1,8 +1,8 @@
 package dev.primacy.agent.rebuild;
 
 import dev.primacy.api.v1.Disk;
+import dev.primacy.monitor.DiskSpace;
 import dev.primacy.os.Deadline;
-import dev.primacy.postgres.disk.DiskSpace;
 import dev.primacy.postgres.process.EffectOutcome;
 import java.sql.SQLException;
 import java.sql.SQLTransientException;
@@ -42,6 +42,7 @@ final class RewindAttempts {
                   disks.stream()
                       .noneMatch(before ->
                           before.getPath().equals(disk.getPath())
+                              && before.getOutOfInodes() == disk.getOutOfInodes()
                               && disk.getFreeBytes() < before.getFreeBytes() + FREED_BYTES));
     }
   }
@@ -70,8 +71,14 @@ final class RewindAttempts {
   /** Records a failed attempt, and returns it as operators should see it. */
   EffectOutcome recordFailure(String reason, boolean isTransient, List<Disk> disks) {
     failed = true;
+    // A rewind needs only a few small files in the state directory.
+    List<Disk> suspects =
+        disks.stream()
+            .filter(disk -> !DiskSpace.hasOnlyState(disk) || DiskSpace.isExhausted(disk))
+            .toList();
     Optional<String> shortage =
-        DiskSpace.describeFull(disks).or(() -> Optional.of(reason).filter(NO_SPACE.asPredicate()));
+        DiskSpace.describeFull(suspects)
+            .or(() -> Optional.of(reason).filter(NO_SPACE.asPredicate()));
     if (shortage.isPresent()) {
       String message =
           shortage.get()

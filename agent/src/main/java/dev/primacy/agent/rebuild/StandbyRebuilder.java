@@ -17,6 +17,7 @@ import dev.primacy.core.upkeep.ChangeKind;
 import dev.primacy.core.upkeep.Schedule;
 import dev.primacy.core.upkeep.UpkeepRunner;
 import dev.primacy.core.wal.Lsn;
+import dev.primacy.monitor.DiskSpace;
 import dev.primacy.monitor.IncarnationObservations;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
@@ -26,7 +27,6 @@ import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.DrillNote;
 import dev.primacy.postgres.datadir.StandbyNote;
 import dev.primacy.postgres.disk.DataMover;
-import dev.primacy.postgres.disk.DiskSpace;
 import dev.primacy.postgres.gate.TaskWorker;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.session.ReplayBlockReason;
@@ -210,7 +210,7 @@ public final class StandbyRebuilder {
     DataDirectoryRewinder rewinder =
         new DataDirectoryRewinder(instance, slots, source.get(), effect.token(), progress);
     Optional<String> wait =
-        attempts.findSpaceWait(effect.token(), DiskSpace.measure(instance.config()));
+        attempts.findSpaceWait(effect.token(), DiskSpace.measureWithState(instance.config()));
     if (wait.isPresent()) {
       return EffectOutcome.failed(wait.get());
     }
@@ -239,7 +239,7 @@ public final class StandbyRebuilder {
   private EffectOutcome recordFailure(String reason, boolean isTransient)
       throws IOException, SQLException {
     EffectOutcome failure =
-        attempts.recordFailure(reason, isTransient, DiskSpace.measure(instance.config()));
+        attempts.recordFailure(reason, isTransient, DiskSpace.measureWithState(instance.config()));
     return runWithoutLock(() -> {
       // The slot would fill the primary's pg_wal, which the rewind copies.
       if (attempts.waitsForSpace() && WalArchive.of(instance).isConfigured()) {

@@ -56,7 +56,7 @@ class MountPointsIT {
           disk() { mkdir -p $1; mount -t tmpfs -o size=$2,mode=755 none $1; chown postgres: $1; mkdir -m 700 $1/lost+found; }
           disk $ROOT 900m; cd $ROOT
           disk a/data 400m; disk a/data/pg_wal 600m; disk space 100m; disk c/data 200m; disk d 300m; disk e 300m
-          mkdir -p a/state b/state b/bound c/state other; chown postgres: */state other
+          mkdir -p a/state b/state b/bound c/state other; disk a/state 100m,nr_inodes=300; chown postgres: */state other
           mount --bind other b/bound; ln -s bound b/data; chmod 750 other
           touch c/data/lost+found/rescued
           """);
@@ -142,6 +142,20 @@ class MountPointsIT {
     Files.delete(filler);
   }
 
+  private static void aFullStateDiskIsNamed(TestServer a, TestServer source) {
+    Path state = a.config.stateDir();
+    String named = "the state disk (%s) is full".formatted(state);
+    ServerWatch watch = new ServerWatch(a.config, "orders");
+    for (String fill : List.of("cat /dev/zero >bytes", "touch $(seq 300)")) {
+      run("mkdir %1$s/logs; cd %1$s/logs; %2$s || true".formatted(state, fill));
+      watch.check(a.facts(), a.details());
+      assertThat(watch.findings()).anyMatch(f -> !f.getWarning() && f.getCause().contains(named));
+      a.refuses(new Rewind(source.address(), 20));
+      assertThat(a.facts().trouble().orElseThrow()).contains(named, "waits for space");
+      run("rm -r %s/logs".formatted(state));
+    }
+  }
+
   private static void leaveLittleSpace(String disk) throws Exception {
     long free = Files.getFileStore(ROOT.resolve(disk)).getUsableSpace();
     run("fallocate -l %d %s/other".formatted(free - (2 << 20), ROOT.resolve(disk)));
@@ -187,6 +201,7 @@ class MountPointsIT {
       Files.writeString(b.config.dataDir().resolve("notes"), "of b");
 
       TablespacesIT.diverge(a, b);
+      aFullStateDiskIsNamed(a, b);
       aRewindWaitsForSpace(a, b);
       Path unused = Files.createFile(a.config.deleteOldDataSignalFile());
       a.does(new Rewind(b.address(), 20));

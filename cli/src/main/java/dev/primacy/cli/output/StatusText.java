@@ -44,6 +44,7 @@ import dev.primacy.manager.diagnostics.DiagnosticCode;
 import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.diagnostics.ObservedClusterDiagnostics;
 import dev.primacy.manager.diagnostics.PauseDiagnostics;
+import dev.primacy.monitor.DiskSpace;
 import dev.primacy.wire.EnumMapping;
 import dev.primacy.wire.SpeedMapper;
 import dev.primacy.wire.ValueMapper;
@@ -287,7 +288,11 @@ public final class StatusText {
   }
 
   /** Shows the fullest disk, and names it if there are several. */
-  private static String formatFreeSpace(List<Disk> disks) {
+  private static String formatFreeSpace(List<Disk> all) {
+    List<Disk> disks =
+        all.stream()
+            .filter(disk -> !DiskSpace.hasOnlyState(disk) || DiskSpace.isLow(disk))
+            .toList();
     return disks.stream()
         .min(
             Comparator.comparingDouble(disk -> (double) disk.getFreeBytes() / disk.getTotalBytes()))

@@ -21,6 +21,10 @@ public enum DiagnosticCode {
   MANAGER_UNREACHABLE(SEVERITY_PROBLEM),
   /** A manager runs, but does not take part in the group. */
   MANAGER_OUTSIDE_GROUP(SEVERITY_PROBLEM),
+  /** The disk of a manager's data directory is full, or nearly so. */
+  MANAGER_DISK_FULL(SEVERITY_PROBLEM),
+  /** Less than a tenth of the disk of a manager's data directory is free. */
+  MANAGER_DISK_LOW(SEVERITY_WARNING),
   /** An even number of managers survives no more failures than one less. */
   EVEN_MANAGERS(SEVERITY_PROBLEM),
   /** Primacy was installed after a manager or an adapter had started. */

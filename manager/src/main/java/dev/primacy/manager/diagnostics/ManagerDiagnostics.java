@@ -3,6 +3,8 @@ package dev.primacy.manager.diagnostics;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.CACHE_MISSING;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.EVEN_MANAGERS;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.MANAGERS_READY;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.MANAGER_DISK_FULL;
+import static dev.primacy.manager.diagnostics.DiagnosticCode.MANAGER_DISK_LOW;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.MANAGER_OUTSIDE_GROUP;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.MANAGER_UNREACHABLE;
 import static dev.primacy.manager.diagnostics.DiagnosticCode.NOT_RESTARTED;
@@ -15,6 +17,7 @@ import dev.primacy.api.v1.ManagerRole;
 import dev.primacy.api.v1.ManagerStatus;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.core.events.LogLine;
+import dev.primacy.monitor.DiskSpace;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -68,7 +71,26 @@ final class ManagerDiagnostics {
     status.getManagersList().stream()
         .filter(ManagerStatus::getLacksStartupCache)
         .forEach(manager -> found.add(explainMissingCache(manager.getId())));
+    status.getManagersList().stream()
+        .filter(ManagerStatus::hasDisk)
+        .filter(
+            manager -> DiskSpace.isFull(manager.getDisk()) || DiskSpace.isLow(manager.getDisk()))
+        .forEach(manager -> found.add(explainDisk(manager)));
     return found;
+  }
+
+  private static Diagnostic explainDisk(ManagerStatus manager) {
+    return (DiskSpace.isFull(manager.getDisk()) ? MANAGER_DISK_FULL : MANAGER_DISK_LOW)
+        .createFor(
+            manager.getId(),
+            "manager %s: %s%s; without space it exits, and a failover needs a majority of the managers"
+                .formatted(
+                    manager.getId(),
+                    DiskSpace.describe(manager.getDisk()),
+                    manager.getRole() == ManagerRole.MANAGER_ROLE_UNREACHABLE
+                        ? " at its last answer"
+                        : ""),
+            "enlarge the disk or free space, but delete no file of the manager");
   }
 
   private static Diagnostic explainMissingCache(String id) {

@@ -77,6 +77,12 @@ public final class ManagerStatusMapper {
                 .setNotRestarted(InstalledProgram.isReplaced())
                 .setLacksStartupCache(InstalledProgram.lacksStartupCache())
                 .setZone(settings.zone())));
+    all.replaceAll((id, status) ->
+        peers
+            .disks()
+            .find(id)
+            .map(disk -> status.toBuilder().setDisk(disk).build())
+            .orElse(status));
     return List.copyOf(all.values());
   }
 

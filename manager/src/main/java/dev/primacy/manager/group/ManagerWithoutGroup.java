@@ -258,15 +258,16 @@ final class ManagerWithoutGroup extends ManagerServiceGrpc.ManagerServiceImplBas
   @Override
   public void ping(PingRequest request, StreamObserver<PingResponse> answer) {
     founding.recordWaitingManager(request.getFrom(), request.getInstance());
-    answer.onNext(
+    PingResponse.Builder response =
         PingResponse.newBuilder()
             .setManager(settings.id().name())
             .setVersion(BuildVersion.TEXT)
             .setFeatureLevel(AllClusters.NEWEST_LEVEL)
             .setZone(settings.zone())
             .setWaits(explainMissingGroup())
-            .addAllFounding(founding.configured())
-            .build());
+            .addAllFounding(founding.configured());
+    peers.disks().find(settings.id()).ifPresent(response::setDisk);
+    answer.onNext(response.build());
     answer.onCompleted();
   }
 

@@ -28,6 +28,7 @@ import dev.primacy.manager.config.BuildVersion;
 import dev.primacy.manager.config.ManagerSettings;
 import dev.primacy.manager.config.OtherManagers;
 import dev.primacy.manager.peers.JoinedGroup;
+import dev.primacy.manager.peers.ManagerDisks;
 import dev.primacy.manager.rpc.RequestRouter;
 import dev.primacy.os.InstalledProgram;
 import dev.primacy.tls.TlsFiles;
@@ -46,6 +47,7 @@ public final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase
   private final Optional<TlsFiles> tls;
   private final List<String> configured;
   private final JoinedGroup membership;
+  private final ManagerDisks disks;
   private final Supplier<LogStatus> status;
   private final AgentStreams.Inbox inbox;
   private final RequestRouter router;
@@ -56,6 +58,7 @@ public final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase
   public PeerService(
       ManagerSettings settings,
       JoinedGroup membership,
+      ManagerDisks disks,
       Supplier<LogStatus> status,
       AgentStreams.Inbox inbox,
       RequestRouter router,
@@ -67,6 +70,7 @@ public final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase
     this.tls = settings.tls();
     this.configured = settings.peers().stream().map(peer -> peer.id().name()).toList();
     this.membership = membership;
+    this.disks = disks;
     this.status = status;
     this.inbox = inbox;
     this.router = router;
@@ -95,6 +99,7 @@ public final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase
       log.members().forEach(m -> response.addMembers(m.id() + "." + m.incarnation()));
     }
     tls.map(ConnectionSecurity::readCertificateStatus).ifPresent(response::setCertificate);
+    disks.find(self).ifPresent(response::setDisk);
     response.addAllAddresses(OtherManagers.toMessages(log));
     log.leader().map(ManagerId::name).ifPresent(response::setLeader);
     answer.onNext(response.build());

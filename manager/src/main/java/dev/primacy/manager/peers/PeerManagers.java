@@ -55,6 +55,7 @@ public final class PeerManagers implements AutoCloseable {
   private final long pingMillis;
   private final ChannelCredentials credentials;
   private final OtherManagers configured;
+  private final ManagerDisks disks;
 
   // Guarded by this.
   private final Map<Address, ManagedChannel> channels = new HashMap<>();
@@ -72,6 +73,11 @@ public final class PeerManagers implements AutoCloseable {
     credentials = ConnectionSecurity.createChannelCredentials(settings.tls());
     configured = OtherManagers.fromConfiguration(settings);
     others = configured;
+    disks = new ManagerDisks(settings);
+  }
+
+  public ManagerDisks disks() {
+    return disks;
   }
 
   /** Connects to the members of the group from now on, instead of those in the configuration. */
@@ -188,6 +194,7 @@ public final class PeerManagers implements AutoCloseable {
       // After a move, another manager may use the address.
       Optional<PingResponse> answer =
           ping(address, instance).filter(a -> a.getManager().equals(manager.name()));
+      answer.filter(PingResponse::hasDisk).ifPresent(a -> disks.record(manager, a.getDisk()));
       if (answer.isPresent()) {
         synchronized (this) {
           others = others.withPreferredAddress(manager, address);
@@ -356,6 +363,7 @@ public final class PeerManagers implements AutoCloseable {
   @Override
   public synchronized void close() {
     isClosed = true;
+    disks.close();
     channels.values().forEach(ManagedChannel::shutdownNow);
   }
 

@@ -276,6 +276,7 @@ final class RequestRouterTest {
                 new PeerService(
                     settings,
                     joined,
+                    peers.disks(),
                     group,
                     (_, _) -> {},
                     router,

@@ -16,11 +16,12 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 
 /**
  * Calls the few system functions that the JDK does not offer: signals, process descriptors, the
- * sync of a whole file system, datagrams to a Unix socket, shared ports, reads into the page cache,
- * and requests to a device.
+ * sync and the inodes of a file system, datagrams to a Unix socket, shared ports, reads into the
+ * page cache, and requests to a device.
  */
 @SuppressWarnings("restricted") // only this class needs --enable-native-access
 public final class Libc {
@@ -104,6 +105,16 @@ public final class Libc {
         lookUpFunction("madvise", FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT));
   }
 
+  /** Linked at first use, because commands measure no disk. */
+  private static final class Inodes {
+    // In struct statvfs of 64-bit Linux, counted in longs.
+    static final int LENGTH = 14;
+    static final int TOTAL = 5;
+    static final int AVAILABLE = 7;
+    static final MethodHandle STATVFS =
+        lookUpFunction("statvfs", FunctionDescriptor.of(JAVA_INT, ADDRESS, ADDRESS));
+  }
+
   /** Linked at first use, because only a restart shares a port. */
   private static final class SharedPorts {
     static final int SOL_SOCKET = 1;
@@ -144,6 +155,17 @@ public final class Libc {
   /** Returns the system's text for an error number. */
   public static String describeError(int number) {
     return ((MemorySegment) call(Device.STRERROR, number)).reinterpret(LONGEST_ERROR).getString(0);
+  }
+
+  /** Returns how many files can still be created; empty if the file system names no limit. */
+  public static OptionalLong countFreeInodes(Path path) {
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment values = arena.allocate(JAVA_LONG, Inodes.LENGTH);
+      return (int) call(Inodes.STATVFS, arena.allocateFrom(path.toString()), values) == 0
+              && values.getAtIndex(JAVA_LONG, Inodes.TOTAL) > 0
+          ? OptionalLong.of(values.getAtIndex(JAVA_LONG, Inodes.AVAILABLE))
+          : OptionalLong.empty();
+    }
   }
 
   public static boolean isRoot() {

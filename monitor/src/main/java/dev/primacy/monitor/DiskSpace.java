@@ -1,4 +1,4 @@
-package dev.primacy.postgres.disk;
+package dev.primacy.monitor;
 
 import dev.primacy.api.v1.Disk;
 import dev.primacy.core.node.VolumeSample;
@@ -8,6 +8,8 @@ import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.ReplacementPaths;
 import dev.primacy.postgres.datadir.Tablespaces;
+import dev.primacy.postgres.disk.SeparateWalDisk;
+import dev.primacy.postgres.process.Libc;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,11 +21,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Measures the free space on the disks of the data, the WAL and the tablespaces. */
+/** Measures the free space on the disks of a server, an agent or a manager. */
 public final class DiskSpace {
 
   private static final long LARGEST_RESERVE = 1L << 30;
   private static final long TWO_SEGMENTS = 32L << 20;
+  private static final long MIN_FREE_INODES = 16;
+  private static final String STATE = "state";
 
   private DiskSpace() {}
 
@@ -32,6 +36,32 @@ public final class DiskSpace {
    * is left out.
    */
   public static List<Disk> measure(LocalServerSettings config) {
+    return List.copyOf(measureByDevice(config).values());
+  }
+
+  /** Also returns the disk of the agent's state directory, if that is another one. */
+  public static List<Disk> measureWithState(LocalServerSettings config) {
+    Map<Object, Disk> byDevice = measureByDevice(config);
+    measureByDevice(STATE, config.stateDir()).forEach(byDevice::putIfAbsent);
+    return List.copyOf(byDevice.values());
+  }
+
+  /** Returns the disk of a manager's data directory; empty if it cannot be read. */
+  public static Optional<Disk> measureDataDirectory(Path directory) {
+    return measureByDevice("data", directory).values().stream().findFirst();
+  }
+
+  private static Map<Object, Disk> measureByDevice(String content, Path directory) {
+    Map<Object, Disk> byDevice = new LinkedHashMap<>();
+    try {
+      add(byDevice, content, directory);
+    } catch (IOException e) {
+      // The next write there reports it.
+    }
+    return byDevice;
+  }
+
+  private static Map<Object, Disk> measureByDevice(LocalServerSettings config) {
     Map<Object, Disk> byDevice = new LinkedHashMap<>();
     try {
       add(byDevice, "data", config.dataDir());
@@ -49,7 +79,7 @@ public final class DiskSpace {
     } catch (IOException | NumberFormatException e) {
       // The data are being moved, or they are damaged, which the observation reports.
     }
-    return List.copyOf(byDevice.values());
+    return byDevice;
   }
 
   /**
@@ -82,6 +112,7 @@ public final class DiskSpace {
               .setPath(real.toString())
               .setFreeBytes(free)
               .setTotalBytes(total)
+              .setOutOfInodes(Libc.countFreeInodes(real).orElse(MIN_FREE_INODES) < MIN_FREE_INODES)
               .build(),
           (first, _) ->
               first.getContent().contains(content)
@@ -95,24 +126,35 @@ public final class DiskSpace {
     return Math.min(LARGEST_RESERVE, totalBytes / 20);
   }
 
+  /** Whether the disk has the agent's state directory, but no data of the server. */
+  public static boolean hasOnlyState(Disk disk) {
+    return disk.getContent().equals(STATE);
+  }
+
+  /** Whether writes to the disk may already fail. */
+  public static boolean isExhausted(Disk disk) {
+    return disk.getOutOfInodes() || disk.getFreeBytes() < TWO_SEGMENTS;
+  }
+
   public static boolean isLow(Disk disk) {
     return disk.getFreeBytes() < disk.getTotalBytes() / 10;
   }
 
   /** Whether the disk is full, or may be so within seconds. */
   public static boolean isFull(Disk disk) {
-    return disk.getFreeBytes() < Math.max(TWO_SEGMENTS, computeReserve(disk.getTotalBytes()));
+    return isExhausted(disk) || disk.getFreeBytes() < computeReserve(disk.getTotalBytes());
   }
 
   /** Returns a sentence such as "the WAL disk (/wal) is full, with 2.0 MB of 50 GB free". */
   public static String describe(Disk disk) {
-    return "the %s disk (%s) is %s, with %s of %s free"
+    return "the %s disk (%s) is %s, with %s of %s free%s"
         .formatted(
             disk.getContent(),
             disk.getPath(),
-            disk.getFreeBytes() < TWO_SEGMENTS ? "full" : "nearly full",
+            isExhausted(disk) ? "full" : "nearly full",
             Amounts.formatBytes(disk.getFreeBytes()),
-            Amounts.formatBytes(disk.getTotalBytes()));
+            Amounts.formatBytes(disk.getTotalBytes()),
+            disk.getOutOfInodes() ? ", but no inodes (see df -i)" : "");
   }
 
   /** Describes the disks that are full; empty if none is. */
