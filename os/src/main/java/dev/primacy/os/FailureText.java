@@ -7,9 +7,10 @@ import java.util.regex.Pattern;
 /** Says in plain words why something has failed, without the names of Java's classes. */
 public final class FailureText {
 
+  private static final int MAX_BYTES = 4000;
   private static final Pattern JARGON =
       Pattern.compile(
-          "(?:[a-z0-9]+\\.)+[\\w$]*(?:Exception|Error): |^[A-Z_]{7,}: |RST_STREAM |\\. HTTP/2 error code.*|\\w+\\(\\.\\.\\) failed(?: with error\\(-?\\d+\\))?: ");
+          "(?:[a-z0-9]+\\.){1,20}[\\w$]*(?:Exception|Error): |^[A-Z_]{7,}: |RST_STREAM |\\. HTTP/2 error code.*|\\w+\\(\\.\\.\\) failed(?: with error\\(-?\\d+\\))?: ");
 
   private FailureText() {}
 
@@ -26,7 +27,7 @@ public final class FailureText {
 
   /** Removes the names of classes, status codes and system calls from a library's message. */
   public static String stripJargon(String message) {
-    return JARGON.matcher(message).replaceAll("");
+    return JARGON.matcher(TextLimit.truncate(message, MAX_BYTES)).replaceAll("");
   }
 
   public static Throwable findRootCause(Throwable failure) {

@@ -25,6 +25,7 @@ public final class ProgramRunner {
 
   private static final int LONGEST_OUTPUT = 1 << 16;
   private static final int LINES_IN_MESSAGE = 5;
+  private static final int MAX_QUOTED_LINE_BYTES = 1000;
   // A process that the program left behind may keep the output open.
   private static final Duration LAST_OUTPUT_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration INTERVAL = Duration.ofMillis(50);
@@ -202,13 +203,22 @@ public final class ProgramRunner {
 
   private void readOutput(Process process, Predicate<String> enough) {
     try (BufferedReader lines = process.inputReader(UTF_8)) {
-      for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-        onLine.accept(line);
-        appendOutput(line);
-        if (enough.test(line)) {
-          outputComplete = true;
-          kill(process);
-          return;
+      StringBuilder line = new StringBuilder();
+      // readLine() has no limit, and pg_waldump prints all subtransactions of a commit in one line.
+      for (int last = 0, next = 0; next >= 0; last = next) {
+        next = lines.read();
+        if (next == '\r' || (next == '\n' && last != '\r') || (next < 0 && !line.isEmpty())) {
+          String text = line.toString();
+          line.setLength(0);
+          onLine.accept(text);
+          appendOutput(text);
+          if (enough.test(text)) {
+            outputComplete = true;
+            kill(process);
+            return;
+          }
+        } else if (next != '\n' && line.length() < LONGEST_OUTPUT) {
+          line.append((char) next);
         }
       }
     } catch (IOException e) {
@@ -228,7 +238,8 @@ public final class ProgramRunner {
     if (outputComplete || exitCode == 0) {
       return new Ended(Optional.empty(), text, OptionalInt.of(exitCode));
     }
-    List<String> lines = text.lines().toList();
+    List<String> lines =
+        text.lines().map(line -> TextLimit.truncate(line, MAX_QUOTED_LINE_BYTES)).toList();
     List<String> last = lines.subList(Math.max(0, lines.size() - LINES_IN_MESSAGE), lines.size());
     return new Ended(
         Optional.of(programName() + " failed: " + String.join(" / ", last)),

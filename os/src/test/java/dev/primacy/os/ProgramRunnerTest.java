@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 
 final class ProgramRunnerTest {
@@ -20,6 +21,20 @@ final class ProgramRunnerTest {
         ProgramRunner.run(List.of("/bin/sh"), "seq 99999; echo no >&2; exit 1", LIMIT);
     assertThat(ended.failure()).contains("sh failed: 99996 / 99997 / 99998 / 99999 / no");
     assertThat(ended.output()).hasSizeLessThan(200_000);
+  }
+
+  @Test
+  void anEndlessLineIsTruncatedWhileItIsRead() {
+    List<Integer> lengths = new CopyOnWriteArrayList<>();
+    ProgramRunner.Ended ended =
+        new ProgramRunner(List.of("sh"))
+            .onLine(line -> lengths.add(line.length()))
+            .runWithInput(
+                "head -c 1000000 /dev/zero; printf '\\r\\na\\r\\rend'; exit 1",
+                Deadline.after(LIMIT));
+
+    assertThat(lengths).containsExactly(1 << 16, 1, 0, 3);
+    assertThat(ended.failure().orElseThrow()).hasSizeLessThan(2000).endsWith("end");
   }
 
   @Test

@@ -1,6 +1,7 @@
 package dev.primacy.postgres.process;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
@@ -152,12 +153,21 @@ public final class RunningProcesses {
     } catch (IOException | DirectoryIteratorException e) {
       return 0; // it has closed a file, or has ended
     }
-    return Stream.of("net/tcp", "net/tcp6")
-        .flatMap(table -> readProcFile(pid, table).orElse("").lines())
-        .map(line -> line.strip().split(" +", -1))
-        .filter(row -> row.length > INODE && open.contains("socket:[" + row[INODE] + "]"))
-        .mapToLong(row -> Long.parseLong(row[QUEUES].split(":", -1)[0], 16))
-        .sum();
+    return sumUnsentBytes(PROC.resolve(pid + "/net/tcp"), open)
+        + sumUnsentBytes(PROC.resolve(pid + "/net/tcp6"), open);
+  }
+
+  /** The table has a line for each socket of the host, so it is not read as a whole. */
+  private static long sumUnsentBytes(Path table, List<String> open) {
+    try (Stream<String> lines = Files.lines(table, StandardCharsets.ISO_8859_1)) {
+      return lines
+          .map(line -> line.strip().split(" +", -1))
+          .filter(row -> row.length > INODE && open.contains("socket:[" + row[INODE] + "]"))
+          .mapToLong(row -> Long.parseLong(row[QUEUES].split(":", -1)[0], 16))
+          .sum();
+    } catch (IOException | UncheckedIOException e) {
+      return 0; // the process has ended, or the host has no IPv6
+    }
   }
 
   /** Returns the process title. PostgreSQL's child processes write their role there. */

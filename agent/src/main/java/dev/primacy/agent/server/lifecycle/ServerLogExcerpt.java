@@ -189,9 +189,10 @@ public record ServerLogExcerpt(LocalServerSettings config, SortedMap<Path, Long>
     }
     long from = sizes.getOrDefault(logFile, 0L);
     try (RandomAccessFile file = new RandomAccessFile(logFile.toFile(), "r")) {
-      from = from > file.length() ? 0 : from; // it was rotated
-      long begin = Math.max(from, file.length() - LONGEST);
-      byte[] tail = new byte[(int) Math.max(0, file.length() - begin)];
+      long end = file.length(); // only once, because one statement can add gigabytes meanwhile
+      from = from > end ? 0 : from; // it was rotated
+      long begin = Math.max(from, end - LONGEST);
+      byte[] tail = new byte[(int) (end - begin)];
       file.seek(begin);
       file.readFully(tail);
       String text = new String(tail, StandardCharsets.UTF_8);
