@@ -12,6 +12,8 @@ import java.io.InputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -22,10 +24,12 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +40,10 @@ public final class DurableFiles {
 
   private static final Set<PosixFilePermission> OWNER_ONLY =
       PosixFilePermissions.fromString("rw-------");
+
+  private static final int MAX_LISTING_BYTES = 6 << 20; // about 80,000 names of WAL files
+  private static final int STRING_OVERHEAD_BYTES = 48;
+  private static final int SMALL_DIRECTORY_BYTES = 64 << 10;
 
   private DurableFiles() {}
 
@@ -218,15 +226,52 @@ public final class DurableFiles {
         });
   }
 
-  /** Returns the names in a directory. It is fast enough to list {@code pg_wal} at every poll. */
+  /** Returns all names in a directory, and fails if they are too many for the agent's heap. */
   public static List<String> listNames(Path directory) throws IOException {
-    String[] names = directory.toFile().list();
-    if (names != null) {
-      return List.of(names);
+    return listNames(directory, _ -> true);
+  }
+
+  /** Like {@link #listNames(Path)}, but only the wanted names count. */
+  public static List<String> listNames(Path directory, Predicate<String> wanted)
+      throws IOException {
+    List<String> names = new ArrayList<>();
+    AtomicLong bytes = new AtomicLong();
+    forEachName(
+        directory,
+        name -> {
+          if (wanted.test(name)) {
+            if (bytes.addAndGet(name.length() + STRING_OVERHEAD_BYTES) > MAX_LISTING_BYTES) {
+              throw new IOException(directory + " has too many files: more than " + names.size());
+            }
+            names.add(name);
+          }
+        });
+    return names;
+  }
+
+  /** Receives the names in a directory. */
+  @FunctionalInterface
+  public interface NameVisitor {
+    void visit(String name) throws IOException;
+  }
+
+  /** Visits a directory of any size. It is fast enough to read {@code pg_wal} at every poll. */
+  public static void forEachName(Path directory, NameVisitor visitor) throws IOException {
+    String[] few =
+        directory.toFile().length() < SMALL_DIRECTORY_BYTES ? directory.toFile().list() : null;
+    if (few != null) {
+      for (String name : few) {
+        visitor.visit(name);
+      }
+      return;
     }
-    // This way is slower, but its exception says what is wrong.
-    try (Stream<Path> files = Files.list(directory)) {
-      return files.map(file -> file.getFileName().toString()).toList();
+    // This way is slower, but it keeps no list, and its exception says what is wrong.
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
+      for (Path file : files) {
+        visitor.visit(String.valueOf(file.getFileName()));
+      }
+    } catch (DirectoryIteratorException e) {
+      throw new IOException(e);
     }
   }
 }

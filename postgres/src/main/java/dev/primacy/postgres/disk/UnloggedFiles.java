@@ -8,6 +8,7 @@ import dev.primacy.postgres.datadir.Tablespaces;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -71,8 +72,7 @@ public record UnloggedFiles(DataDirectory data) {
   }
 
   private void link(Path database, Path links, StringBuilder script) throws IOException {
-    List<String> names = DurableFiles.listNames(database);
-    List<String> initForks = names.stream().filter(name -> name.endsWith("_init")).toList();
+    List<String> initForks = DurableFiles.listNames(database, name -> name.endsWith("_init"));
     if (initForks.isEmpty()) {
       return;
     }
@@ -90,12 +90,14 @@ public record UnloggedFiles(DataDirectory data) {
         relations.add(relation);
       }
     }
-    for (String name : names) {
-      Matcher parts = RELATION_FILE.matcher(name);
-      if (parts.matches() && relations.contains(parts.group(1))) {
-        Files.createLink(links.resolve(name), database.resolve(name));
-      }
-    }
+    DurableFiles.forEachName(
+        database,
+        name -> {
+          Matcher parts = RELATION_FILE.matcher(name);
+          if (parts.matches() && relations.contains(parts.group(1))) {
+            Files.createLink(links.resolve(name), database.resolve(name));
+          }
+        });
     DurableFiles.syncDirectory(links);
     script.append(
         "find %1$s ! -type d -exec ln -f -t %2$s {} +; sync %2$s\n"
@@ -107,9 +109,12 @@ public record UnloggedFiles(DataDirectory data) {
    * old pages, an insert would loop for ever.
    */
   private static boolean isGist(Path initFork) throws IOException {
-    ByteBuffer pages = ByteBuffer.wrap(Files.readAllBytes(initFork)).order(ByteOrder.nativeOrder());
-    return pages.limit() > Short.BYTES
-        && pages.getShort(pages.limit() - Short.BYTES) == GIST_PAGE_ID;
+    try (FileChannel file = FileChannel.open(initFork)) {
+      ByteBuffer last = ByteBuffer.allocate(Short.BYTES).order(ByteOrder.nativeOrder());
+      return file.size() > Short.BYTES
+          && file.read(last, file.size() - Short.BYTES) == Short.BYTES
+          && last.getShort(0) == GIST_PAGE_ID;
+    }
   }
 
   /** Whether the script leaves GiST indexes without pages in the database with this OID. */

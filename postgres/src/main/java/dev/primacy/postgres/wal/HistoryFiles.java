@@ -444,8 +444,7 @@ public record HistoryFiles(Path wal) {
   }
 
   private List<Integer> listNumbers() throws IOException {
-    return DurableFiles.listNames(wal).stream()
-        .filter(WalFileNames::isHistory)
+    return DurableFiles.listNames(wal, WalFileNames::isHistory).stream()
         .map(WalFileNames::parseTimeline)
         .toList();
   }

@@ -16,12 +16,16 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
-import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.LongStream;
 
 /** Finds and reads the WAL segment files of one {@code pg_wal} directory. */
 public record Segments(Path wal) {
@@ -50,7 +54,7 @@ public record Segments(Path wal) {
     HistoryFiles history = new HistoryFiles(wal);
     String ending = WalFileNames.formatSegmentName(0, number, segmentBytes).substring(8);
     List<Integer> there =
-        listNames(ending).stream()
+        listNames(name -> name.endsWith(ending)).stream()
             .map(WalFileNames::parseTimeline)
             .sorted(Comparator.reverseOrder())
             .toList();
@@ -67,15 +71,14 @@ public record Segments(Path wal) {
    * if the file with the end is missing.
    */
   public Lsn findOldestBefore(Lsn end, long segmentBytes) throws IOException {
-    Set<Long> there = new HashSet<>();
-    for (String name : listNames()) {
-      there.add(Segment.of(name, segmentBytes).number());
-    }
+    LongStream.Builder numbers = LongStream.builder();
+    forEachName(name -> numbers.add(Segment.of(name, segmentBytes).number()));
+    long[] there = numbers.build().sorted().toArray();
     long oldest = Long.divideUnsigned(end.value() - 1, segmentBytes) + 1;
-    if (!there.contains(oldest - 1)) {
+    if (Arrays.binarySearch(there, oldest - 1) < 0) {
       return Lsn.ZERO;
     }
-    while (there.contains(oldest - 1)) {
+    while (Arrays.binarySearch(there, oldest - 1) >= 0) {
       oldest--;
     }
     return new Lsn(oldest * segmentBytes);
@@ -88,7 +91,7 @@ public record Segments(Path wal) {
   public Fork findNewestTimelineAfter(Fork known) throws IOException {
     HistoryFiles history = new HistoryFiles(wal);
     Fork newest = known;
-    for (String name : listNames().stream().sorted().toList()) {
+    for (String name : pickForEachTimeline(BinaryOperator.minBy(String::compareTo)).values()) {
       long bytes = Files.size(wal.resolve(name));
       Segment segment = Segment.of(name, bytes);
       if (segment.timeline() > newest.timeline() && history.wasUsed(segment.timeline())) {
@@ -100,9 +103,8 @@ public record Segments(Path wal) {
 
   /** Returns the last file of a timeline; empty if it has none. */
   public Optional<Path> findLastFile(int timeline) throws IOException {
-    return listNames().stream()
-        .filter(name -> WalFileNames.parseTimeline(name) == timeline)
-        .max(Comparator.naturalOrder())
+    return Optional.ofNullable(
+            pickForEachTimeline(BinaryOperator.maxBy(String::compareTo)).get(timeline))
         .map(wal::resolve);
   }
 
@@ -171,7 +173,7 @@ public record Segments(Path wal) {
     }
     long segmentBytes = Files.size(source.get());
     long known = held.lsn().value() % segmentBytes;
-    for (String name : listNames()) {
+    for (String name : listNamesNear(held.lsn())) {
       Segment segment = Segment.of(name, segmentBytes);
       boolean later =
           segment.number() == held.lsn().value() / segmentBytes
@@ -203,7 +205,7 @@ public record Segments(Path wal) {
       return false;
     }
     long bytes = Files.size(source.get());
-    return listNames().stream()
+    return listNamesNear(end.lsn()).stream()
         .map(name -> Segment.of(name, bytes))
         .noneMatch(segment ->
             segment.number() == end.lsn().value() / bytes
@@ -263,7 +265,7 @@ public record Segments(Path wal) {
 
   /** Returns the file of this timeline that contains the position; empty if it is missing. */
   public Optional<Path> findFile(int timeline, Lsn lsn) throws IOException {
-    for (String name : listNames()) {
+    for (String name : listNamesNear(lsn)) {
       if (WalFileNames.parseTimeline(name) != timeline) {
         continue;
       }
@@ -284,9 +286,11 @@ public record Segments(Path wal) {
   public List<Path> listFilesFrom(Fork divergence, long segmentBytes) throws IOException {
     long first = Long.divideUnsigned(divergence.lsn().value(), segmentBytes);
     List<Path> files = new ArrayList<>();
-    for (String name : listNames()) {
+    for (String name :
+        listNames(each ->
+            WalFileNames.isSegment(each) && Segment.of(each, segmentBytes).number() >= first)) {
       Segment segment = Segment.of(name, segmentBytes);
-      boolean wanted = segment.timeline() >= divergence.timeline() && segment.number() >= first;
+      boolean wanted = segment.timeline() >= divergence.timeline();
       Path file = wal.resolve(name);
       if (wanted && readStartPosition(file) == segment.number() * segmentBytes) {
         files.add(file);
@@ -317,13 +321,31 @@ public record Segments(Path wal) {
     return timeline;
   }
 
-  private List<String> listNames() throws IOException {
-    return listNames("");
+  /** Returns the segments within the same 4 GB of WAL, whatever their size is. */
+  private List<String> listNamesNear(Lsn lsn) throws IOException {
+    String middle = HexFormat.of().withUpperCase().toHexDigits((int) (lsn.value() >>> 32));
+    return listNames(name -> name.startsWith(middle, 8));
   }
 
-  private List<String> listNames(String ending) throws IOException {
-    return DurableFiles.listNames(wal).stream()
-        .filter(name -> name.endsWith(ending) && WalFileNames.isSegment(name))
-        .toList();
+  private List<String> listNames(Predicate<String> wanted) throws IOException {
+    return DurableFiles.listNames(wal, name -> wanted.test(name) && WalFileNames.isSegment(name));
+  }
+
+  private SortedMap<Integer, String> pickForEachTimeline(BinaryOperator<String> choice)
+      throws IOException {
+    SortedMap<Integer, String> picked = new TreeMap<>();
+    forEachName(name -> picked.merge(WalFileNames.parseTimeline(name), name, choice));
+    return picked;
+  }
+
+  /** Keeps no list, because a stuck archiver or slot can leave any number of segments. */
+  private void forEachName(Consumer<String> visitor) throws IOException {
+    DurableFiles.forEachName(
+        wal,
+        name -> {
+          if (WalFileNames.isSegment(name)) {
+            visitor.accept(name);
+          }
+        });
   }
 }

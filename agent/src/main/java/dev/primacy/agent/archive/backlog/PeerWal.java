@@ -20,6 +20,7 @@ import java.util.TreeMap;
 /** Reads the backlog and the waiting segments of another node, with the rights of a rewind. */
 final class PeerWal implements AutoCloseable {
 
+  private static final int MAX_FILES = 50_000;
   private static final int PIECE = 256 * 1024;
 
   private final Address address;
@@ -77,7 +78,14 @@ final class PeerWal implements AutoCloseable {
   }
 
   private List<String> list(String directory) throws SQLException {
-    return queryColumn("select pg_catalog.pg_ls_dir(?, true, false)", directory);
+    List<String> names =
+        queryColumn("select pg_catalog.pg_ls_dir(?, true, false) limit " + MAX_FILES, directory);
+    if (names.size() == MAX_FILES) {
+      // With a part of the list, a waiting file could pass for archived.
+      throw new SQLException(
+          "%s on %s has too many files: at least %d".formatted(directory, address, MAX_FILES));
+    }
+    return names;
   }
 
   private List<String> queryColumn(String query, String argument) throws SQLException {
