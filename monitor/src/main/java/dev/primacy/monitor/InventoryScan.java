@@ -3,8 +3,11 @@ package dev.primacy.monitor;
 import dev.primacy.api.v1.DefectKind;
 import dev.primacy.api.v1.HostDefect;
 import dev.primacy.api.v1.ServerInventory;
+import dev.primacy.core.units.Omitted;
 import dev.primacy.os.Deadline;
+import dev.primacy.os.TextLimit;
 import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.session.Queries;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.File;
 import java.sql.ResultSet;
@@ -18,6 +21,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -27,14 +31,18 @@ import java.util.stream.Stream;
  * <p>Other roles own these databases. So it reads only system catalogs, calls none of their
  * functions, loads none of their libraries, and locks none of their tables. Each session ends
  * within the 5 s for which DROP DATABASE and CREATE DATABASE wait for other sessions.
+ *
+ * <p>Those roles also decide how many objects there are, and how long each text other than a name
+ * is. So the queries limit both.
  */
 public final class InventoryScan {
 
   private static final Duration ANSWER = Duration.ofSeconds(2);
   private static final Duration VISIT = Duration.ofSeconds(1);
   private static final int MOST_UNLOGGED = 10;
-  // They travel with each report.
-  private static final int MOST_DEFECTS_OF_A_KIND = 50;
+  private static final int MAX_ROWS = 2000; // of one query in one database
+  private static final int MAX_SETTINGS = 50;
+  private static final int MAX_SUBJECT_BYTES = 600;
   private static final int FIRST_WITH_DATABASE_VERSIONS = 150000;
 
   /** How PostgreSQL refuses a locale or a library that it cannot load. */
@@ -42,11 +50,11 @@ public final class InventoryScan {
 
   // A limit of -2 marks a database that is half dropped.
   private static final String DATABASES =
-      "select datname, datcollate from pg_database where datallowconn and datconnlimit <> -2";
+      "select datname, substr(datcollate, 1, 100) from pg_database where datallowconn and datconnlimit <> -2 order by 1";
 
   private static final String DATABASE_VERSIONS =
       """
-      select quote_ident(datname), coalesce(datcollversion, ''),
+      select quote_ident(datname), coalesce(substr(datcollversion, 1, 60), ''),
              coalesce(pg_database_collation_actual_version(oid), '')
       from pg_database where datallowconn and datconnlimit <> -2 order by oid desc
       """;
@@ -72,8 +80,9 @@ public final class InventoryScan {
 
   private static final String LIBRARIES =
       """
-      select distinct probin from pg_proc
+      select distinct substr(probin, 1, 1000) from pg_proc
       where oid >= 16384 and prolang = (select oid from pg_language where lanname = 'c')
+      order by 1
       """;
 
   // pg_depend has no rows for built-in collations, such as "unicode".
@@ -83,15 +92,16 @@ public final class InventoryScan {
       where oid in (select refobjid from pg_depend where refclassid = 'pg_collation'::regclass
                     union select unnest(indcollation::oid[]) from pg_index where indexrelid >= 16384)
         and collprovider <> 'd' and not pg_is_other_temp_schema(collnamespace)
-      order by 1
+      order by oid
       """;
 
   // pg_table_size() would wait for a TRUNCATE, so the files are measured.
   private static final String UNLOGGED =
       """
       select oid::regclass::text, relkind = 'S', coalesce(pg_relation_filepath(oid), ''),
-             coalesce(pg_relation_filepath(reltoastrelid), '')
+             coalesce(pg_relation_filepath(reltoastrelid), ''), count(*) over ()
       from pg_class where relpersistence = 'u' and relkind in ('r', 'S') and not pg_is_in_recovery()
+      order by relpages desc, oid
       """;
 
   private record Pair(String name, String value) {
@@ -100,7 +110,7 @@ public final class InventoryScan {
     }
   }
 
-  private record Unlogged(String name, boolean sequence, long bytes) {
+  private record Unlogged(String name, boolean sequence, long bytes, long allInDatabase) {
     String describe() {
       return sequence
           ? "the sequence " + name
@@ -116,17 +126,21 @@ public final class InventoryScan {
     }
   }
 
-  /** What one database needs, and the defects that showed in it. */
-  private record Visit(List<String> libraries, List<String> extensions, List<HostDefect> defects) {}
+  /** What this host has installed. */
+  private record Software(List<String> extensions, String libdir, String searchPath) {}
 
   private final LocalServerSettings config;
-  private final SortedMap<String, Visit> visits;
+  private final SortedMap<String, BoundedDefects.Share> visits;
   private final List<Unlogged> unlogged = new ArrayList<>();
   private final SortedMap<String, String> settings = new TreeMap<>();
 
+  private final BoundedDefects defects = new BoundedDefects();
+  private long unloggedCount;
+  private Omitted otherVersions = Omitted.NONE;
   private boolean complete = true;
 
-  private InventoryScan(LocalServerSettings config, SortedMap<String, Visit> visits) {
+  private InventoryScan(
+      LocalServerSettings config, SortedMap<String, BoundedDefects.Share> visits) {
     this.config = config;
     this.visits = visits;
   }
@@ -137,7 +151,7 @@ public final class InventoryScan {
    * last visit.
    */
   public static Supplier<Optional<ServerInventory>> createScanner(LocalServerSettings config) {
-    SortedMap<String, Visit> visits = new TreeMap<>();
+    SortedMap<String, BoundedDefects.Share> visits = new TreeMap<>();
     return () -> {
       try {
         return Optional.of(new InventoryScan(config, visits).run());
@@ -148,14 +162,13 @@ public final class InventoryScan {
   }
 
   private ServerInventory run() throws SQLException {
-    List<HostDefect> defects = new ArrayList<>();
     List<Pair> databases;
     List<String> rules;
     List<String> available;
     Pair path;
     try (SuperuserSession session = SuperuserSession.open(config, ANSWER)) {
       databases = session.query(DATABASES, Pair::read);
-      defects.addAll(compareDefaultCollations(session));
+      defects.add(compareDefaultCollations(session));
       rules = session.query(CLIENT_RULES, row -> row.getString(1));
       available =
           session.query("select name from pg_available_extensions", row -> row.getString(1));
@@ -164,22 +177,21 @@ public final class InventoryScan {
           .query(SETTINGS, Pair::read)
           .forEach(s -> settings.put(s.name(), s.value().replace(" ", "")));
     }
-    databases.forEach(database -> scanDatabase(database.name(), database.value()));
-    visits.keySet().retainAll(databases.stream().map(Pair::name).toList());
-    visits.values().stream()
-        .flatMap(visit -> visit.extensions().stream())
-        .filter(name -> !available.contains(name))
-        .sorted()
-        .forEach(name -> defects.add(describeMissing("the extension " + name)));
-    visits.values().stream()
-        .flatMap(visit -> visit.libraries().stream())
-        .distinct()
-        .filter(name -> !isInstalled(name, path.name(), path.value()))
-        .sorted()
-        .forEach(name -> defects.add(describeMissing("the library " + name)));
-    visits.values().forEach(visit -> defects.addAll(visit.defects()));
+    Software software = new Software(available, path.name(), path.value());
+    visits.keySet().retainAll(databases.stream().map(Pair::name).collect(Collectors.toSet()));
+    for (Pair database : databases) {
+      BoundedDefects.Share before = visits.getOrDefault(database.name(), BoundedDefects.Share.NONE);
+      visits.put(
+          database.name(),
+          scanDatabase(database.name(), database.value(), software)
+              .map(defects::add)
+              .orElseGet(() -> defects.add(before)));
+    }
+    if (otherVersions.count() > 0) {
+      settings.put("the version of further collations", otherVersions.describe());
+    }
     return ServerInventory.newBuilder()
-        .addAllDefects(keepFirstOfEachKind(defects))
+        .addAllDefects(defects.toList())
         .addAllUnlogged(listLargestUnlogged())
         .putAllSettings(settings)
         .addAllClientRules(rules)
@@ -187,9 +199,11 @@ public final class InventoryScan {
         .build();
   }
 
-  private void scanDatabase(String database, String locale) {
+  /** Returns empty if the database does not answer. */
+  private Optional<List<HostDefect>> scanDatabase(
+      String database, String locale, Software software) {
     try (SuperuserSession session = SuperuserSession.open(config, database, ANSWER)) {
-      read(session, database);
+      return read(session, database, software);
     } catch (SQLException e) {
       if (isNotLoaded(e)) {
         HostDefect defect =
@@ -199,43 +213,66 @@ public final class InventoryScan {
                         database,
                         locale,
                         String.valueOf(e.getMessage()).lines().findFirst().orElse("")));
-        visits.put(database, new Visit(List.of(), List.of(), List.of(defect)));
-      } else if (!SuperuserSession.lacksDatabase(e)) {
-        complete = false;
+        return Optional.of(List.of(defect));
       }
+      complete &= SuperuserSession.lacksDatabase(e);
+      return Optional.empty();
     }
   }
 
-  private void read(SuperuserSession session, String database) {
+  private Optional<List<HostDefect>> read(
+      SuperuserSession session, String database, Software software) {
     Deadline end = Deadline.after(VISIT.multipliedBy(2));
     try {
       session.execute("set statement_timeout = " + VISIT.toMillis());
-      List<HostDefect> defects = new ArrayList<>();
-      for (Pair collation : session.query(COLLATIONS, Pair::read)) {
+      // Otherwise each scan would copy the whole version of a collation into the server's log.
+      session.execute("set log_min_messages = log");
+      List<HostDefect> found = new ArrayList<>();
+      queryFirst(session, "select extname from pg_extension order by 1", row -> row.getString(1))
+          .stream()
+          .filter(name -> !software.extensions().contains(name))
+          .forEach(name -> found.add(describeMissing("the extension " + name)));
+      queryFirst(session, LIBRARIES, row -> row.getString(1)).stream()
+          .filter(name -> !isInstalled(name, software.libdir(), software.searchPath()))
+          .forEach(name -> found.add(describeMissing("the library " + name)));
+      readUnlogged(session, database);
+      for (Pair collation : queryFirst(session, COLLATIONS, Pair::read)) {
         if (end.hasPassed()) {
           complete = false;
-          return;
+          return Optional.empty();
         }
-        tryCollation(session, database, collation).ifPresent(defects::add);
+        tryCollation(session, database, collation).ifPresent(found::add);
       }
-      visits.put(
-          database,
-          new Visit(
-              session.query(LIBRARIES, row -> row.getString(1)),
-              session.query("select extname from pg_extension", row -> row.getString(1)),
-              defects));
-      unlogged.addAll(
-          session.query(
-              UNLOGGED,
-              row ->
-                  new Unlogged(
-                      database + "." + row.getString(1),
-                      row.getBoolean(2),
-                      measureTableSize(row.getString(3)) + measureTableSize(row.getString(4)))));
-
+      return Optional.of(found);
     } catch (SQLException e) {
       complete = false;
+      return Optional.empty();
     }
+  }
+
+  private <T> List<T> queryFirst(
+      SuperuserSession session, String sql, SuperuserSession.Reader<T> reader) throws SQLException {
+    List<T> rows = session.query(sql + " limit " + MAX_ROWS, reader);
+    complete &= rows.size() < MAX_ROWS;
+    return rows;
+  }
+
+  /** Counts all, and keeps the largest. */
+  private void readUnlogged(SuperuserSession session, String database) throws SQLException {
+    List<Unlogged> found =
+        session.query(
+            UNLOGGED + " limit " + MAX_ROWS,
+            row ->
+                new Unlogged(
+                    database + "." + row.getString(1),
+                    row.getBoolean(2),
+                    measureTableSize(row.getString(3)) + measureTableSize(row.getString(4)),
+                    row.getLong(5)));
+    unloggedCount += found.isEmpty() ? 0 : found.getFirst().allInDatabase();
+    unlogged.addAll(found);
+    unlogged.sort(
+        Comparator.comparingLong(Unlogged::bytes).reversed().thenComparing(Unlogged::name));
+    unlogged.subList(Math.min(MOST_UNLOGGED, unlogged.size()), unlogged.size()).clear();
   }
 
   /** Only a comparison loads the locale. PostgreSQL tells its version even if it is missing. */
@@ -243,10 +280,11 @@ public final class InventoryScan {
       SuperuserSession session, String database, Pair collation) throws SQLException {
     String name = "the collation %s.%s".formatted(database, collation.name());
     String sql =
-        "select quote_ident(current_database()), coalesce(collversion, ''), coalesce(pg_collation_actual_version(oid), ''), 'a'::text < 'b' collate %s from pg_collation where oid = %s"
+        "select quote_ident(current_database()), coalesce(substr(collversion, 1, 60), ''), coalesce(pg_collation_actual_version(oid), ''), 'a'::text < 'b' collate %s from pg_collation where oid = %s"
             .formatted(collation.name(), collation.value());
     try {
-      return session.query(sql, Versions::read).stream()
+      // The session would keep each of these statements.
+      return Queries.queryAll(session.connection(), sql, Versions::read).stream()
           .findFirst()
           .flatMap(versions ->
               compare(
@@ -282,7 +320,11 @@ public final class InventoryScan {
       return Optional.empty();
     }
     if (versions.recorded().isEmpty()) {
-      settings.put("the version of " + name, versions.actual());
+      if (settings.size() < MAX_SETTINGS) {
+        settings.put("the version of " + name, versions.actual());
+      } else {
+        otherVersions = otherVersions.plus(Omitted.of(List.of(name + versions.actual())));
+      }
       return Optional.empty();
     }
     return Optional.of(
@@ -303,17 +345,8 @@ public final class InventoryScan {
   private static HostDefect describeMissing(String subject) {
     return HostDefect.newBuilder()
         .setKind(DefectKind.DEFECT_KIND_MISSING_SOFTWARE)
-        .setSubject(subject)
+        .setSubject(TextLimit.truncate(subject, MAX_SUBJECT_BYTES))
         .build();
-  }
-
-  private static List<HostDefect> keepFirstOfEachKind(List<HostDefect> all) {
-    return all.stream()
-        .map(HostDefect::getKind)
-        .distinct()
-        .flatMap(kind ->
-            all.stream().filter(d -> d.getKind() == kind).distinct().limit(MOST_DEFECTS_OF_A_KIND))
-        .toList();
   }
 
   /** On a full disk, a new session can fail with the same SQLSTATE as for a missing locale. */
@@ -343,13 +376,8 @@ public final class InventoryScan {
   }
 
   private List<String> listLargestUnlogged() {
-    Stream<String> largest =
-        unlogged.stream()
-            .sorted(
-                Comparator.comparingLong(Unlogged::bytes).reversed().thenComparing(Unlogged::name))
-            .limit(MOST_UNLOGGED)
-            .map(Unlogged::describe);
-    int more = unlogged.size() - MOST_UNLOGGED;
+    Stream<String> largest = unlogged.stream().map(Unlogged::describe);
+    long more = unloggedCount - unlogged.size();
     return Stream.concat(largest, more > 0 ? Stream.of(more + " more") : Stream.empty()).toList();
   }
 }

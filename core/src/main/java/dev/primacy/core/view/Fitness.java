@@ -8,6 +8,7 @@ import dev.primacy.core.node.Defect.Weight;
 import dev.primacy.core.node.HostCondition;
 import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.speed.NodeSpeed;
+import dev.primacy.core.units.Omitted;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -152,8 +153,9 @@ public record Fitness(ClusterView view) {
 
   /** Names the first few subjects. */
   public static String formatSubjects(List<Defect> defects) {
+    long more = Omitted.of(defects.stream().skip(MAX_NAMED).map(Defect::subject).toList()).count();
     return defects.stream().limit(MAX_NAMED).map(Defect::subject).collect(Collectors.joining(", "))
-        + (defects.size() > MAX_NAMED ? " and more" : "");
+        + (more > 0 ? " and " + more + " more" : "");
   }
 
   /** A fault that all nodes share must exclude none of them. */

@@ -3,7 +3,6 @@ package dev.primacy.postgres.session;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.net.ProtocolException;
 import java.net.Socket;
 import java.net.SocketAddress;
 import java.net.SocketTimeoutException;
@@ -31,13 +30,10 @@ final class LocalSocket extends Socket {
    */
   static final int LOGIN_SECONDS = 1;
 
-  // The driver reads a notice or an error as a whole, and has no limit for it. A user's function
-  // can raise one that is larger than the agent's heap.
-  private static final int LARGEST_READ_BYTES = 2 << 20;
-
   private final SocketChannel channel;
   private final Selector selector;
   private final int loginMillis;
+  private final InputStream answers = new BoundedAnswers(openInput(), this);
   private volatile int timeoutMillis;
 
   LocalSocket(Path path, int loginMillis) throws IOException {
@@ -51,6 +47,10 @@ final class LocalSocket extends Socket {
 
   @Override
   public InputStream getInputStream() {
+    return answers;
+  }
+
+  private InputStream openInput() {
     return new InputStream() {
       @Override
       public int read() throws IOException {
@@ -61,10 +61,6 @@ final class LocalSocket extends Socket {
       @Override
       public int read(byte[] bytes, int offset, int length) throws IOException {
         Objects.checkFromIndexSize(offset, length, bytes.length);
-        if (bytes.length > LARGEST_READ_BYTES) {
-          LocalSocket.this.close();
-          throw new ProtocolException("PostgreSQL has sent a message of more than 2 MB");
-        }
         ByteBuffer buffer = ByteBuffer.wrap(bytes, offset, length);
         while (true) {
           int count = channel.read(buffer);

@@ -56,6 +56,7 @@ public final class OwnDatabase {
             <> '{int8,text,int8,int4,timestamptz}' or relnatts <> 5
       union all
       select 'it was renamed' where current_database() <> 'primacy'
+      limit 1
       """;
 
   private OwnDatabase() {}

@@ -1,8 +1,10 @@
 package dev.primacy.postgres.session;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
@@ -12,6 +14,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class LocalSocketTest {
+  @Test
+  void passesOnThePlainTextOfAPostmasterThatCannotFork() throws IOException {
+    byte[] refusal = "Ecould not fork new process for connection\n\0".getBytes(UTF_8);
+
+    assertThat(new BoundedAnswers(new ByteArrayInputStream(refusal), () -> {}))
+        .hasBinaryContent(refusal);
+  }
+
   @Test
   void closesItselfIfTheGoodbyeToAStoppedServerFails(@TempDir Path directory) throws IOException {
     Path path = directory.resolve("s");

@@ -6,7 +6,6 @@ import dev.primacy.os.TaskSupervisor;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
-import java.net.ProtocolException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -33,7 +32,7 @@ final class YieldingSession implements AutoCloseable {
   // PostgreSQL counts the cost anew for each statement, so it would not slow down small tables.
   private static final Duration SHORTEST_STATEMENT = Duration.ofMillis(50);
   private static final Duration LOCK_CHECK_INTERVAL = Duration.ofMillis(250);
-  private static final Duration NOTICE_INTERVAL = Duration.ofMillis(20);
+  private static final Duration RESULT_INTERVAL = Duration.ofMillis(20);
   private static final String LOCK_NOT_AVAILABLE = "55P03";
 
   // SKIP_LOCKED does not cover indexes and children.
@@ -77,12 +76,7 @@ final class YieldingSession implements AutoCloseable {
     CompletableFuture<Result> result =
         TaskSupervisor.supplyAsync("analyze-table", () -> runIfAllowed(statement, sql));
     while (wanted.getAsBoolean() && !checkLocksIfDue()) {
-      if (lockCheck.await(
-          NOTICE_INTERVAL,
-          () -> {
-            statement.clearWarnings(); // an index expression may raise one for each row
-            return result.isDone() && earliestEnd.hasPassed();
-          })) {
+      if (lockCheck.await(RESULT_INTERVAL, () -> result.isDone() && earliestEnd.hasPassed())) {
         statement.close();
         return result.join();
       }
@@ -103,9 +97,7 @@ final class YieldingSession implements AutoCloseable {
       statement.execute(sql);
       return new Result.Done();
     } catch (SQLException e) {
-      boolean isTooLarge = e.getCause() instanceof ProtocolException; // it would be so again
-      return (SuperuserSession.isLost(e) && !isTooLarge)
-              || LOCK_NOT_AVAILABLE.equals(e.getSQLState())
+      return SuperuserSession.isLost(e) || LOCK_NOT_AVAILABLE.equals(e.getSQLState())
           ? new Result.Interrupted()
           : new Result.Failed(e);
     }

@@ -37,13 +37,16 @@ public final class UnloggedTables {
   // A value from ALTER SYSTEM is saved behind this, as a comment for the shell.
   private static final String BEFORE_SAVED = UnloggedFiles.COMMAND + " #";
   private static final Duration AFTER_FAILURE = Duration.ofSeconds(30);
+  private static final int MAX_INDEXES_AT_ONCE = 1000;
   private static final String DATABASES =
       "select oid, datname from pg_database where datconnlimit <> -2";
   private static final String WITHOUT_PAGES =
       """
       select oid::regclass::text from pg_class
       where case when relpersistence = 'u' and relkind = 'i' then pg_relation_size(oid) = 0 end
-      """;
+      limit %d
+      """
+          .formatted(MAX_INDEXES_AT_ONCE);
 
   private final LocalInstance instance;
   private final UnloggedFiles files;
@@ -174,10 +177,14 @@ public final class UnloggedTables {
         try (var session =
             SuperuserSession.open(instance.config(), database.getValue(), patience)) {
           session.disableTimeout();
-          for (String index : session.query(WITHOUT_PAGES, row -> row.getString(1))) {
-            LOGGER.info("rebuilding the unlogged index {}; its table waits for that", index);
-            session.execute("reindex index " + index);
-          }
+          List<String> indexes;
+          do {
+            indexes = session.query(WITHOUT_PAGES, row -> row.getString(1));
+            for (String index : indexes) {
+              LOGGER.info("rebuilding the unlogged index {}; its table waits for that", index);
+              session.execute("reindex index " + index);
+            }
+          } while (indexes.size() == MAX_INDEXES_AT_ONCE);
         }
       }
     }

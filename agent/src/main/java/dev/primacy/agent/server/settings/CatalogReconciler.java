@@ -64,6 +64,8 @@ public final class CatalogReconciler implements AutoCloseable {
   private static final String MAY_LOG_IN =
       "select rolcanlogin from pg_authid where rolname = session_user";
   private static final String WRITERS = "commits that wait for no standby";
+  private static final String WRITERS_CHECK = "the check for " + WRITERS;
+  private static final Duration WRITERS_TIMEOUT = Duration.ofSeconds(5);
   private static final String IS_SYNCHRONOUS =
       "select current_setting('synchronous_standby_names') <> ''";
   private static final String NEWEST = "select coalesce(max(epoch), 0) from primacy.epoch";
@@ -110,6 +112,7 @@ public final class CatalogReconciler implements AutoCloseable {
   public void clearOldFindings(Turn turn) {
     if (turn.server() instanceof ObservedServer.Standby || turn.facts().incarnation() == 0) {
       findings.publish(WRITERS, List.of());
+      findings.publish(WRITERS_CHECK, List.of());
     }
   }
 
@@ -134,8 +137,7 @@ public final class CatalogReconciler implements AutoCloseable {
   private void check(long forIncarnation) {
     try {
       SuperuserSession open = openSession();
-      boolean synchronous = open.queryOne(IS_SYNCHRONOUS, row -> row.getBoolean(1));
-      findings.publish(WRITERS, synchronous ? UnprotectedWriters.find(open) : List.of());
+      reportWriters(open);
       if (!gate.run(ChangeKind.CATALOG, () -> restore(open, forIncarnation))) {
         trouble = Optional.empty();
         if (!open.isKept()) {
@@ -157,6 +159,22 @@ public final class CatalogReconciler implements AutoCloseable {
         closeSession(); // it was opened while the watch was closed
       }
     }
+  }
+
+  /** A lock or a huge setting must not hold up the repairs, which a failover needs. */
+  private void reportWriters(SuperuserSession open) throws SQLException {
+    boolean synchronous = open.queryOne(IS_SYNCHRONOUS, row -> row.getBoolean(1));
+    open.execute("set statement_timeout = " + WRITERS_TIMEOUT.toMillis());
+    try {
+      findings.publish(WRITERS, synchronous ? UnprotectedWriters.find(open) : List.of());
+      findings.publish(WRITERS_CHECK, List.of());
+    } catch (SQLException e) {
+      if (!open.isOpen()) {
+        throw e;
+      }
+      findings.publish(WRITERS_CHECK, List.of(UnprotectedWriters.describeFailure(e)));
+    }
+    open.execute("set statement_timeout = 0");
   }
 
   private void restore(SuperuserSession open, long forIncarnation)

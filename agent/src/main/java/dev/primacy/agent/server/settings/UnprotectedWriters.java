@@ -3,10 +3,12 @@ package dev.primacy.agent.server.settings;
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNPROTECTED_WRITER;
 
 import dev.primacy.api.v1.ServerFinding;
+import dev.primacy.os.FailureText;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -22,7 +24,7 @@ public final class UnprotectedWriters {
   // The workers of pglogical commit with "off" or "local", whatever is configured.
   private static final String ALL =
       """
-      select writer, level, place, remedy from (
+      select writer, substr(level, 1, 60) as level, place, remedy, count(*) over () as total from (
         select format('the subscription %I of the database %I', subname, datname), subsynccommit,
           'in that database', format('alter subscription %I set (synchronous_commit = on)', subname)
         from pg_subscription join pg_database d on d.oid = subdbid
@@ -39,17 +41,41 @@ public final class UnprotectedWriters {
         select distinct format('pglogical in the database %I', datname), 'off or local', '', ''
         from pg_stat_activity where backend_type like 'pglogical apply %' and datname is not null
       ) writers (writer, level, place, remedy)
-      where lower(level) not in ('on', 'true', 'yes', '1', 'remote_apply') order by 1
+      where lower(level) not in ('on', 'true', 'yes', '1', 'remote_apply') order by remedy = '', 1 limit 20
       """;
 
   private UnprotectedWriters() {}
 
   /**
-   * Returns a finding for each writer. It must not be part of an observation: {@code DROP
-   * SUBSCRIPTION} locks its catalog for as long as it waits for the publisher.
+   * Returns a finding for each of the first writers, and one for all others. It must not be part of
+   * an observation: {@code DROP SUBSCRIPTION} locks its catalog for as long as it waits for the
+   * publisher.
    */
   public static List<ServerFinding> find(SuperuserSession session) throws SQLException {
-    return session.query(ALL, UnprotectedWriters::toFinding);
+    record Row(ServerFinding finding, long total) {}
+    List<Row> rows = session.query(ALL, row -> new Row(toFinding(row), row.getLong("total")));
+    List<ServerFinding> found = new ArrayList<>(rows.stream().map(Row::finding).toList());
+    long more = rows.isEmpty() ? 0 : rows.getFirst().total() - rows.size();
+    if (more > 0) {
+      found.add(
+          Findings.warning(
+              SERVER_FINDING_KIND_UNPROTECTED_WRITER,
+              more + " more writers",
+              more
+                  + " more roles, databases or subscriptions wait for no standby, so a failover may lose their last commits",
+              "to list them, type in psql: \\drds and \\dRs+"));
+    }
+    return found;
+  }
+
+  /** Has the kind of a writer, because "not checked" must not pass for "nothing is lost". */
+  static ServerFinding describeFailure(SQLException failure) {
+    return Findings.warning(
+        SERVER_FINDING_KIND_UNPROTECTED_WRITER,
+        "writers that could not be checked",
+        "the agent cannot check which writers wait for no standby (%s); writes and failovers work"
+            .formatted(FailureText.describe(failure)),
+        "look for a lock on pg_subscription, or for very long settings in pg_db_role_setting");
   }
 
   private static ServerFinding toFinding(ResultSet row) throws SQLException {

@@ -1,6 +1,7 @@
 package dev.primacy.agent.replication.copy;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.primacy.agent.local.OrdinaryUser;
 import dev.primacy.agent.local.TestCluster;
@@ -17,6 +18,7 @@ import dev.primacy.postgres.process.Libc;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -211,6 +213,49 @@ class ActivityInspectorIT {
       }
     }
     assertThat(inventory(a).getDefectsList()).isEmpty();
+  }
+
+  @Test
+  void aDefectBehindManyOthersStillTellsTwoHostsApart() throws Exception {
+    a.execute(
+        """
+        do $$ begin for i in 100..159 loop
+          execute format('create collation public.c%s (provider = icu, locale = "de", version = %L)', i, repeat('x', 5000));
+          execute format('create unlogged table public.t%s (t varchar(1) collate public.c%1$s)', i);
+        end loop; end $$
+        """);
+    ServerInventory before = inventory(a);
+    a.execute("update pg_collation set collversion = 'other' where collname = 'c159'");
+
+    assertThat(inventory(a).equals(before)).isFalse();
+    assertThat(before.getSerializedSize()).isLessThan(20_000);
+    assertThat(before.getDefectsList().getLast().getSubject()).startsWith("10 more");
+    assertThat(before.getUnloggedList()).endsWith("50 more");
+  }
+
+  @Test
+  void noAnswerOfTheServerFillsTheHeap() throws Exception {
+    try (SuperuserSession session = a.session();
+        Statement statement = session.connection().createStatement()) {
+      statement.execute("do $$ begin for i in 1..1000 loop raise info 'x'; end loop; end $$");
+      assertThat((Iterable<Throwable>) statement.getWarnings()).hasSizeBetween(1, 20);
+      statement.execute("do $$ begin raise warning '%', repeat('ä', 3000000); end $$");
+      assertThat(statement.getWarnings().getMessage()).startsWith("ää").hasSizeLessThan(5000);
+      assertThatThrownBy(() -> statement.execute("select repeat('x', 3000000)::int"))
+          .hasFieldOrPropertyWithValue("SQLState", "22P02")
+          .message()
+          .hasSizeLessThan(5000);
+      for (int i = 0; i < 10; i++) {
+        statement.execute("select repeat('x', 1000000)");
+      }
+    }
+    for (String large : List.of("repeat('x', 9000000)", "generate_series(1, 100000)")) {
+      try (SuperuserSession session = a.session()) {
+        assertThatThrownBy(() -> session.query("select " + large, _ -> true))
+            .rootCause()
+            .hasMessageContaining("more than 4 MB");
+      }
+    }
   }
 
   private static RecentInventory createInventory(TestServer server) {

@@ -100,7 +100,7 @@ class AutovacuumCountersIT {
         create index on broken (f(i));
         create or replace function f(int) returns int immutable language plpgsql as 'begin raise $$run by %$$, current_user; end';
         alter table broken owner to app;
-        -- Its notice is larger than the heap of an agent, so its ANALYZE must be given up.
+        -- Its notice is larger than the heap of an agent.
         create table loud as table broken limit 1000;
         create function g(int) returns int immutable language plpgsql as 'begin return 1; end';
         create index on loud (g(i));
@@ -119,14 +119,14 @@ class AutovacuumCountersIT {
       turn(primary, 4);
       assertThat(awaitVisits()).isEmpty();
       turn(primary, 1);
-      assertThat(awaitVisits()).isEqualTo("a \"b 1, part 1, wide 1, wide's TOAST 1");
+      assertThat(awaitVisits()).isEqualTo("a \"b 1, loud 1, part 1, wide 1, wide's TOAST 1");
       user.execute("commit");
     }
     assertThat(a.sql(deadRows)).isEqualTo("900");
     assertThat(a.log()).contains("run by app");
     turn(primary, 5);
     String once = awaitVisits();
-    assertThat(once).isEqualTo("a \"b 1, locked 1, part 1, wide 1, wide's TOAST 1");
+    assertThat(once).isEqualTo("a \"b 1, locked 1, loud 1, part 1, wide 1, wide's TOAST 1");
 
     startAgent();
     beginRound();

@@ -106,6 +106,9 @@ class OwnedSettingsWatchIT {
     try (SuperuserSession dropping = primary.session()) {
       dropping.execute("begin; lock pg_subscription");
       assertThat(primary.isPrimary()).isTrue();
+      TestCluster.await()
+          .until(this::writers, all -> all.toString().contains("cannot check which writers"));
+      assertThat(writers()).containsAll(found);
     }
     primary.local.setGoal(new Goal.Paused(Goal.Paused.Serving.WRITES));
     for (ServerFinding writer : found) {
