@@ -20,6 +20,7 @@ import dev.primacy.agent.managers.KnownManagers;
 import dev.primacy.agent.managers.KnownManagersFile;
 import dev.primacy.agent.managers.ManagerLink;
 import dev.primacy.agent.managers.ManagerLinks;
+import dev.primacy.agent.managers.MessageLimits;
 import dev.primacy.agent.managers.PeerProber;
 import dev.primacy.agent.managers.RefusalsByManagers;
 import dev.primacy.api.ConnectionSecurity;
@@ -127,6 +128,7 @@ public final class Agent implements AutoCloseable {
   private final ActivityResponder activityResponder;
   private final HostRequestResponder configurationResponder;
   private final TaskReport taskReport = new TaskReport(tasks);
+  private final DiagnosticsGuard diagnostics = new DiagnosticsGuard();
   private final HealthChecks checks = new HealthChecks(this::requestCommit);
   private final AcknowledgedCommitProbe commits;
   private final StandInProcess standIn;
@@ -707,10 +709,23 @@ public final class Agent implements AutoCloseable {
     volumes.setServerRunning(made.facts().incarnation() != 0);
     volumeReporter.onReport(made);
     server.setRemoteApply(made.memory().goal().asPrimary().map(Goal.BePrimary::remoteApply));
-    AgentReport report =
-        made.with(nodeSettings) // a reload may have changed the tags
-            .with(serverWatch.addCrashCause(made.facts(), FOR_CRASH_CAUSE));
+    // A reload may have changed the tags.
+    var diagnosed = diagnostics.addDiagnostics(made.with(nodeSettings), this::collectDiagnostics);
+    AgentReport report = clientProbe.addResult(diagnosed.report());
+    ServerDetails details = diagnosed.details();
+    speeds.onReport(report, details);
+    standIn.onReport(report);
+    checks.onReport(report);
+    promiseResponder.onReport(report, primary);
+    lastReport = Optional.of(new AgentGauges.TimedReport(report, details, System.nanoTime()));
+    var message = MessageLimits.truncate(ReportMapper.write(report, details));
+    sendToAll(link -> link.sendReport(message));
+    role.onReport(report);
+  }
 
+  /** Takes the last results of the checks. They run in the background, because they may hang. */
+  private DiagnosticsGuard.Diagnosed collectDiagnostics(AgentReport made) {
+    AgentReport report = made.with(serverWatch.addCrashCause(made.facts(), FOR_CRASH_CAUSE));
     ServerDetails.Builder observed = server.details().toBuilder();
     watchdog.ifPresent(device -> device.describe(observed));
     serverWatch.addDetails(made.facts(), observed);
@@ -727,15 +742,7 @@ public final class Agent implements AutoCloseable {
     if (made.memory().goal().managesServer()) {
       report = report.with(condition.addCondition(report.facts(), details, speeds.speed()));
     }
-    report = clientProbe.addResult(report);
-    speeds.onReport(report, details);
-    standIn.onReport(report);
-    checks.onReport(report);
-    promiseResponder.onReport(report, primary);
-    lastReport = Optional.of(new AgentGauges.TimedReport(report, details, System.nanoTime()));
-    var message = ReportMapper.write(report, details);
-    sendToAll(link -> link.sendReport(message));
-    role.onReport(report);
+    return new DiagnosticsGuard.Diagnosed(report, details);
   }
 
   /**

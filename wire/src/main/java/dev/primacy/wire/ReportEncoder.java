@@ -9,6 +9,10 @@ import dev.primacy.api.v1.ServerDetails;
  * and a {@link ReportDecoder} at its other end. Not thread-safe.
  */
 public final class ReportEncoder {
+
+  /** A manager ends a stream that brings a larger message. */
+  public static final int MAX_MESSAGE_BYTES = 256 << 10;
+
   private AgentReport sentStablePart = AgentReport.getDefaultInstance();
   private ServerDetails sentDetails = ServerDetails.getDefaultInstance();
 

@@ -174,7 +174,7 @@ public final class ManagerLink implements AutoCloseable {
 
   public synchronized void send(AgentMessage.Builder message) {
     if (stream != null) {
-      stream.sendIfReady(message.build());
+      stream.sendIfReady(MessageLimits.truncate(message.build()));
     }
   }
 

@@ -9,6 +9,7 @@ import dev.primacy.manager.config.ManagerSettings;
 import dev.primacy.manager.topology.TopologyPublisher;
 import dev.primacy.ports.CallerIdentity;
 import dev.primacy.tls.TlsFiles;
+import dev.primacy.wire.ReportEncoder;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
@@ -34,7 +35,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ApiPort {
 
-  private static final int LONGEST_MESSAGE = 256 * 1024;
   private static final int CALLS_PER_CONNECTION = 20;
   private static final int FLOW_CONTROL_WINDOW = 64 * 1024;
   private static final int HANDSHAKE_SECONDS = 5;
@@ -85,7 +85,7 @@ public final class ApiPort {
             .maxConnectionIdle(IDLE_MINUTES, TimeUnit.MINUTES)
             // Finds callers whose host is gone.
             .keepAliveTime(1, TimeUnit.MINUTES)
-            .maxInboundMessageSize(LONGEST_MESSAGE)
+            .maxInboundMessageSize(ReportEncoder.MAX_MESSAGE_BYTES)
             .maxConcurrentCallsPerConnection(CALLS_PER_CONNECTION)
             .flowControlWindow(FLOW_CONTROL_WINDOW)
             .permitKeepAliveTime(SECONDS_BETWEEN_PINGS, TimeUnit.SECONDS)
