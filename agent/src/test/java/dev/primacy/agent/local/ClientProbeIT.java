@@ -93,6 +93,7 @@ class ClientProbeIT {
     a.execute(
         "alter system set %s = %d"
             .formatted(key, Integer.parseInt(a.sql("show max_connections")) - 4));
+    Files.deleteIfExists(a.config.dataDir().resolve("standby.signal"));
     a.restartByHand();
     facts = a.facts();
 

@@ -11,6 +11,7 @@ import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.api.v1.TakeoverObstacle;
 import dev.primacy.cli.command.CommandFixture;
+import dev.primacy.manager.diagnostics.DiagnosticCode;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -51,6 +52,20 @@ final class CheckCommandTest extends CommandFixture {
     assertThat(out()).contains("error; for details");
     assertThat(runOnTerminal("check")).isEqualTo(1);
     assertThat(out()).contains("error\n         → for details");
+  }
+
+  @Test
+  void aPrimaryThatIsNotCheckedYetIsAProblem() {
+    StatusResponse.Builder status = StatusResponse.newBuilder().setAnsweredBy("m1");
+    status.addManagersBuilder().setId("m1").setRole(ManagerRole.MANAGER_ROLE_LEADER);
+    status
+        .addClustersBuilder()
+        .setName("orders")
+        .addDiagnostics(DiagnosticCode.CLIENT_PROBE_PENDING.create("not checked", "wait"));
+    manager.reportStatus(status.build());
+
+    assertThat(run("check", "--quiet", "--wait", "0")).isEqualTo(1);
+    assertThat(out()).contains("not checked");
   }
 
   @Test

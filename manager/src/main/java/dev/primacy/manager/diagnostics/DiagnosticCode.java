@@ -55,10 +55,7 @@ public enum DiagnosticCode {
   NEW_CLIENTS_FAIL(SEVERITY_PROBLEM),
   /** The primary refuses the agent's client probe, so nobody knows whether clients can commit. */
   CLIENT_PROBE_REFUSED(SEVERITY_PROBLEM),
-  /**
-   * The first client probe of this primary has not ended yet. `check` waits for 5 s, and then
-   * fails.
-   */
+  /** The primary's first client probe has not ended yet. `check` waits 5 s, and then fails. */
   CLIENT_PROBE_PENDING(SEVERITY_WARNING),
   /** A new client cannot connect to a standby. */
   STANDBY_LOGIN_FAILS(SEVERITY_WARNING),

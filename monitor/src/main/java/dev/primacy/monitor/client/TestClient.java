@@ -5,6 +5,7 @@ import dev.primacy.core.speed.ClientProbeResult.State;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.FailureText;
 import dev.primacy.os.TaskSupervisor;
+import dev.primacy.os.TextLimit;
 import dev.primacy.postgres.config.HostOwnedFiles;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.process.Postmaster;
@@ -286,7 +287,8 @@ final class TestClient implements AutoCloseable {
   }
 
   private static String quote(SQLException failure) {
-    return String.valueOf(failure.getMessage()).lines().findFirst().orElse("");
+    return TextLimit.truncate(
+        String.valueOf(failure.getMessage()).lines().findFirst().orElse(""), MAX_ERROR_BYTES);
   }
 
   /** Ends the wait for a commit in progress. */
@@ -296,7 +298,7 @@ final class TestClient implements AutoCloseable {
     Connection open = connection;
     try {
       if (open != null) {
-        open.abort(work -> TaskSupervisor.spawn("client-probe-close", work::run));
+        open.abort(work -> TaskSupervisor.spawn("client-probe-close", work));
       }
     } catch (SQLException e) {
       // It is closed already.
