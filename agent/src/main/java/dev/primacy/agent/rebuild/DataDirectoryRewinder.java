@@ -519,10 +519,11 @@ final class DataDirectoryRewinder {
    */
   private void deleteSegmentsAbove(int timeline) throws IOException {
     Path wal = draftDirectory().walDirectory();
-    for (String name : DurableFiles.listNames(wal)) {
-      if (WalFileNames.isSegment(name) && WalFileNames.parseTimeline(name) > timeline) {
-        DurableFiles.delete(wal.resolve(name));
-      }
+    for (String name :
+        DurableFiles.listNames(
+            wal,
+            file -> WalFileNames.isSegment(file) && WalFileNames.parseTimeline(file) > timeline)) {
+      DurableFiles.delete(wal.resolve(name));
     }
   }
 

@@ -101,11 +101,13 @@ public record RewindJournal(Path path) {
     writeSizes(draft);
     DurableFiles.copy(controlFile(), draft.controlFile());
     DurableFiles.copy(path.resolve(VERSION), draft.path().resolve(VERSION));
-    for (String name : DurableFiles.listNames(draft.walDirectory())) {
-      if (name.matches("[0-9A-F]{8}.*")) {
-        Files.delete(draft.walDirectory().resolve(name));
-      }
-    }
+    DurableFiles.forEachName(
+        draft.walDirectory(),
+        name -> {
+          if (name.matches("[0-9A-F]{8}.*")) {
+            Files.delete(draft.walDirectory().resolve(name));
+          }
+        });
     return EffectOutcome.doneIf(
         copy(
             DurableFiles.listNames(walDirectory()).stream().map(walDirectory()::resolve).toList(),

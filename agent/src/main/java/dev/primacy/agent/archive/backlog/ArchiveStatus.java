@@ -22,7 +22,7 @@ record ArchiveStatus(Path wal) {
   }
 
   StatusFiles read() throws IOException {
-    return StatusFiles.parse(DurableFiles.listNames(directory()));
+    return StatusFiles.read(visitor -> DurableFiles.forEachName(directory(), visitor));
   }
 
   /** Looks in the order in which the archiver renames a status file, so that it misses none. */

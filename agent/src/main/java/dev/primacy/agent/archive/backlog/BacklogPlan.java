@@ -10,7 +10,7 @@ import dev.primacy.agent.archive.backlog.BacklogChange.WakeArchiver;
 import dev.primacy.agent.archive.backlog.BacklogStore.View;
 import dev.primacy.postgres.wal.WalFileNames;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -33,8 +33,10 @@ final class BacklogPlan {
   static List<BacklogChange> planStandby(View view, Backlog backlog, WalFiles files) {
     SegmentChain chain = view.chain();
     List<BacklogChange> changes = new ArrayList<>();
-    for (String name :
-        files.inWal().stream().filter(ArchiveStatus::isArchivable).sorted().toList()) {
+    for (String name : files.inWal()) {
+      if (!ArchiveStatus.isArchivable(name)) {
+        continue;
+      }
       boolean isAhead =
           WalFileNames.isHistory(name)
               ? WalFileNames.parseTimeline(name) > chain.timeline()
@@ -79,7 +81,7 @@ final class BacklogPlan {
    * of one.
    */
   static List<SetStatus> planTakeover(
-      SegmentChain chain, Backlog backlog, List<String> files, StatusFiles status) {
+      SegmentChain chain, Backlog backlog, Collection<String> files, StatusFiles status) {
     List<SetStatus> changes = new ArrayList<>();
     for (String name : files) {
       if (ArchiveStatus.isArchivable(name) && chain.isInherited(name)) {
@@ -92,10 +94,10 @@ final class BacklogPlan {
         }
       }
     }
-    Set<String> present = new HashSet<>(files);
+
     for (long segment : backlog.listWanted(chain, chain.findFirstOfNewestTimeline())) {
       String name = chain.toFileName(segment);
-      if (status.has(name) && !present.contains(name)) {
+      if (status.has(name) && !files.contains(name)) {
         changes.add(new SetStatus(name, Status.NONE));
       }
     }

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
 
@@ -114,7 +115,7 @@ final class BacklogStore {
   /** Prepares the status files of a standby whose WAL ends at {@code end} for its promotion. */
   synchronized void takeOverAtPromotion(Position end, Timeline next) throws IOException {
     invalidateViews();
-    List<String> files = DurableFiles.listNames(directory.walDirectory());
+    Set<String> files = WalNames.read(directory.walDirectory());
     long bytes = readSegmentSize(files);
     Lineage lineage = directory.historyFiles().readLineage(end.timeline().number());
     SegmentChain chain = new SegmentChain(lineage.forkAt(end.lsn(), next), bytes);
@@ -141,15 +142,19 @@ final class BacklogStore {
     }
     Backlog backlog = known.orElse(Backlog.createInitial(view.chain(), view.end(), status.read()));
     // The file of a skipped number may be on offer already, and would then pass for archived.
-    List<String> files =
-        DurableFiles.listNames(directory.walDirectory()).stream()
-            .filter(name -> !WalFileNames.isHistory(name) || view.chain().hasTimelineOf(name))
-            .toList();
+    WalNames files = new WalNames();
+    DurableFiles.forEachName(
+        directory.walDirectory(),
+        name -> {
+          if (!WalFileNames.isHistory(name) || view.chain().hasTimelineOf(name)) {
+            files.include(name);
+          }
+        });
     takeOverEarlierTimelines(view.chain(), backlog, files);
     return true;
   }
 
-  private long readSegmentSize(List<String> files) throws IOException {
+  private long readSegmentSize(Set<String> files) throws IOException {
     // PostgreSQL removes only the oldest files meanwhile.
     Optional<String> newest = files.stream().filter(WalFileNames::isSegment).max(String::compareTo);
     long bytes = newest.isEmpty() ? 0 : Files.size(directory.walDirectory().resolve(newest.get()));
@@ -167,7 +172,7 @@ final class BacklogStore {
       refresh(
           new SegmentChain(
               directory.historyFiles().readNewestLineage(),
-              readSegmentSize(DurableFiles.listNames(directory.walDirectory()))));
+              readSegmentSize(WalNames.read(directory.walDirectory()))));
     }
   }
 
@@ -179,7 +184,7 @@ final class BacklogStore {
     return Optional.of(new Backlog.Owner(token.orElse(0), chain.lineage().current()));
   }
 
-  private void takeOverEarlierTimelines(SegmentChain chain, Backlog backlog, List<String> files)
+  private void takeOverEarlierTimelines(SegmentChain chain, Backlog backlog, Set<String> files)
       throws IOException {
     for (SetStatus change : BacklogPlan.planTakeover(chain, backlog, files, status.read())) {
       status.set(change.name(), change.status());

@@ -2,6 +2,8 @@ package dev.primacy.agent.archive.backlog;
 
 import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.core.id.Address;
+import dev.primacy.os.DurableFiles;
+import dev.primacy.os.FailureText;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.session.Queries;
@@ -13,14 +15,15 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.postgresql.PGConnection;
 
 /** Reads the backlog and the waiting segments of another node, with the rights of a rewind. */
 final class PeerWal implements AutoCloseable {
 
-  private static final int MAX_FILES = 50_000;
+  private static final String KEPT = "pg_wal/" + KeptSegments.DIRECTORY;
   private static final int PIECE = 256 * 1024;
 
   private final Address address;
@@ -42,7 +45,7 @@ final class PeerWal implements AutoCloseable {
   /**
    * Also reads the node's status files, so the answer is up to date even if its agent does not run.
    */
-  Optional<Backlog> readBacklog(SegmentChain chain) throws SQLException {
+  Optional<Backlog> readBacklog(SegmentChain chain) throws SQLException, IOException {
     Optional<Backlog> saved = Backlog.parse(readText(Backlog.FILE));
     Optional<Long> token = saved.flatMap(Backlog::owner).map(Backlog.Owner::token);
     return token.isPresent() && readText(DataDirectory.TOKEN).strip().equals(token.get().toString())
@@ -50,13 +53,34 @@ final class PeerWal implements AutoCloseable {
         : saved;
   }
 
-  /** Returns the paths of its waiting files, by name. Only these are known to be complete. */
-  Map<String, String> listWaiting() throws SQLException {
-    Map<String, String> paths = new TreeMap<>();
-    readStatus().ready().forEach(name -> paths.put(name, "pg_wal/" + name));
-    String kept = "pg_wal/" + KeptSegments.DIRECTORY;
-    list(kept).forEach(name -> paths.put(name, kept + "/" + name));
-    return paths;
+  /** The node's waiting files. Only these are known to be complete. */
+  record Waiting(Set<String> ready, Set<String> kept) {
+    static final Waiting NONE = new Waiting(Set.of(), Set.of());
+
+    /** Returns null if the file does not wait. */
+    @Nullable String findPath(String name) {
+      if (kept.contains(name)) {
+        return KEPT + "/" + name;
+      }
+      return ready.contains(name) ? "pg_wal/" + name : null;
+    }
+
+    Set<String> listNames() throws IOException {
+      WalNames all = new WalNames();
+      for (Set<String> names : List.of(ready, kept)) {
+        for (String name : names) {
+          all.include(name);
+        }
+      }
+      return all;
+    }
+  }
+
+  Waiting listWaiting() throws IOException {
+    Set<String> ready = readStatus().ready();
+    WalNames kept = new WalNames();
+    forEachName(KEPT, kept::include);
+    return new Waiting(ready, kept);
   }
 
   /** Copies a segment. Returns false if the node has removed or reused it meanwhile. */
@@ -73,19 +97,27 @@ final class PeerWal implements AutoCloseable {
     return readBytes(path, 0, 1).length == 1;
   }
 
-  private StatusFiles readStatus() throws SQLException {
-    return StatusFiles.parse(list("pg_wal/archive_status"));
+  private StatusFiles readStatus() throws IOException {
+    return StatusFiles.read(visitor -> forEachName("pg_wal/archive_status", visitor));
   }
 
-  private List<String> list(String directory) throws SQLException {
-    List<String> names =
-        queryColumn("select pg_catalog.pg_ls_dir(?, true, false) limit " + MAX_FILES, directory);
-    if (names.size() == MAX_FILES) {
-      // With a part of the list, a waiting file could pass for archived.
-      throw new SQLException(
-          "%s on %s has too many files: at least %d".formatted(directory, address, MAX_FILES));
+  private void forEachName(String directory, DurableFiles.NameVisitor visitor) throws IOException {
+    try {
+      var rows =
+          connection
+              .unwrap(PGConnection.class)
+              .getCopyAPI()
+              .copyOut(
+                  "copy (select pg_catalog.pg_ls_dir('%s', true, false)) to stdout"
+                      .formatted(directory));
+      for (byte[] row = rows.readFromCopy(); row != null; row = rows.readFromCopy()) {
+        visitor.visit(new String(row, StandardCharsets.UTF_8).strip());
+      }
+    } catch (SQLException | IOException e) {
+      close(); // the rest of the answer is unread
+      throw new IOException(
+          "cannot list %s on %s: %s".formatted(directory, address, FailureText.describe(e)), e);
     }
-    return names;
   }
 
   private List<String> queryColumn(String query, String argument) throws SQLException {

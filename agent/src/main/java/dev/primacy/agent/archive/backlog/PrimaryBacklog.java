@@ -172,10 +172,10 @@ final class PrimaryBacklog {
       if (its.isPresent()) {
         withdrawArchived(view, its.get());
       }
-      Map<String, String> waiting = hole.isEmpty() ? Map.of() : peer.listWaiting();
+      PeerWal.Waiting waiting = hole.isEmpty() ? PeerWal.Waiting.NONE : peer.listWaiting();
       for (long segment : hole) {
         String name = chain.toFileName(segment);
-        String path = waiting.get(name);
+        String path = waiting.findPath(name);
         if (path != null && !kept.has(name) && !status.exists(name)) {
           store.requireCurrent(view);
 

@@ -7,7 +7,6 @@ import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.upkeep.ChangeKind;
 import dev.primacy.os.BackgroundTask;
-import dev.primacy.os.DurableFiles;
 import dev.primacy.os.FailureText;
 import dev.primacy.os.TaskSupervisor;
 import dev.primacy.postgres.Findings;
@@ -20,7 +19,6 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -79,12 +77,10 @@ final class StandbyBacklog implements AutoCloseable {
     }
     Backlog backlog = store.mergeFromPrimary(view, ofPrimary.get());
     editor.saveBacklog(view);
-    WalFiles files =
-        new WalFiles(
-            Set.copyOf(DurableFiles.listNames(wal)), new ArchiveStatus(wal).read(), kept.list());
+    WalFiles files = new WalFiles(WalNames.read(wal), new ArchiveStatus(wal).read(), kept.list());
     editor.apply(view, BacklogPlan.planStandby(view, backlog, files));
     long slot = state.slot().map(view.chain()::toSegmentNumber).orElse(view.end());
-    Set<String> onPrimary = backlog.late().isEmpty() ? Set.of() : peer.listWaiting().keySet();
+    Set<String> onPrimary = backlog.late().isEmpty() ? Set.of() : peer.listWaiting().listNames();
     List<Long> toKeep = BacklogPlan.planCopies(view, backlog, files, slot, onPrimary);
     long segments = view.end() - slot + kept.list().size() + toKeep.size();
     if (state.limitBytes() >= 0 && segments * state.segmentBytes() > state.limitBytes()) {
@@ -113,7 +109,7 @@ final class StandbyBacklog implements AutoCloseable {
       throws IOException, SQLException {
     long bytes = view.chain().segmentBytes();
     try (PeerWal peer = new PeerWal(instance.config(), upstream)) {
-      Map<String, String> waiting = peer.listWaiting();
+      PeerWal.Waiting waiting = peer.listWaiting();
       for (long segment : segments.reversed()) {
         store.requireCurrent(view);
         String name = view.chain().toFileName(segment);
@@ -130,9 +126,9 @@ final class StandbyBacklog implements AutoCloseable {
     }
   }
 
-  private void copy(String name, long bytes, PeerWal peer, Map<String, String> waiting)
+  private void copy(String name, long bytes, PeerWal peer, PeerWal.Waiting waiting)
       throws IOException, SQLException {
-    String path = waiting.get(name);
+    String path = waiting.findPath(name);
     if (Files.exists(wal.resolve(name))) {
       kept.addOwn(name, bytes);
     } else if (path != null) {

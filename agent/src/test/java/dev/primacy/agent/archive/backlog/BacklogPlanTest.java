@@ -7,11 +7,15 @@ import dev.primacy.agent.archive.backlog.BacklogStore.View;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Timeline;
+import dev.primacy.postgres.wal.WalFileNames;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -137,8 +141,10 @@ class BacklogPlanTest {
   private static WalFiles parse(String cell) {
     List<String> all = split(cell.replaceAll("(\\d)/", "0000000$1" + "0".repeat(15)));
     return new WalFiles(
-        all.stream().filter(ArchiveStatus::isArchivable).collect(Collectors.toSet()),
-        StatusFiles.parse(all),
+        all.stream()
+            .filter(ArchiveStatus::isArchivable)
+            .collect(Collectors.toCollection(TreeSet::new)),
+        parse(all),
         all.stream()
             .filter(name -> name.endsWith(".kept"))
             .map(name -> name.replace(".kept", ""))
@@ -157,5 +163,31 @@ class BacklogPlanTest {
 
   private static List<String> split(String cell) {
     return cell.equals("-") ? List.of() : List.of(cell.split(" "));
+  }
+
+  private static StatusFiles parse(List<String> files) {
+    try {
+      return StatusFiles.read(visitor -> {
+        for (String file : files) {
+          visitor.visit(file);
+        }
+      });
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  @Test
+  void readsTheStatusOfTerabytesOfWal() {
+    List<String> names =
+        LongStream.range(0, 200_000)
+            .mapToObj(number -> WalFileNames.formatSegmentName(1, number, 1 << 20))
+            .toList();
+
+    StatusFiles status = parse(names.stream().map(name -> name + ".ready").toList());
+
+    assertThat(List.copyOf(status.ready())).isEqualTo(names);
+    assertThat(status.has(names.getLast())).isTrue();
+    assertThat(status.has(WalFileNames.formatSegmentName(1, 200_000, 1 << 20))).isFalse();
   }
 }
