@@ -32,7 +32,7 @@ final class RebuildCheck {
   private static final Pattern HOST_ERROR =
       Pattern.compile(
           "No space|quota|too large|Permission denied|not permitted|permissions|Read-only|Input/output"
-              + "|Stale file|memory|Too many open|temporarily|parameter|recovery target|recovery stop"
+              + "|Stale file|(out of|allocate|shared) memory|Too many open|temporarily|parameter|recovery target|recovery stop"
               + "|not registered|library|directory .* does not exist|by signal (?!6:|11:)");
 
   /** What the agent has done about the present order's data after a failure. */
@@ -115,7 +115,7 @@ final class RebuildCheck {
                   .formatted(
                       reason,
                       repair == Repair.CLONED
-                          ? "a clone has not helped, so check this host's disks, and then type: primacy reinit CLUSTER NODE"
+                          ? "a clone has not helped, so check this host's disks, and then run primacy reinit for this node"
                           : "the agent fetches the WAL again, or else clones the node"));
       LOGGER.warn("{}", failure.get());
     }

@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.joining;
 
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.session.ConnInfo;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
@@ -179,7 +180,10 @@ public record ServerLogExcerpt(LocalServerSettings config, SortedMap<Path, Long>
   }
 
   private static String join(Stream<String> lines) {
-    return lines.map(String::strip).collect(joining(" / "));
+    return lines
+        .filter(line -> !line.contains("STATEMENT:  ") && !ConnInfo.hasSecret(line))
+        .map(String::strip)
+        .collect(joining(" / "));
   }
 
   /** Returns the last whole lines that were added to a file. */
