@@ -147,7 +147,7 @@ public final class PgBouncer implements Pooler {
     if (Double.parseDouble(seconds) > MAX_LOGIN_RETRY_SECONDS) {
       run("SET server_login_retry = " + MAX_LOGIN_RETRY_SECONDS);
       LOGGER.info(
-          "server_login_retry was lowered from {} s to {} s, because clients would wait so long for a new primary",
+          "server_login_retry was lowered from {} s to {} s, because clients would otherwise wait that long for a new primary",
           seconds,
           MAX_LOGIN_RETRY_SECONDS);
     }
@@ -229,7 +229,7 @@ public final class PgBouncer implements Pooler {
   }
 
   private static Optional<String> summarize(List<String> items) {
-    String first = String.join(", ", items.stream().limit(MAX_LISTED).toList());
+    String first = String.join("; ", items.stream().limit(MAX_LISTED).toList());
     String rest =
         items.size() > MAX_LISTED ? " and %d more".formatted(items.size() - MAX_LISTED) : "";
     return items.isEmpty() ? Optional.empty() : Optional.of(first + rest);

@@ -120,9 +120,9 @@ final class PgBouncerConsole implements AutoCloseable {
     Map<String, String> row = new TreeMap<>();
     body.skipNBytes(Short.BYTES);
     for (String column : columns) {
-      row.put(column, new String(body.readNBytes(Math.max(0, body.readInt())), UTF_8));
+      row.put(column, new String(body.readNBytes(Math.max(0, body.readInt())), UTF_8).intern());
     }
-    return row;
+    return Map.copyOf(row); // behind *, clients decide how many rows there are
   }
 
   private static String readError(DataInputStream body) throws IOException {
