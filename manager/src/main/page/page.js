@@ -264,6 +264,7 @@ function headline(cluster) {
   if (isPaused(cluster)) return `${cluster.name}: paused, so there is no failover`;
   if (cluster.phase === 'PHASE_FOLLOWING') return `${cluster.name}: standby cluster, with ${cluster.site.standby_leader || 'no node'} as standby leader`;
   if (cluster.commit_wait) return `${cluster.name}: writes have been waiting for ${Math.round(Number(cluster.commit_wait.millis) / 1000)} s`;
+  if (cluster.diagnostics?.some(each => each.code === 'new_clients_fail')) return `${cluster.name}: new clients of ${cluster.primary} fail`;
   if (cluster.phase === 'PHASE_STEADY' && !cluster.failover_budget.primary_up) return `${cluster.name}: primary ${cluster.primary}, ${words(cluster.verdict, 'VERDICT')}`;
   if (cluster.phase === 'PHASE_STEADY') return `${cluster.name}: ${cluster.primary} is primary in epoch ${cluster.epoch}`;
   return `${cluster.name}: ${words(cluster.phase, 'PHASE')}`;

@@ -183,7 +183,7 @@ public enum ManagerMetric implements Metric {
       GAUGE,
       LEADING_MANAGER,
       "1 while a confirmed primary accepts writes, as far as the leader knows. 0 while there is"
-          + " none, it is being replaced, it does not respond, its disk hangs, or its commits"
+          + " none, it is being replaced, it does not respond, its disk hangs, new clients fail, or its commits"
           + " wait for standbys. No series in a standby cluster.",
       "cluster"),
   CLUSTER_AVAILABLE(

@@ -21,7 +21,7 @@ public final class HandoverCosts {
   private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(20);
   private static final Duration SCAN_TIMEOUT = Duration.ofSeconds(5);
   private static final List<String> UNKNOWN =
-      List.of("any unlogged table or running backup (not checked yet)");
+      List.of("unlogged tables or a running backup, if there are any (not checked yet)");
 
   private final ActivityInspector inspector;
   private final BackgroundTask inspections = BackgroundTask.create("handover-costs");
@@ -45,7 +45,10 @@ public final class HandoverCosts {
   private List<String> inspect() {
     return switch (inspector.inspect(QUERY_TIMEOUT, SCAN_TIMEOUT)) {
       case ActivityInspector.Result.Failed(String reason) ->
-          List.of("any unlogged table or running backup (not checked: " + reason + ")");
+          List.of(
+              "unlogged tables or a running backup, if there are any (not checked: "
+                  + reason
+                  + ")");
       case ActivityInspector.Result.Found(ServerActivity activity) -> describe(activity);
     };
   }

@@ -95,14 +95,21 @@ public final class Failover {
       return resetFailoverCountIfStable(view);
     }
     if (obstacle.isPresent() && degraded.orElseThrow().fault() != DegradedPrimary.Fault.LATENCY) {
-      return new Hold(
-          obstacle.get() == DegradedPrimary.Obstacle.TOO_EARLY
-              ? NoActionReason.PRIMARY_SUSPECTED
-              : NoActionReason.NOBODY_COULD_REPLACE_IT);
+      return new Hold(toReason(obstacle.get()));
     }
     return NoActionReason.forVerdict(verdict)
         .<Decision>map(Hold::new)
         .orElseGet(() -> begin(view, verdict, view.judgement().evidence()));
+  }
+
+  private static NoActionReason toReason(DegradedPrimary.Obstacle obstacle) {
+    return switch (obstacle) {
+      case TOO_EARLY -> NoActionReason.PRIMARY_SUSPECTED;
+      case PAUSED -> NoActionReason.PAUSED;
+      case ALREADY_MOVED -> NoActionReason.FAILOVER_DID_NOT_HELP;
+      case NO_BETTER_SUCCESSOR, SWITCHED_OFF, NOT_SYNCHRONOUS, WOULD_LOSE_DATA, HARMLESS ->
+          NoActionReason.NOBODY_COULD_REPLACE_IT;
+    };
   }
 
   /**

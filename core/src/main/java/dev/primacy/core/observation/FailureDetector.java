@@ -79,8 +79,7 @@ public final class FailureDetector {
     if (observations.duplicate() || appointment == PrimaryAppointment.HELD_UNHEARD) {
       return ofServer;
     }
-    // A tablespace explains neither. If it hangs on all nodes, it must not hide a fault of this
-    // one.
+    // A hung tablespace explains neither a frozen server nor failed logins, and must not hide them.
     boolean hasOwnFault =
         (ofServer.verdict() == Verdict.FROZEN || ofServer.verdict() == Verdict.REFUSES_CLIENTS)
             && !observations.volumes().wasEssentialStalledWithin(times.grace(), now);

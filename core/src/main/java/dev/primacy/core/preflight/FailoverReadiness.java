@@ -58,7 +58,7 @@ public record FailoverReadiness(
     /** Its data is being replaced. */
     BEING_REBUILT,
     SERVER_NOT_RUNNING,
-    /** One of its volumes hangs or refuses writes. */
+    /** Its data or WAL volume hangs or refuses writes. */
     VOLUME_HUNG,
     PAUSED,
     /** Its settings forbid that it becomes primary. */

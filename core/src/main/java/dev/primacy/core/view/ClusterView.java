@@ -390,9 +390,7 @@ public record ClusterView(
     return observations(node).volumes().wasEssentialStalledWithin(times.grace(), now);
   }
 
-  /**
-   * Like {@link #hasStalledVolume}, but a tablespace counts too. That only lowers a node's rank.
-   */
+  /** Like {@link #hasStalledVolume}, but a tablespace counts too. Such a node ranks last. */
   public boolean hasAnyStalledVolume(NodeId node) {
     return observations(node).volumes().wasStalledWithin(times.grace(), now);
   }

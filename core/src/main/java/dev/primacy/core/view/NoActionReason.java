@@ -26,6 +26,8 @@ public enum NoActionReason {
   PAUSED,
   /** After many failovers in a row, the next one waits: see {@code FailoverBackoff}. */
   TOO_MANY_FAILOVERS,
+  /** The primary refuses clients with the same error as its predecessor. */
+  FAILOVER_DID_NOT_HELP,
   NO_NODE_TO_BOOTSTRAP,
   BOOTSTRAPPING,
   OBSERVING,

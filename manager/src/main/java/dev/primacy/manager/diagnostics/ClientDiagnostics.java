@@ -37,7 +37,8 @@ public record ClientDiagnostics(ClusterView view) {
   private Optional<Diagnostic> findOnPrimary(NodeId node) {
     ClientProbeResult probe = view.fitness().clientProbeOf(node);
     String failure =
-        "a new client cannot commit on the primary %s: %s".formatted(node, probe.error());
+        "a new client cannot connect or commit on the primary %s: %s"
+            .formatted(node, probe.error());
     return switch (probe.state()) {
       case SUCCEEDED -> Optional.empty();
       case PENDING ->
@@ -52,13 +53,13 @@ public record ClientDiagnostics(ClusterView view) {
                   node.name(),
                   "commits on the primary %s are not checked, because its agent cannot log in as a client: %s"
                       .formatted(node, probe.error()),
-                  "let the replication role connect to the database primacy from that host"));
+                  "applications may be unaffected; check the replication role's password file, pg_hba.conf, and CONNECT on the database primacy"));
       case FAILED ->
           Optional.of(
                   DiagnosticCode.NEW_CLIENTS_FAIL.createFor(
                       node.name(),
                       failure,
-                      "open sessions may still work; there is no failover, because the cause may move with the data or the load; "
+                      "open sessions may still work; it stays primary, because a new primary would probably fail in the same way; "
                           + SEE_LOG))
               .filter(_ -> StalledCommits.of(view).isEmpty()); // that names the missing standbys
       case HOST_FAULT ->
@@ -97,7 +98,10 @@ public record ClientDiagnostics(ClusterView view) {
       case NOT_SYNCHRONOUS -> "it stays primary, because its commits wait for no standby" + orMove;
       case WOULD_LOSE_DATA ->
           "it stays primary, because a failover would lose %s%s"
-              .formatted(String.join(" and ", primary.listLosses()), orMove);
+              .formatted(
+                  String.join(" and ", primary.listLosses()),
+                  "; %s, or review these losses with: primacy switchover %s --dry-run"
+                      .formatted(repair, cluster));
       case ALREADY_MOVED ->
           "it stays primary, because the last failover for this fault has not helped; look for a common cause, or allow another failover with: primacy resume "
               + cluster;

@@ -42,6 +42,9 @@ public final class Diagnostics {
       List<Diagnostic> found = ClusterDiagnostics.find(cluster.build(), status, nowMillis);
       CertificateDiagnostics.addTo(
           found, certificates.getOrDefault(Optional.of(cluster.getName()), List.of()));
+      if (DiagnosticCode.NEW_CLIENTS_FAIL.isIn(found)) {
+        cluster.getFailoverBudgetBuilder().setPrimaryUp(false);
+      }
       cluster.clearDiagnostics();
       merge(found)
           .forEach(each -> cluster.addDiagnostics(each.toBuilder().setCluster(cluster.getName())));

@@ -61,6 +61,8 @@ public final class NoActionText {
           "no failover: two agents claim to be the same node, so the managers trust neither";
       case NO_ACTION_REASON_NOBODY_COULD_REPLACE_IT ->
           "the primary has failed, but no standby can safely replace it";
+      case NO_ACTION_REASON_FAILOVER_DID_NOT_HELP ->
+          "no failover: the primary refuses clients with the same error as the one that it has just replaced";
       case NO_ACTION_REASON_PAUSED -> "the cluster is paused, so there is no failover";
 
       case NO_ACTION_REASON_TOO_MANY_FAILOVERS ->

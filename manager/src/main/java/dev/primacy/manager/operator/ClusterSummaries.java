@@ -80,6 +80,7 @@ public final class ClusterSummaries {
       return Optional.of(false);
     }
     return cluster.getFailoverBudget().getPrimaryUp()
+            && !DiagnosticCode.CLIENT_PROBE_PENDING.isIn(cluster.getDiagnosticsList())
             && !DiagnosticCode.CLIENT_PROBE_REFUSED.isIn(cluster.getDiagnosticsList())
         ? Optional.of(true)
         : Optional.empty();

@@ -299,7 +299,11 @@ record SiteMoveHandler(
             lines.add(
                 Diagnostics.describe(warning).replace(NEXT_PRIMARY.name(), "the other site")));
     PreflightWarnings.collectForSwitchover(
-            new Inspected(primary, inspect(state, primary)),
+            new Inspected(
+                primary,
+                new ServerInspections(clusters, agents)
+                    .queryActivity(state.id(), List.of(primary))
+                    .getFirst()),
             new Inspected(
                 NEXT_PRIMARY,
                 Optional.of(request.getNextPrimary()).filter(_ -> request.hasNextPrimary())))

@@ -93,13 +93,13 @@ class HungStorageIT {
   void thePrimaryStaysIfAllVolumesHang() {
     long epoch = CLUSTER.epoch();
     NodeId primary = CLUSTER.primary();
-    // The primary hangs last and wakes first, so that no standby is ever better off.
+    // The primary hangs last, and also wakes last.
     List<PlannedNode> nodes =
         CLUSTER.cluster().plan().nodes().stream()
             .sorted(Comparator.comparing(node -> node.id().equals(primary)))
             .toList();
-    try (LoopDisks.Hung _ = DISKS.hang(nodes.get(0).id());
-        LoopDisks.Hung _ = DISKS.hang(nodes.get(1).id());
+    try (LoopDisks.Hung first = DISKS.hang(nodes.get(0).id());
+        LoopDisks.Hung second = DISKS.hang(nodes.get(1).id());
         LoopDisks.Hung _ = DISKS.hang(nodes.get(2).id())) {
       var _ =
           CLUSTER
@@ -111,9 +111,36 @@ class HungStorageIT {
                       s.getClusters(0).getWaiting()
                           == NoActionReason.NO_ACTION_REASON_NOBODY_COULD_REPLACE_IT);
       nodes.forEach(node -> awaitInCheck(node.id(), "data", "hangs"));
+      List.of(first, second).forEach(LoopDisks.Hung::close);
+      await().during(Duration.ofSeconds(7)).until(() -> CLUSTER.epoch() == epoch);
     }
     assertThat(writer.awaitMore(10, RealCluster.SOON)).isTrue();
     assertThat(CLUSTER.awaitSteady().getEpoch()).isEqualTo(epoch);
+  }
+
+  @Test
+  @Tag("nightly")
+  @Order(Integer.MAX_VALUE - 1)
+  void aSlowPrimaryKeepsItsUnloggedRows() {
+    NodeId primary = CLUSTER.primary();
+    long epoch = CLUSTER.epoch();
+    CLUSTER.cluster().server(primary).executeSql("create unlogged table public.carts as select 1");
+    Repair repair = DISKS.slowTo(primary, 5);
+    try {
+      await()
+          .during(Duration.ofSeconds(35))
+          .atMost(Duration.ofSeconds(45))
+          .until(() -> CLUSTER.epoch() == epoch);
+      await()
+          .atMost(RealCluster.SOON)
+          .untilAsserted(() ->
+              assertThat(Run.of(CLUSTER.cluster(), "check").out())
+                  .anyMatch(line -> line.matches(".*would lose the unlogged data of .*carts.*")));
+    } finally {
+      repair.apply();
+    }
+    await().atMost(RealCluster.SOON).until(() -> Run.of(CLUSTER.cluster(), "check").exit() == 0);
+    CLUSTER.cluster().server(primary).executeSql("drop table public.carts");
   }
 
   /** It runs last, so that the agents know the usual times of their volumes. */

@@ -60,7 +60,11 @@ final class PatroniCluster {
           .filter(_ -> node.getVerdict() == Verdict.VERDICT_HEALTHY);
     }
     return Optional.of("leader")
-        .filter(_ -> status.getFailoverBudget().getPrimaryUp())
+        // A primary that only refuses new clients keeps its role, and its open sessions.
+        .filter(_ ->
+            status.getFailoverBudget().getPrimaryUp()
+                || status.getDiagnosticsList().stream()
+                    .anyMatch(each -> each.getCode().equals("new_clients_fail")))
         .filter(
             _ -> node.getRole() == Role.ROLE_PRIMARY && node.getName().equals(status.getPrimary()));
   }
