@@ -125,7 +125,8 @@ final class LostSecondsBench implements Callable<Integer> {
   @Option(
       names = "--harmless-seconds",
       paramLabel = "N",
-      description = "How long a harmless load lasts. Default: 45.")
+      description =
+          "How long a harmless load lasts, and how long a job runs after the warm-up. Default: 45.")
   private int harmlessSeconds = 45;
 
   @Option(

@@ -3,8 +3,11 @@ package dev.primacy.chaos.load;
 import dev.primacy.chaos.ClusterUnderTest.Repair;
 import dev.primacy.chaos.FaultScenario;
 import dev.primacy.chaos.LoopDisk;
+import dev.primacy.chaos.UpdateJob;
+import dev.primacy.operatorclient.ConnectionString;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /** What happens to a cluster while its clients offer requests at a fixed rate. */
@@ -24,7 +27,13 @@ public enum LoadScenario {
   SWITCHOVER(Kind.MOVE, "A planned switchover"),
   /** A switchover whose target loses power as the old primary begins to stop. */
   TARGET_LOST(Kind.MOVE, "A switchover's target loses power"),
-  POWER_LOST(Kind.MOVE, "The primary's host loses power");
+  POWER_LOST(Kind.MOVE, "The primary's host loses power"),
+  BUSY_SWITCHOVER(Kind.MOVE, "A switchover among many small updates"),
+  BATCH_SWITCHOVER(Kind.MOVE, "A switchover during a batch job"),
+  /** The job ends with the power loss. */
+  BATCH_POWER_LOST(Kind.MOVE, "A power loss during a batch job"),
+  /** One standby has received, but not replayed, an update of two fifths of all rows. */
+  REPLAY_BACKLOG(Kind.MOVE, "A power loss while a standby is behind");
 
   static final int SLOW_IOPS = 5;
 
@@ -44,6 +53,17 @@ public enum LoadScenario {
   LoadScenario(Kind kind, String title) {
     this.kind = kind;
     this.title = title;
+  }
+
+  /** Starts the load that runs before the scenario begins, beside the measured clients. */
+  Optional<UpdateJob> startJob(ConnectionString login, LoadProfile profile) {
+    return switch (this) {
+      case BUSY_SWITCHOVER ->
+          Optional.of(UpdateJob.start(login, profile.countAccounts(), 12, 1, 6 * profile.scale()));
+      case BATCH_SWITCHOVER, BATCH_POWER_LOST ->
+          Optional.of(UpdateJob.start(login, profile.countAccounts(), 4, 50 * profile.scale(), 10));
+      default -> Optional.empty();
+    };
   }
 
   /**
@@ -91,7 +111,7 @@ public enum LoadScenario {
               onFailure);
       case SLOW_STANDBY -> hosts.getLast().slowDown();
       case ALL_DISKS_SLOW -> Repair.ofAll(hosts.stream().map(BenchHost::slowDown).toList());
-      case COLD_CACHE, SWITCHOVER -> cluster.switchOver();
+      case COLD_CACHE, SWITCHOVER, BUSY_SWITCHOVER, BATCH_SWITCHOVER -> cluster.switchOver();
       case HUNG_VOLUME -> cluster.disks().hang(primary.node())::close;
       case SLOW_DISK -> primary.slowDown();
       case LOSSY_CABLE -> cluster.networks().losePackets(primary.number(), 20)::close;
@@ -100,7 +120,11 @@ public enum LoadScenario {
         primary.awaitStop();
         yield cluster.cutPower(hosts.get(1).number());
       }
-      case POWER_LOST -> cluster.cutPower(primary.number());
+      case REPLAY_BACKLOG -> {
+        hosts.getLast().execute("select pg_wal_replay_resume()");
+        yield cluster.cutPower(primary.number());
+      }
+      case POWER_LOST, BATCH_POWER_LOST -> cluster.cutPower(primary.number());
     };
   }
 
@@ -121,7 +145,17 @@ public enum LoadScenario {
       case SLOW_STANDBY -> isSlow(use.wal().getLast(), use);
       case ALL_DISKS_SLOW -> use.wal().stream().allMatch(volume -> isSlow(volume, use));
       case COLD_CACHE -> use.data().stream().skip(1).anyMatch(volume -> volume.bytesRead() > much);
-      case HUNG_VOLUME, SLOW_DISK, LOSSY_CABLE, SWITCHOVER, TARGET_LOST, POWER_LOST -> true;
+      case HUNG_VOLUME,
+          SLOW_DISK,
+          LOSSY_CABLE,
+          SWITCHOVER,
+          TARGET_LOST,
+          POWER_LOST,
+          BUSY_SWITCHOVER,
+          BATCH_SWITCHOVER,
+          BATCH_POWER_LOST,
+          REPLAY_BACKLOG ->
+          true;
     };
   }
 

@@ -2,6 +2,7 @@ package dev.primacy.chaos.load;
 
 import dev.primacy.chaos.ClusterUnderTest.Repair;
 import dev.primacy.chaos.FailoverCluster;
+import dev.primacy.chaos.UpdateJob;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.os.Deadline;
@@ -67,10 +68,14 @@ public final class LoadTrials {
     findPrimary()
         .execute(
             "create extension pg_prewarm; set role app; create table acknowledged_writes (id integer primary key, written_at timestamptz default now())");
+    for (BenchHost host : hosts) {
+      host.execute("alter system set max_wal_size = '4GB'");
+      host.execute("select pg_reload_conf()");
+    }
     while (!scenarios.isEmpty()) {
       LoadScenario scenario = scenarios.remove();
       prepare(scenario);
-      report.add(measure(scenario));
+      report.add(measure(scenario, report));
       if (isBroken) {
         throw new CommandFailure(Exit.FAILED, "the cluster did not become whole");
       }
@@ -99,21 +104,35 @@ public final class LoadTrials {
       }
     }
     cluster.prepareTrial(limit);
+    if (scenario == LoadScenario.REPLAY_BACKLOG) {
+      listPrimaryFirst().getLast().execute("select pg_wal_replay_pause()");
+      findPrimary()
+          .execute(
+              "update pgbench_accounts set abalance = abalance + 1 where aid <= "
+                  + profile.countAccounts() / 5 * 2);
+    }
   }
 
-  private LoadResult measure(LoadScenario scenario) throws IOException, SQLException {
+  private LoadResult measure(LoadScenario scenario, LoadReport report)
+      throws IOException, SQLException {
     long epoch = nodes.epoch();
     List<BenchHost> primaryFirst = listPrimaryFirst();
     MachineUse atFirst = MachineUse.read(primaryFirst);
     FixedRateClients clients = new FixedRateClients(nodes.connectionString(), profile, nextRow);
     LoadResult.Course course;
     Optional<PooledCluster.Availability> counted;
+    Optional<UpdateJob> job = scenario.startJob(nodes.connectionString(), profile);
     try (clients) {
       clients.start();
       await("a commit through PgBouncer", () -> clients.log.hasCommitAfter(0));
       clients.awaitTime(clients.now() + profile.warmUpSeconds());
+      job.ifPresent(running ->
+          report.addNote("%s, %s: %s".formatted(tool, scenario, measureJob(running, clients))));
       counted = cluster.readAvailability();
       double countedAt = clients.now();
+      if (scenario == LoadScenario.BATCH_POWER_LOST) {
+        job.ifPresent(UpdateJob::close);
+      }
       course = causeAndRepair(scenario, clients);
       clients.awaitTime(course.whole() + 1);
       for (double move : clients.log.listMoves()) {
@@ -122,6 +141,8 @@ public final class LoadTrials {
       if (counted.isPresent()) {
         counted = Optional.of(awaitCounters(counted.get(), course.whole() - countedAt));
       }
+    } finally {
+      job.ifPresent(UpdateJob::close);
     }
     int missing = countMissingRows(clients);
     require(missing == 0, "acknowledged rows are missing");
@@ -140,6 +161,21 @@ public final class LoadTrials {
         counted,
         missing,
         failures.stream().distinct().toList());
+  }
+
+  /** Lets the job run as long as a harmless load, and describes the rates that it has reached. */
+  private String measureJob(UpdateJob job, FixedRateClients clients) {
+    BenchHost primary = findPrimary();
+    String first = primary.execute("select pg_current_wal_lsn()");
+    long commits = job.countCommits();
+    double seconds = profile.harmlessSeconds();
+    clients.awaitTime(clients.now() + seconds);
+    commits = job.countCommits() - commits;
+    require(commits > 0, "the job has committed nothing");
+    long bytes =
+        Long.parseLong(primary.execute("select pg_current_wal_lsn() - '%s'".formatted(first)));
+    return "the job committed %s transactions a second, and the WAL grew by %s MB/s"
+        .formatted(LoadReport.format(commits / seconds), LoadReport.format(bytes / 1e6 / seconds));
   }
 
   private void require(boolean holds, String otherwise) {
