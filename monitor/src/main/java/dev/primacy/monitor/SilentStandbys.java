@@ -1,7 +1,7 @@
 package dev.primacy.monitor;
 
 import dev.primacy.core.node.ObservedServer.Walsender;
-import dev.primacy.core.preflight.FailoverReadiness;
+import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.postgres.session.ServerState.Sender;
 import java.time.Duration;
@@ -83,7 +83,7 @@ final class SilentStandbys {
         && others.stream()
             .filter(Walsender::isServer)
             .anyMatch(other ->
-                other.flushed().bytesSince(standby.flushed()) > FailoverReadiness.USUAL_LAG_BYTES);
+                other.flushed().bytesSince(standby.flushed()) > ClusterView.USUAL_LAG_BYTES);
   }
 
   private long countSyncStandbysHolding(Lsn end) {

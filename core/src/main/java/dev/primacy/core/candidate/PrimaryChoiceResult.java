@@ -411,8 +411,7 @@ public record PrimaryChoiceResult(
             .toList();
     List<NodeId> caughtUp =
         candidates.stream()
-            .filter(
-                r -> chosen.end().lsn().bytesSince(r.end().lsn()) <= view.times().caughtUpBytes())
+            .filter(r -> view.isCaughtUp(chosen.end().lsn().bytesSince(r.end().lsn())))
             .map(FailoverCandidate::node)
             .toList();
     List<NodeId> all =

@@ -82,8 +82,8 @@ public record Policy(
    *     rule
    * @param stuck how long writes wait for a living node although another one could take its place,
    *     for example for the primary's disk or for the target of a switchover
-   * @param caughtUpBytes how far a standby may be behind the primary when it enters the durability
-   *     rule
+   * @param caughtUpBytes a standby that lacks only so much WAL has caught up, however old that WAL
+   *     is
    */
   public record Times(
       Duration silent, Duration grace, Duration drop, Duration stuck, long caughtUpBytes) {

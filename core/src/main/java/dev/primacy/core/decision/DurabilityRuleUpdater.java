@@ -300,7 +300,7 @@ final class DurabilityRuleUpdater {
     return primary
         .findWalsender(a.applicationName())
         .filter(w -> w.streaming())
-        .filter(w -> primary.flushed().bytesSince(w.flushed()) <= view.times().caughtUpBytes())
+        .filter(w -> view.isCaughtUp(primary.flushed().bytesSince(w.flushed())))
         .isPresent();
   }
 

@@ -11,7 +11,6 @@ import dev.primacy.core.node.ObservedServer.Upstream;
 import dev.primacy.core.observation.StreamProgress;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.order.Goal;
-import dev.primacy.core.preflight.FailoverReadiness;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.wal.Timeline;
 import java.time.Duration;
@@ -170,7 +169,7 @@ public record Upstreams(ClusterView view) {
     Timeline timeline = view.state().primaryEpochs().getLast().timeline();
     long behind = view.progress(id).end().bytesSince(view.progress(upstream).end());
     return isAttached(upstream)
-        && behind <= FailoverReadiness.USUAL_LAG_BYTES
+        && view.isUsualLag(behind)
         && !isUnfit(upstream)
         && view.runningStandby(upstream)
             .filter(s -> s.end().timeline().equals(timeline))

@@ -35,9 +35,6 @@ public record FailoverReadiness(
     Optional<ExpectedTakeover> takeover,
     SortedMap<NodeId, Obstacle> obstacles) {
 
-  /** One WAL file. A busy standby is often so far behind, and needs less than a second for it. */
-  public static final long USUAL_LAG_BYTES = 16 << 20;
-
   /** Why writes would not continue by themselves. */
   public enum Blocker {
     PAUSED,
@@ -160,13 +157,13 @@ public record FailoverReadiness(
       return view.runningStandby(id).filter(ObservedServer.Standby::receiving).isPresent();
     }
     if (view.isCascading(id)) {
-      return view.progress(id).primaryEnd().bytesSince(view.progress(id).end()) <= USUAL_LAG_BYTES;
+      return view.isUsualLag(view.progress(id).primaryEnd().bytesSince(view.progress(id).end()));
     }
     return findWalsender(view, id)
         .filter(own ->
             view.state().nodes().ids().stream()
                 .flatMap(other -> findWalsender(view, other).stream())
-                .allMatch(w -> w.flushed().bytesSince(own.flushed()) <= USUAL_LAG_BYTES))
+                .allMatch(w -> view.isUsualLag(w.flushed().bytesSince(own.flushed()))))
         .isPresent();
   }
 

@@ -164,8 +164,6 @@ public final class PolicyChangePreflight {
   }
 
   private static boolean hasBacklog(ClusterView view, NodeId node) {
-    return view.runningStandby(node)
-        .filter(s -> s.unreplayedBytes() > FailoverReadiness.USUAL_LAG_BYTES)
-        .isPresent();
+    return view.runningStandby(node).filter(s -> !view.isUsualLag(s.unreplayedBytes())).isPresent();
   }
 }

@@ -290,7 +290,7 @@ public final class SwitchoverPreflight {
       long behind = primary.flushed().bytesSince(w.replayed());
       addFinding(
           Check.TARGET_CAUGHT_UP,
-          behind <= view.times().caughtUpBytes()
+          view.isCaughtUp(behind)
               && StandbySettingsCheck.findTooLowSettings(view, target).isEmpty(),
           StandbySettingsCheck.findTooLowSettings(view, target).isEmpty()
               ? "%s has %s of WAL to replay".formatted(target, Amounts.formatBytes(behind))
@@ -358,9 +358,8 @@ public final class SwitchoverPreflight {
                     && view.canAcknowledge(standby.node())
                     && !view.isDelayed(standby.node()))
             .flatMap(standby -> primary.findWalsender(standby.applicationName()).stream())
-            .filter(w ->
-                w.streaming()
-                    && primary.flushed().bytesSince(w.replayed()) <= view.times().caughtUpBytes())
+            .filter(
+                w -> w.streaming() && view.isCaughtUp(primary.flushed().bytesSince(w.replayed())))
             .count();
     addFinding(
         Check.TARGET_STREAMS,

@@ -81,6 +81,8 @@ public record ClusterView(
     PoolerHold poolers,
     Safeguards safeguards) {
 
+  public static final long USUAL_LAG_BYTES = 16 << 20;
+
   public ClusterView {
     phaseTimes = List.copyOf(phaseTimes);
     observationsByNode = Collections.unmodifiableSortedMap(new TreeMap<>(observationsByNode));
@@ -272,6 +274,19 @@ public record ClusterView(
     return findFreshReport(node)
         .flatMap(r ->
             r.server() instanceof ObservedServer.Standby s ? Optional.of(s) : Optional.empty());
+  }
+
+  /**
+   * Whether a standby that is so many bytes behind the primary lacks only the WAL of about the last
+   * second. Under heavy writes, no standby ever comes within a fixed number of bytes.
+   */
+  public boolean isCaughtUp(long bytesBehind) {
+    return bytesBehind <= Math.max(times.caughtUpBytes(), inFlightBytes);
+  }
+
+  /** Like {@link #isCaughtUp}, but one WAL segment of any age is tolerated too. */
+  public boolean isUsualLag(long bytesBehind) {
+    return bytesBehind <= Math.max(USUAL_LAG_BYTES, inFlightBytes);
   }
 
   /** Whether an operator restarts this standby, or shuts its host down. */

@@ -140,6 +140,12 @@ final class DurabilityRuleUpdaterTest {
                 .primary(p -> p.at("1:2000000").walsender("b_2", 100).walsender("c_3", 951_424)),
             "rule 1 of (b_2 c_3)"),
         arguments(
+            "it lacks megabytes, but they are less than a second old",
+            withNewcomer()
+                .primary(p -> p.at("1:9000000").walsender("b_2", 100).walsender("c_3", 100))
+                .given(v -> v.inFlight(22_000_000)),
+            "rule 1 of (b_2 c_3)"),
+        arguments(
             "it streams, too far behind",
             withNewcomer()
                 .primary(p -> p.at("1:2000000").walsender("b_2", 100).walsender("c_3", 951_423)),

@@ -119,6 +119,14 @@ final class SwitchoverPreflightTest {
     assertThat(missing("b")).containsExactly(Check.TARGET_CAUGHT_UP);
   }
 
+  @Test
+  void underHeavyWritesItMayLackTheWalOfTheLastSecond() {
+    cluster.primary(p -> p.at("1:9000100")).given(v -> v.inFlight(22_000_000));
+    assertThat(missing("b")).isEmpty();
+    cluster.given(v -> v.inFlight(8_999_999));
+    assertThat(missing("b")).containsExactly(Check.TARGET_CAUGHT_UP);
+  }
+
   /** The log holds a code with its values. Sentences are made where operators read them. */
   @Test
   void theLogRecordsTheFirstObstacleWithItsValues() {

@@ -19,7 +19,6 @@ import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.Switchover;
-import dev.primacy.core.preflight.FailoverReadiness;
 import dev.primacy.core.preflight.SitePreflight;
 import dev.primacy.core.preflight.SwitchoverPreflight;
 import dev.primacy.core.view.ClusterView;
@@ -140,9 +139,7 @@ record SiteMoveHandler(
     Predicate<NodeId> keepsUp =
         id ->
             DisplayedNode.of(view, id).state() == DisplayedNode.State.STREAMING
-                && lags.findReplayLag(id)
-                    .filter(bytes -> bytes <= FailoverReadiness.USUAL_LAG_BYTES)
-                    .isPresent();
+                && lags.findReplayLag(id).filter(view::isUsualLag).isPresent();
     return view.state().standbyLeader().filter(keepsUp).isPresent()
             && preflight.findNextPrimary().filter(keepsUp).isPresent()
             && preflight.hasStandbysToCommit(keepsUp)

@@ -81,8 +81,7 @@ public record WriteGapEstimate(ClusterView view, Map<NodeId, ServerDetails> deta
               : new Wait(
                   node,
                   Duration.ZERO,
-                  replayPaceOf(node).hasBytesPerSecond()
-                      || s.unreplayedBytes() > FailoverReadiness.USUAL_LAG_BYTES);
+                  replayPaceOf(node).hasBytesPerSecond() || !view.isUsualLag(s.unreplayedBytes()));
         })
         .orElse(new Wait(node, Duration.ZERO, false));
   }
