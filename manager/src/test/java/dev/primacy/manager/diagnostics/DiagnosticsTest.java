@@ -375,4 +375,13 @@ final class DiagnosticsTest {
         .filter(each -> each.getSeverity() != Severity.SEVERITY_OK)
         .toList();
   }
+
+  @Test
+  void theStatusDoesNotCallAPrimaryUpWhoseNewClientsFail() {
+    cluster.addDiagnostics(DiagnosticCode.NEW_CLIENTS_FAIL.create("too many clients", "end some"));
+    assertThat(
+            Diagnostics.addTo(status.build(), 0).getClusters(0).getFailoverBudget().getPrimaryUp())
+        .isFalse();
+    assertThat(listCodes()).contains("new_clients_fail").doesNotContain("primary_serves");
+  }
 }

@@ -18,13 +18,16 @@ import dev.primacy.core.given.ViewBuilder;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.node.HostCondition;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.view.NoActionReason;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
 import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.status.ClusterStatusMapper;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.Page;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -114,6 +117,15 @@ final class ManagerGaugesTest {
   void aPrimaryIsUpWhereNothingSpeaksAgainstIt(Verdict verdict, double up) {
     cluster.given(v -> v.judged(verdict));
     assertThat(page(Role.LEADER).value("primacy_cluster_primary_up", CLUSTER)).isEqualTo(up);
+  }
+
+  @Test
+  void aPrimaryWhoseNewClientsFailIsNotUp() {
+    var probe =
+        new ClientProbeResult(
+            ClientProbeResult.State.FAILED, "too many clients", Duration.ofSeconds(20));
+    cluster.facts("a", f -> f.condition(HostCondition.UNKNOWN.withClientProbe(probe)));
+    assertThat(page(Role.LEADER).value("primacy_cluster_primary_up", CLUSTER)).isZero();
   }
 
   @Test
