@@ -65,6 +65,12 @@ public final class SoakBench implements Callable<Integer> {
   private UnreliableArchive.Tool tool = UnreliableArchive.Tool.PLAIN;
 
   @Option(
+      names = "--batch-rows",
+      paramLabel = "N",
+      description = "Also runs a batch job that updates so many rows a second.")
+  private int batchRows;
+
+  @Option(
       names = "--page",
       paramLabel = "FILE",
       description =
@@ -74,13 +80,17 @@ public final class SoakBench implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     OneClusterBench.requireAtMost("--minutes", minutes, 24 * 60);
+    if (batchRows != 0) {
+      OneClusterBench.requireAtMost("--batch-rows", batchRows, 100_000);
+    }
     SoakPlan plan =
         new SoakPlan(
             seed,
             Duration.ofMinutes(minutes),
             rounds.stream().map(Round::parse).toList(),
             defects,
-            tool);
+            tool,
+            batchRows);
     if (!OwnNetwork.enter()) {
       throw new CommandFailure(
           Exit.CONFIGURATION,

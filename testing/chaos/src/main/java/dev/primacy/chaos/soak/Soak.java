@@ -2,6 +2,7 @@ package dev.primacy.chaos.soak;
 
 import dev.primacy.chaos.ClusterUnderTest.Repair;
 import dev.primacy.chaos.SetupCommand;
+import dev.primacy.chaos.UpdateJob;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.LocalClusterLayout;
@@ -24,6 +25,8 @@ import java.util.concurrent.FutureTask;
 
 /** Runs rounds on one cluster, and checks it after each. */
 public final class Soak {
+  private static final int BATCH_ACCOUNTS = 300_000;
+
   private interface Step {
     void run() throws IOException, SQLException, InterruptedException;
   }
@@ -35,6 +38,7 @@ public final class Soak {
   private final TimeLineChart chart;
   private final Workload workload;
   private final ChangeConsumer consumer;
+  private Optional<UpdateJob> batchJob = Optional.empty();
   private String stage = "at the start";
   private String hit = "";
   private int number;
@@ -58,7 +62,13 @@ public final class Soak {
     try (site;
         workload;
         consumer) {
-      if (check(Check.HEALS, this::start) && runRounds()) {
+      boolean hasHealed = check(Check.HEALS, this::start) && runRounds();
+      batchJob.ifPresent(job -> {
+        job.close();
+        report.addNote(
+            "the batch job has updated %d rows".formatted(job.countCommits() * plan.batchRows()));
+      });
+      if (hasHealed) {
         checkAtEnd();
       }
       report.addNote(
@@ -88,12 +98,26 @@ public final class Soak {
                 site.executeOnPrimary("show server_version"),
                 SoakPlan.describe(plan.layout()),
                 plan.buildPolicy()));
+    if (plan.batchRows() > 0) {
+      startBatchJob();
+    }
     consumer.subscribe();
     chart.start();
     workload.start();
     plan.defects().forEach(defect -> defect.plant(site));
     awaitWhole();
     requireNoLoss();
+  }
+
+  private void startBatchJob() {
+    site.executeOnPrimary(
+        "set role app; create table pgbench_accounts (aid int primary key, abalance int, filler char(84));"
+            + " insert into pgbench_accounts select generate_series(1, %d), 0, ''"
+                .formatted(BATCH_ACCOUNTS));
+    batchJob =
+        Optional.of(
+            UpdateJob.start(
+                site.cluster.connectionString(), BATCH_ACCOUNTS, 1, plan.batchRows(), 1));
   }
 
   /** Returns whether the cluster is whole afterwards. */

@@ -42,7 +42,7 @@ final class SoakCluster implements AutoCloseable {
 
   SoakCluster(SoakPlan plan, LocalClusterLayout.Spec spec) {
     this.plan = plan;
-    disks = new LoopDisks(1L << 30, plan.listDiskFeatures());
+    disks = new LoopDisks((plan.batchRows() == 0 ? 1L : 8L) << 30, plan.listDiskFeatures());
     testbed = ClusterUnderTest.prepare(spec, true).withDisks(disks);
     cluster = testbed.cluster();
     layout = cluster.plan();
@@ -53,7 +53,7 @@ final class SoakCluster implements AutoCloseable {
   void start(Consumer<String> progress) throws IOException {
     disks.build(cluster);
     for (PlannedNode node : layout.nodes()) {
-      // With smaller buffers, no checkpoint would be paced.
+      // With smaller buffers, every new rule would be proven by a checkpoint.
       Files.writeString(
           node.configFile(),
           Files.readString(node.configFile())
@@ -67,7 +67,7 @@ final class SoakCluster implements AutoCloseable {
     Map<String, String> settings = plan.buildPolicy();
     settings.putAll(archive.create());
     // Small WAL files are archived and removed often, even with few writes.
-    settings.put("initdb.wal_segsize", "1MB");
+    settings.put("initdb.wal_segsize", plan.batchRows() == 0 ? "1MB" : "16MB");
     settings.put("parameters.archive_timeout", "5s");
     settings.put("parameters.checkpoint_timeout", "30s");
     settings.put("parameters.wal_keep_size", "32MB");

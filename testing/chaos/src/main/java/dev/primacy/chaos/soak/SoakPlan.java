@@ -18,13 +18,15 @@ import java.util.stream.Stream;
  * failover delay.
  *
  * @param givenRounds if not empty, they replace the rounds of the seed
+ * @param batchRows how many rows a batch job updates each second; 0 for no job
  */
 public record SoakPlan(
     long seed,
     Duration length,
     List<Round> givenRounds,
     List<PlantedDefect> defects,
-    UnreliableArchive.Tool tool) {
+    UnreliableArchive.Tool tool,
+    int batchRows) {
   static final long ASYNC_LOSS_BYTES = 256L << 20;
 
   enum Layout {
@@ -132,6 +134,7 @@ public record SoakPlan(
         + seed
         + (rounds.isEmpty() ? " --minutes " + length.toMinutes() : " --rounds " + join(rounds))
         + (defects.isEmpty() ? "" : " --plant " + join(defects))
+        + (batchRows == 0 ? "" : " --batch-rows " + batchRows)
         + " --tool "
         + join(List.of(tool))
         + " --bin-dir "

@@ -18,7 +18,7 @@ class SoakRulesTest {
   @Test
   void aSeedAlwaysDrawsTheSameRoundsWithEveryChoreAndFault() {
     SoakPlan plan =
-        new SoakPlan(7, Duration.ZERO, List.of(), List.of(), UnreliableArchive.Tool.PLAIN);
+        new SoakPlan(7, Duration.ZERO, List.of(), List.of(), UnreliableArchive.Tool.PLAIN, 0);
     List<Round> rounds = plan.drawRounds().limit(Chore.values().length).toList();
     assertThat(plan.drawRounds().limit(rounds.size()).map(Round::toString).map(Round::parse))
         .isEqualTo(rounds);
