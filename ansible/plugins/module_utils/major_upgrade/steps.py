@@ -20,9 +20,6 @@ GUIDE = "/usr/share/primacy/docs/guides/major-upgrade.md"
 PATHS = ("bin_dir", "data_dir", "wal_dir", "config_file", "hba_file")
 FIRST_WITH_CHECKSUMS_BY_DEFAULT = 18
 NEXT_TRANSACTION = "Latest checkpoint's NextXID"
-# A superuser must not call a function that another role can replace.
-IS_PACED_CHECKPOINT_TRUSTED = ("select bool_and(rolsuper) from pg_proc, pg_namespace n, pg_database, pg_roles r where proname = 'checkpoint'"
-                               " and pronamespace = n.oid and nspname = 'primacy' and datname = 'primacy' and r.oid in (proowner, nspowner, datdba)")
 # For a standby to catch up. By default, a query there can hold up the replay for 30 s.
 SECONDS = 40
 
@@ -93,9 +90,8 @@ class Steps:
         return dict(report=[f"This standby will be cloned, because {why_cloned}: {megabytes} MB, about {megabytes // 6000 + 1} min at 100 MB/s."])
 
     def flush(self):
-        """Writes the changed pages, so that the shutdown is short. The primary's agent paces that, as long as it manages the server."""
-        is_paced = self.progress["is_primary"] and self.old.ask(IS_PACED_CHECKPOINT_TRUSTED) == "t"
-        self.old.ask("select primacy.checkpoint()" if is_paced else "checkpoint")
+        """Writes the changed pages, so that the shutdown is short."""
+        self.old.ask("checkpoint")
 
     def prepare(self, direct_standbys, catalogs):
         """Does all that clients need not wait for. The configuration is copied again, because the release has changed it."""

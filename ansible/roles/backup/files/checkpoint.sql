@@ -1,15 +1,6 @@
--- A checkpoint that does not slow clients down. A function in another role's database would run with a superuser's rights.
+-- A backup begins with a spread checkpoint, which spares clients. An immediate one comes first if it has little to write,
+-- or if pgBackRest would refuse a new primary whose first checkpoint has not ended.
 \set ON_ERROR_STOP on
-select exists (select from pg_database join pg_roles r on r.oid = datdba where datname = 'primacy' and rolsuper) as is_trusted \gset
-\if :is_trusted
-  \connect primacy
-  -- If that fails, a hurried checkpoint is better than no backup.
-  \unset ON_ERROR_STOP
-  select primacy.checkpoint();
-  \set ON_ERROR_STOP on
-  \if :ERROR
-    checkpoint;
-  \endif
-\else
-  checkpoint;
-\endif
+select 'checkpoint' from pg_control_checkpoint()
+where least(pg_current_wal_lsn() - redo_lsn, pg_size_bytes(current_setting('shared_buffers'))) <= pg_size_bytes('256MB')
+  or left(redo_wal_file, 8) <> left(pg_walfile_name(pg_current_wal_lsn()), 8) \gexec

@@ -41,7 +41,7 @@ primacy_backup_command: >-
   {{ primacy_pgbackrest['repo1-host-cmd'] | default('pgbackrest') }} --stanza={{ primacy_cluster }}
   {{ '--config=%s' % primacy_pgbackrest['repo1-host-config'] if 'repo1-host-config' in primacy_pgbackrest else '' }}
   {% else %}{{ primacy_pgbackrest_command }}{% endif %}
-  --log-level-console=info backup
+  --log-level-console=info --no-start-fast backup
 primacy_backup_jobs:
   - name: full
     description: Full backup

@@ -117,7 +117,6 @@ class Upgrade(unittest.TestCase):
         self.old.ask("vacuum public.emptied")
         self.old.ask("""create table public."A pair" as select 1 a, 2 b; create statistics public.s on a, b from public."A pair";
             create table public.known as select 1; analyze public.known, public."A pair"; create table public.unknown as select 1""")
-        self.old.ask("create schema primacy; create function primacy.checkpoint() returns void language sql as 'create table public.paced ()'")
         self.old.ask("create role app password 'secret'")
         write(self.old.config_file, f"{read(self.old.config_file)}\nlog_statement = ddl\nlogging_collector = on\nlog_directory = '{ROOT}/log'\n")
         self.assertEqual(self.convert(after_stop=self.subscribe()), ["standby"])
@@ -131,16 +130,12 @@ class Upgrade(unittest.TestCase):
         self.assertEqual(self.primary.new.column("select tablename from pg_stats_ext"), ["A pair"])
         self.assertEqual(self.primary.new.column("select tablename from pg_stats where tablename like '%known'"), ["known"],
                          "clients must wait only for the statistics that were lost")
-        self.assertEqual(self.primary.new.ask("select to_regclass('public.paced')"), "public.paced")
         self.primary.new.ask("insert into public.t values (200)")
         self.await_true(self.standby.new, "count(*) = 101 from public.t")
         self.assertEqual(self.primary.new.ask("show max_worker_processes"), "8")
         self.assertIn("are no way back", self.standby.finish([])["report"][-1])
 
     def test_goes_back_if_the_old_server_writes_nevertheless(self):
-        # The flush must not call this function, because its owner is no superuser.
-        self.old.ask("create schema primacy; create function primacy.checkpoint() returns int return 1 / 0;"
-                     " alter function primacy.checkpoint owner to pg_monitor")
         # Between the start of the old server and its stop, pg_upgrade calls this program.
         insert = f"psql -h {WORK} -p 50432 -c 'set synchronous_commit = local' -c 'insert into t values (1)' primacy"
         programs = wrap("pg_dumpall", f'[[ "$*" != *50432* ]] || {NEW}/{insert}\nexec $real "$@"')

@@ -84,8 +84,9 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
   private volatile boolean losesNothing;
   private volatile boolean hasCache;
   private volatile boolean hasLostTarget;
-  private volatile boolean isPacing;
+  private volatile boolean isWritingCheckpoint;
   private volatile boolean isUnseen;
+  private volatile NoActionReason waiting = NoActionReason.NO_ACTION_REASON_UNSPECIFIED;
   private volatile boolean needsOperator;
   private volatile String obstacle = "";
   private volatile List<Diagnostic> warnings = List.of();
@@ -160,6 +161,7 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
   /** From now on a switchover can go to n3, but not to n1. */
   public void loseTarget() {
     hasLostTarget = true;
+    needsOperator = true;
   }
 
   /** From now on a switchover costs something. */
@@ -167,9 +169,15 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
     warnings = List.of(BACKUP_RUNNING.create(found, ""));
   }
 
-  /** A switchover paces its checkpoints until it is cancelled, and a backup begins meanwhile. */
-  public void beginBackupWhilePacing() {
-    isPacing = true;
+  /** A switchover writes a checkpoint until it is cancelled, and a backup begins meanwhile. */
+  public void beginBackupDuringTheCheckpoint() {
+    isWritingCheckpoint = true;
+    outcome = Outcome.OUTCOME_UNDER_WAY;
+  }
+
+  /** A switchover stays in this phase until {@link #endWith}. */
+  public void waitFor(NoActionReason phase) {
+    waiting = phase;
     outcome = Outcome.OUTCOME_UNDER_WAY;
   }
 
@@ -226,10 +234,10 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
   @Override
   public void explain(ExplainRequest request, StreamObserver<ExplainResponse> observer) {
     ExplainResponse.Builder response =
-        ExplainResponse.newBuilder().setCluster(request.getCluster());
-    if (isPacing) {
+        ExplainResponse.newBuilder().setCluster(request.getCluster()).setWaiting(waiting);
+    if (isWritingCheckpoint) {
       warn("a backup will be aborted");
-      response.setWaiting(NoActionReason.NO_ACTION_REASON_PACING_CHECKPOINT);
+      response.setWaiting(NoActionReason.NO_ACTION_REASON_WRITING_CHECKPOINT);
     }
     if (request.getOperation() != NO_LONGER_RECORDED) {
       response.setOperation(
@@ -241,7 +249,7 @@ public final class FakeOperators extends OperatorServiceGrpc.OperatorServiceImpl
   @Override
   public void switchover(SwitchoverRequest request, StreamObserver<SwitchoverResponse> observer) {
     if (request.getCancel() == SWITCHOVER) {
-      isPacing = false;
+      isWritingCheckpoint = false;
       outcome = Outcome.OUTCOME_ABORTED;
       answer(request, observer, SwitchoverResponse.getDefaultInstance());
       return;

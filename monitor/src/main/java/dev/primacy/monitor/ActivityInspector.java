@@ -24,7 +24,6 @@ public final class ActivityInspector {
   private static final Duration INVENTORY_WAIT = Duration.ofMillis(800);
 
   // No view lists the backups of tools that copy the files themselves, so their sessions count.
-  // So does a backup that still waits for its paced checkpoint.
   private static final String COUNTS =
       """
       select
@@ -35,8 +34,7 @@ public final class ActivityInspector {
           + (select count(*) from pg_stat_activity
             where application_name = 'pgBackRest [backup]'
               or (application_name <> 'primacy' and query ~* '(select|from) +(pg_catalog.)?pg_backup_start *[(]'
-                and has_function_privilege(usesysid, 'pg_backup_start(text, boolean)', 'execute'))
-              or (state = 'active' and starts_with(query, 'select primacy.checkpoint()'))) as backups
+                and has_function_privilege(usesysid, 'pg_backup_start(text, boolean)', 'execute'))) as backups
       from pg_stat_activity
       where backend_type = 'client backend' and application_name !~ '^primacy($| )'
         and clock_timestamp() - xact_start > interval '1 s' * ${LONG}

@@ -128,7 +128,7 @@ public final class ReportMapper {
     builder.setCheckpoint(
         switch (facts.checkpoint()) {
           case NONE -> CheckpointStage.CHECKPOINT_STAGE_UNSPECIFIED;
-          case PACED -> CheckpointStage.CHECKPOINT_STAGE_PACED;
+          case WRITING -> CheckpointStage.CHECKPOINT_STAGE_WRITING;
           case WRITTEN -> CheckpointStage.CHECKPOINT_STAGE_WRITTEN;
         });
     facts.noCommitAfter().map(Lsn::value).ifPresent(builder::setNoCommitAfter);
@@ -189,7 +189,7 @@ public final class ReportMapper {
                     : Optional.empty(),
                 FitnessMapper.read(facts.getCondition()),
                 switch (facts.getCheckpoint()) {
-                  case CHECKPOINT_STAGE_PACED -> LocalFacts.CheckpointStage.PACED;
+                  case CHECKPOINT_STAGE_WRITING -> LocalFacts.CheckpointStage.WRITING;
                   case CHECKPOINT_STAGE_WRITTEN -> LocalFacts.CheckpointStage.WRITTEN;
                   case CHECKPOINT_STAGE_UNSPECIFIED, UNRECOGNIZED ->
                       LocalFacts.CheckpointStage.NONE;

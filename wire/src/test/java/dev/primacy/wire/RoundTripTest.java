@@ -292,7 +292,7 @@ class RoundTripTest {
                 List.of("the slot cdc"),
                 new ClientProbeResult(
                     ClientProbeResult.State.HOST_FAULT, "no fork", Duration.ofSeconds(3))),
-            LocalFacts.CheckpointStage.PACED);
+            LocalFacts.CheckpointStage.WRITING);
     return new AgentReport(N1, settings, new Incarnation(1, 8), memory, facts, new MonoTime(-7));
   }
 }

@@ -7,7 +7,6 @@ import dev.primacy.agent.archive.backlog.BacklogKeeper;
 import dev.primacy.agent.archive.timeline.TimelineWatch;
 import dev.primacy.agent.rebuild.StandbyRebuilder;
 import dev.primacy.agent.replication.slots.SlotKeeper;
-import dev.primacy.agent.server.checkpoint.CheckpointPacer;
 import dev.primacy.agent.server.lifecycle.ClosedStandbyPromotion;
 import dev.primacy.agent.server.lifecycle.ClusterBootstrapper;
 import dev.primacy.agent.server.lifecycle.DrillServer;
@@ -68,7 +67,6 @@ record EffectRunner(
     Supplier<ServerAdoption> adoption,
     EpochMarkerTable marker,
     Checkpoints checkpoints,
-    CheckpointPacer pacer,
     TlsWatch tls,
     UpstreamIpAddress ipAddress,
     UnloggedTables unlogged,
@@ -202,7 +200,6 @@ record EffectRunner(
           checkpoints.begin(
               step.number(),
               observations.incarnation(),
-              pacer::paceForSwitchover,
               _ -> {
                 timelines.searchArchiveBeforeSwitchover();
                 handover.prepare();

@@ -250,7 +250,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
 
   /** Leaves the checkpoints of a handover only the time that the shutdown of the host allows. */
   public void hurryHandover() {
-    managed.pacer().recordHostShutdown();
+    managed.checkpoints().recordHostShutdown();
   }
 
   /**

@@ -13,7 +13,6 @@ import dev.primacy.agent.replication.logical.LogicalSlotWatch;
 import dev.primacy.agent.replication.prewarm.Prewarmer;
 import dev.primacy.agent.replication.slots.SlotKeeper;
 import dev.primacy.agent.server.autovacuum.AutovacuumCounters;
-import dev.primacy.agent.server.checkpoint.CheckpointPacer;
 import dev.primacy.agent.server.lifecycle.ReplayUnblocker;
 import dev.primacy.agent.server.lifecycle.ShutdownSupervisor;
 import dev.primacy.agent.server.lifecycle.SourceArchive;
@@ -74,7 +73,7 @@ final class ManagedServer implements AutoCloseable {
   private final CopyProgress copying = new CopyProgress();
   private final EpochMarkerTable marker;
   private final Checkpoints checkpoints;
-  private final CheckpointPacer pacer;
+  private volatile boolean isSwitchoverOrdered;
   private final LocalFactsCollector collector;
   private final SlotKeeper slots;
   private final LogicalSlotWatch logicalSlots;
@@ -119,7 +118,6 @@ final class ManagedServer implements AutoCloseable {
     WalArchive archive = WalArchive.of(instance);
     marker = new EpochMarkerTable(instance);
     checkpoints = new Checkpoints(instance.config(), observeSoon);
-    pacer = new CheckpointPacer(instance);
     collector =
         new LocalFactsCollector(
             instance, observations, marker, checkpoints, observeSoon, committed);
@@ -149,7 +147,6 @@ final class ManagedServer implements AutoCloseable {
             adoption,
             marker,
             checkpoints,
-            pacer,
             tls,
             ipAddress,
             unlogged,
@@ -179,7 +176,6 @@ final class ManagedServer implements AutoCloseable {
     hostSettings.addTo(repairs);
     slots.addTo(repairs);
     unlogged.addTo(repairs);
-    pacer.addTo(repairs);
 
     watches = new UpkeepRunner(instance.gate());
     watches.addCheck(catalog::clearOldFindings);
@@ -236,8 +232,11 @@ final class ManagedServer implements AutoCloseable {
               .orElse(facts);
     }
     facts = watches.run(turn).map(facts::withTrouble).orElse(facts);
+    if (checkpoints.isAdvancing()) {
+      facts = facts.withCheckpoint(LocalFacts.CheckpointStage.WRITING);
+    }
     return hostSettings
-        .addLimits(logicalSlots.addSlots(pacer.addStage(facts)))
+        .addLimits(logicalSlots.addSlots(facts))
         .withAddedFailoverSlots(
             facts.server() instanceof ObservedServer.Standby ? slots.usableCopies() : List.of())
         .withRefusedServers(tls.listRefusedServers())
@@ -273,6 +272,7 @@ final class ManagedServer implements AutoCloseable {
     found.addAllFindings(tls.findings()).addAllFindings(instance.findings().all());
     archiver.figures().ifPresent(found::setArchiver);
     prewarmer.status().ifPresent(found::setCache);
+    found.setLastCheckpointMillis(checkpoints.lastRound().toMillis());
     found.addAllSlots(slots.keptWal());
     copying.getProgressAt(System.nanoTime()).ifPresent(found::setCopying);
     configuration.describeRefusal().ifPresent(found::addFindings);
@@ -302,7 +302,10 @@ final class ManagedServer implements AutoCloseable {
 
   void recordGoal(Goal goal) {
     handover.recordGoal(goal);
-    pacer.recordGoal(goal);
+    if (isSwitchoverOrdered && !(goal instanceof Goal.PrepareSwitchover)) {
+      checkpoints.close();
+    }
+    isSwitchoverOrdered = goal instanceof Goal.PrepareSwitchover;
     rebuilder.recordGoal(goal);
   }
 
@@ -340,8 +343,8 @@ final class ManagedServer implements AutoCloseable {
     return prewarmer;
   }
 
-  CheckpointPacer pacer() {
-    return pacer;
+  Checkpoints checkpoints() {
+    return checkpoints;
   }
 
   TlsWatch tls() {

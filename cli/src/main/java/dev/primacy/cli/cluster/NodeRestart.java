@@ -241,7 +241,8 @@ record NodeRestart(
   private void movePrimaryAway(String primary) {
     SwitchoverRequests requests = new SwitchoverRequests(managers, cluster, primary, "");
     requests.showCostsAndStopAtNewOnes(progress);
-    SwitchoverResponse response = requests.prewarmAndSend(Duration.ofSeconds(seconds), progress);
+    SwitchoverResponse response =
+        requests.prewarmAndSend(Duration.ofSeconds(seconds), Duration.ofSeconds(seconds), progress);
     if (response.getOperation() == 0) {
       throw new CommandFailure(
           Exit.FAILED,

@@ -144,7 +144,8 @@ public final class PauseCommand extends FormattedCommand {
     SwitchoverRequests requests =
         new SwitchoverRequests(status.managers(), status.cluster(), primary, "");
     requests.showCostsAndStopAtNewOnes(context::printMessage);
-    SwitchoverResponse begun = requests.prewarmAndSend(status.limit(), context::printMessage);
+    SwitchoverResponse begun =
+        requests.prewarmAndSend(status.limit(), status.limit(), context::printMessage);
     if (begun.getOperation() != 0) {
       var _ =
           requests.awaitOutcome(

@@ -40,19 +40,24 @@ final class PrewarmFollower {
             .formatted(cluster, begun.getTo());
   }
 
-  /** Returns when the pass has ended in any way, or makes no progress. */
-  void await() {
+  /** Returns when the pass has ended in any way, makes no progress, or has used up its time. */
+  void await(Deadline deadline) {
     boolean hasEnded =
         new Poller(
                 managers.progress(),
                 begun.getTo() + " to prewarm",
                 PrewarmPass.TIME_LIMIT.plus(PATIENCE))
-            .pollUntil(() -> Optional.of(poll()).filter(ended -> ended || patience.hasPassed()))
+            .pollUntil(() ->
+                Optional.of(poll())
+                    .filter(ended -> ended || patience.hasPassed() || deadline.hasPassed()))
             .orElse(false);
     if (!hasEnded) {
       progress.accept(
           begun.getTo()
-              + " makes no progress with prewarming, so the switchover no longer waits for it");
+              + (patience.hasPassed()
+                  ? " makes no progress with prewarming"
+                  : " has used up its time for prewarming")
+              + ", so the switchover no longer waits for it");
     }
   }
 

@@ -143,8 +143,8 @@ final class SiteClient {
         return;
       }
       if (silence.isEmpty()
-          && status().getWaiting() == NoActionReason.NO_ACTION_REASON_PACING_CHECKPOINT) {
-        deadline = Deadline.after(limit); // clients go on, and the agent limits this time
+          && status().getWaiting() == NoActionReason.NO_ACTION_REASON_WRITING_CHECKPOINT) {
+        deadline = Deadline.after(limit); // clients go on, and the checkpoint makes progress
       }
       if (deadline.hasPassed()) {
         throw new CommandFailure(

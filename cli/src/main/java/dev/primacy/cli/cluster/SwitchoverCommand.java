@@ -84,8 +84,8 @@ public final class SwitchoverCommand extends FormattedCommand {
       converter = Seconds.class,
       defaultValue = "120s",
       description =
-          "How long to wait until the target is ready (at most 60 s), and then for the result."
-              + " Prewarming does not count. A switchover that has begun continues anyway. Default:"
+          "The time budget of the preparation: for obstacles (at most 60 s), prewarming and checkpoints."
+              + " The command then follows the switchover while it makes progress; 0 does not. Default:"
               + " ${DEFAULT-VALUE}.")
   private int wait;
 
@@ -129,7 +129,7 @@ public final class SwitchoverCommand extends FormattedCommand {
           requests,
           skipsPrewarm
               ? requests.send(limit)
-              : requests.prewarmAndSend(limit, context::printMessage));
+              : requests.prewarmAndSend(Duration.ofSeconds(wait), limit, context::printMessage));
     }
   }
 
@@ -146,6 +146,11 @@ public final class SwitchoverCommand extends FormattedCommand {
   private void confirm(SwitchoverResponse plan) {
     plan.getWarningsList()
         .forEach(w -> context.printMessage("warning: " + Diagnostics.describe(w)));
+    if (yes && plan.hasWriteGap()) {
+      context.printMessage(
+          "writes will stop for %s, plus the time of the shutdown checkpoint"
+              .formatted(WriteGapDiagnostics.formatDuration(plan.getWriteGap())));
+    }
     ConfirmationPrompt.ask(
         context,
         yes,

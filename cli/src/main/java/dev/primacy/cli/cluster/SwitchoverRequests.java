@@ -1,6 +1,8 @@
 package dev.primacy.cli.cluster;
 
+import dev.primacy.api.v1.CacheStatus;
 import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.SwitchoverCheck;
 import dev.primacy.api.v1.SwitchoverFinding;
@@ -11,12 +13,15 @@ import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
+import dev.primacy.os.Deadline;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /**
  * Requests a switchover, and waits while its obstacles may end by themselves. Soon after another
@@ -25,6 +30,9 @@ import java.util.function.Consumer;
 public final class SwitchoverRequests {
 
   private static final Duration INTERVAL = Duration.ofMillis(250);
+  private static final Duration CHECKPOINT_RESERVE = Duration.ofMinutes(1);
+  // After a complete pass, another one gains little beyond the most used pages, which come first.
+  private static final Duration REFRESH_TIMEOUT = Duration.ofSeconds(10);
 
   // These warnings tell of a loss that cannot be undone. Others come and go on a busy cluster.
   private static final Set<String> COSTS =
@@ -87,13 +95,24 @@ public final class SwitchoverRequests {
         .orElseGet(this::sendDryRun);
   }
 
-  /** Like {@link #send}, but the target prewarms first. That time does not count for the limit. */
-  public SwitchoverResponse prewarmAndSend(Duration limit, Consumer<String> progress) {
+  /**
+   * Like {@link #send}, but the target prewarms first.
+   *
+   * @param budget for the whole preparation. Its last minute, or its second half, is kept for the
+   *     checkpoints
+   */
+  public SwitchoverResponse prewarmAndSend(
+      Duration budget, Duration limit, Consumer<String> progress) {
+    Deadline prewarming =
+        Deadline.after(
+            Collections.max(List.of(budget.minus(CHECKPOINT_RESERVE), budget.dividedBy(2))));
+    Set<String> warm = listWarmStandbys();
     SwitchoverResponse first = send(request.toBuilder().setPrewarm(true).build(), limit);
     if (first.getPrewarmRequest() == 0) {
       return first;
     }
-    new PrewarmFollower(managers, request.getCluster(), first, progress).await();
+    new PrewarmFollower(managers, request.getCluster(), first, progress)
+        .await(warm.contains(first.getTo()) ? prewarming.limitTo(REFRESH_TIMEOUT) : prewarming);
     requireNoNewCost(first.getTo());
     // Without a name, the managers might now choose another standby.
     SwitchoverResponse answer = send(request.toBuilder().setTo(first.getTo()).build(), limit);
@@ -105,6 +124,17 @@ public final class SwitchoverRequests {
             .formatted(first.getTo(), listObstacles(answer).getFirst().getFound()));
     requireNoNewCost("");
     return send(limit);
+  }
+
+  private Set<String> listWarmStandbys() {
+    return managers.fetchStatus(request.getCluster()).getClusters(0).getNodesList().stream()
+        .filter(node -> isWarm(node.getDetails().getCache()))
+        .map(NodeStatus::getName)
+        .collect(Collectors.toSet());
+  }
+
+  private static boolean isWarm(CacheStatus cache) {
+    return !cache.getWarming() && cache.getProblem().isEmpty() && cache.getTotalBytes() > 0;
   }
 
   /** From now on, a cost stops the switchover unless the plan has it or its code is accepted. */
@@ -123,7 +153,9 @@ public final class SwitchoverRequests {
     stopAtNewCosts(plan, List.of());
   }
 
-  /** Waits for the end of the switchover, and cancels it if a new cost arises during the pacing. */
+  /**
+   * Waits for the end of the switchover, and cancels it if a new cost arises during the checkpoint.
+   */
   OperationRecord awaitOutcome(SwitchoverResponse begun, int seconds, Consumer<String> progress) {
     return new RequestedOperation(managers, request.getCluster(), begun.getOperation())
         .awaitOutcome(seconds, progress, () -> cancelAtNewCost(begun, progress));

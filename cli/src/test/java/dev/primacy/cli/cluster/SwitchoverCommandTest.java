@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.CacheStatus;
+import dev.primacy.api.v1.NoActionReason;
 import dev.primacy.api.v1.Outcome;
 import dev.primacy.cli.command.CommandFixture;
 import java.time.Duration;
@@ -134,8 +135,7 @@ final class SwitchoverCommandTest extends CommandFixture {
         CacheStatus.newBuilder().setRequest(1).setDoneBytes(1L << 30).setTotalBytes(4L << 30);
     manager.reportCache(cache.setWarming(true));
     CompletableFuture<Integer> exit =
-        CompletableFuture.supplyAsync(
-            () -> run("switchover", "--yes", "--wait", "0"), Thread::startVirtualThread);
+        CompletableFuture.supplyAsync(() -> run("switchover", "--yes"), Thread::startVirtualThread);
     await()
         .atMost(Duration.ofMinutes(1))
         .until(() -> err().contains("n1 prewarms its cache: 1.0 GB of 4.0 GB"));
@@ -147,7 +147,7 @@ final class SwitchoverCommandTest extends CommandFixture {
   }
 
   @ParameterizedTest
-  @CsvSource({"switchover --yes --wait 0, 1", "switchover --yes --wait 0 --to n1, 0"})
+  @CsvSource({"switchover --yes, 1", "switchover --yes --to n1, 0"})
   void replacesATargetThatDiesWhilePrewarmingUnlessItWasNamed(String command, int begun)
       throws Exception {
     var cache = CacheStatus.newBuilder().setRequest(1).setTotalBytes(1L << 30);
@@ -159,6 +159,26 @@ final class SwitchoverCommandTest extends CommandFixture {
     manager.reportCache(cache.setWarming(false));
     assertThat(exit.get()).isEqualTo(1 - begun);
     assertThat(manager.acceptedRequests()).isEqualTo(begun);
+  }
+
+  @Test
+  void prewarmingEndsWithItsPartOfTheBudget() {
+    manager.reportCache(CacheStatus.newBuilder().setWarming(true).setTotalBytes(1L << 30));
+    assertThat(run("switchover", "--yes", "--wait", "1")).isZero();
+    assertThat(err()).contains("n1 has used up its time for prewarming");
+  }
+
+  @Test
+  void showsThePhaseAndOutlastsItsBudgetWhileThePrimaryStops() throws Exception {
+    manager.waitFor(NoActionReason.NO_ACTION_REASON_WAITING_FOR_PRIMARY_TO_STOP);
+    CompletableFuture<Integer> exit =
+        CompletableFuture.supplyAsync(
+            () -> run("switchover", "--yes", "--wait", "1"), Thread::startVirtualThread);
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> exit.isDone() || err().contains("the old primary is being stopped"));
+    manager.endWith(Outcome.OUTCOME_CONFIRMED);
+    assertThat(exit.get()).isZero();
   }
 
   @Test
@@ -194,8 +214,8 @@ final class SwitchoverCommandTest extends CommandFixture {
 
   @Test
   @Timeout(100)
-  void cancelsForABackupThatBeginsDuringThePacing() {
-    manager.beginBackupWhilePacing();
+  void cancelsForABackupThatBeginsDuringTheCheckpoint() {
+    manager.beginBackupDuringTheCheckpoint();
     assertThat(run("switchover", "--yes")).isEqualTo(1);
     assertThat(out()).contains("aborted");
     assertThat(err())

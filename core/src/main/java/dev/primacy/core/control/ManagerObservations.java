@@ -73,7 +73,7 @@ final class ManagerObservations {
   private Optional<MonoTime> shortSince = Optional.empty();
   private Optional<UnacknowledgedWal> unacknowledged = Optional.empty();
   private Optional<MonoTime> suspectedSince = Optional.empty();
-  private Optional<MonoTime> pacedAt = Optional.empty();
+  private Optional<MonoTime> checkpointProgressAt = Optional.empty();
   private Optional<MonoTime> operationSince = Optional.empty();
 
   private Optional<PrimaryWalSample> sample = Optional.empty();
@@ -123,8 +123,8 @@ final class ManagerObservations {
         (safeguards.isOn(DETECT_RESTORED_HOST) ? observations : observations.withoutHighWaterMark())
             .withReport(report, now));
     uncheckedReports.put(report.node(), report);
-    if (report.facts().checkpoint() == LocalFacts.CheckpointStage.PACED) {
-      pacedAt = Optional.of(now);
+    if (report.facts().checkpoint() == LocalFacts.CheckpointStage.WRITING) {
+      checkpointProgressAt = Optional.of(now);
     }
     state
         .primaryEpoch()
@@ -278,7 +278,7 @@ final class ManagerObservations {
         suspectedSince,
         now,
         operationSince.get(),
-        pacedAt,
+        checkpointProgressAt,
         missingSince,
         shortSince,
         unacknowledged,

@@ -47,8 +47,11 @@ public final class SwitchoverSteps {
             .isPresent();
     // A checkpoint needs a new session. It only shortens the stop, which needs just a signal.
     boolean skipsCheckpoint = view.hasVerdict(Verdict.REFUSES_CLIENTS);
-    if (runs && !skipsCheckpoint && isPacing(view, switchover.request().from())) {
-      return new Hold(NoActionReason.PACING_CHECKPOINT);
+    if (runs
+        && !skipsCheckpoint
+        && !isLateBy(view, Duration.ZERO)
+        && isWritingCheckpoint(view, switchover.request().from())) {
+      return new Hold(NoActionReason.WRITING_CHECKPOINT);
     }
     Optional<OperationProblem> firstProblem =
         SwitchoverPreflight.findFirstProblem(view, target)
@@ -71,9 +74,9 @@ public final class SwitchoverSteps {
         : new Hold(NoActionReason.WAITING_FOR_CHECKPOINT);
   }
 
-  private static boolean isPacing(ClusterView view, NodeId primary) {
+  private static boolean isWritingCheckpoint(ClusterView view, NodeId primary) {
     return view.findReportEvenIfLate(primary)
-        .filter(r -> r.facts().checkpoint() == LocalFacts.CheckpointStage.PACED)
+        .filter(r -> r.facts().checkpoint() == LocalFacts.CheckpointStage.WRITING)
         .isPresent();
   }
 
@@ -94,11 +97,17 @@ public final class SwitchoverSteps {
         : Optional.of(OperationProblem.of(Kind.TARGET_NOT_STREAMING));
   }
 
-  /** The time limit of the preparation begins after the paced checkpoints. */
+  /**
+   * The timeout counts from the checkpoint's last progress. On a degraded primary it counts from
+   * the start, because a checkpoint could creep on for hours there.
+   */
   private static boolean isLateBy(ClusterView view, Duration more) {
     Duration limit = view.times().patience().multipliedBy(2).plus(more);
     return view.hasOperationLasted(limit)
-        && view.pacedAt().filter(at -> view.now().since(at).compareTo(limit) < 0).isEmpty();
+        && (view.checkpointProgressAt()
+                .filter(at -> view.now().since(at).compareTo(limit) < 0)
+                .isEmpty()
+            || DegradedPrimary.find(view).isPresent());
   }
 
   /** The poolers pause last, so that their clients do not wait for the checkpoint. */

@@ -67,11 +67,8 @@ public record LocalFacts(
   /** How far a primary has come with writing its changed pages for a clean stop. */
   public enum CheckpointStage {
     NONE,
-    /**
-     * The agent paces checkpoints for a switchover, while clients go on. It limits that time
-     * itself.
-     */
-    PACED,
+    /** A long checkpoint for a switchover makes progress, while clients go on. */
+    WRITING,
     /** The shutdown checkpoint is written, so even an immediate stop leaves clean data. */
     WRITTEN
   }

@@ -116,7 +116,7 @@ final class PrimarySteps {
     boolean due =
         context.server() instanceof Primary p
             && p.checkpointed() < goal.checkpoint()
-            && context.facts().checkpoint() != LocalFacts.CheckpointStage.PACED
+            && context.facts().checkpoint() != LocalFacts.CheckpointStage.WRITING
             && asPrimary.equals(new Rest(Why.AS_ORDERED));
     return due ? new Do(new LocalEffect.Checkpoint(goal.checkpoint())) : asPrimary;
   }

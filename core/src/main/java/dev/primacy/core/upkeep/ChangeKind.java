@@ -18,7 +18,6 @@ public enum ChangeKind {
   CATALOG("restores its own database, or sets the default of synchronous_commit", MANAGED),
   UNLOGGED_TABLES("cleans up and reindexes unlogged tables after a restart", MANAGED),
   ANALYZE("analyzes tables and vacuums TOAST tables after a promotion", MANAGED),
-  CHECKPOINT("paces a checkpoint for a switchover, rewind, clone or backup", MANAGED),
   SLOTS("creates or drops replication slots", MANAGED),
   ARCHIVE("fetches, offers or deletes WAL and history files for the archive", MANAGED),
   ARCHIVER_CLEANUP(

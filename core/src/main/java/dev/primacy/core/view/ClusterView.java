@@ -40,7 +40,7 @@ import java.util.stream.Stream;
  * @param suspectedSince since when the primary has been suspected without a break; empty while it
  *     is not
  * @param operationSince when this manager first saw the current operation
- * @param pacedAt when a primary last reported that it paces its checkpoints
+ * @param checkpointProgressAt when a primary last reported progress of a switchover's checkpoint
  * @param missingSince for each grant in the newest durability rule without a walsender, since when
  * @param shortSince since when fewer standbys have had a walsender than the newest durability rule
  *     requires; empty while there are enough
@@ -65,7 +65,7 @@ public record ClusterView(
     Optional<MonoTime> suspectedSince,
     MonoTime now,
     MonoTime operationSince,
-    Optional<MonoTime> pacedAt,
+    Optional<MonoTime> checkpointProgressAt,
     SortedMap<SyncStandbyGrant, MonoTime> missingSince,
     Optional<MonoTime> shortSince,
     Optional<UnacknowledgedWal> unacknowledged,

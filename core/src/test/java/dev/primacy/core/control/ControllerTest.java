@@ -129,18 +129,18 @@ final class ControllerTest {
   }
 
   @Test
-  void aSwitchoverOutlastsPacedCheckpointsWhileItsTargetRuns() {
+  void aSwitchoverOutlastsALongCheckpointWhileItsTargetRuns() {
     cluster.apply(
         new ReplicatedCommand.PrepareSwitchover(
             new Switchover(new NodeId("a"), new NodeId("b"), "an operator")));
-    cluster.facts("a", f -> f.checkpoint(LocalFacts.CheckpointStage.PACED));
+    cluster.facts("a", f -> f.checkpoint(LocalFacts.CheckpointStage.WRITING));
     controller = new Controller(cluster.state(), 3, new TreeMap<>());
     reportAll();
     proven(lead(7));
     assertThat(collectProposals(300)).isEmpty();
     cluster.facts("a", f -> f.checkpoint(LocalFacts.CheckpointStage.NONE));
-    assertThat(collectProposals(50)).as("during the immediate checkpoint").isEmpty();
-    cluster.facts("a", f -> f.checkpoint(LocalFacts.CheckpointStage.PACED));
+    assertThat(collectProposals(50)).as("without progress").isEmpty();
+    cluster.facts("a", f -> f.checkpoint(LocalFacts.CheckpointStage.WRITING));
 
     cluster.sees("b", new ObservedServer.Down(false));
     assertThat(collectProposals(11))

@@ -61,7 +61,7 @@ public enum DiagnosticCode {
   STANDBY_LOGIN_FAILS(SEVERITY_WARNING),
   /** The primary serves, but the managers wait for something. */
   MANAGERS_WAIT(SEVERITY_PROBLEM),
-  /** The primary serves, and paces its checkpoints for a switchover or restart. */
+  /** The primary serves, and writes a long checkpoint for a switchover or restart. */
   SWITCHOVER_PENDING(SEVERITY_WARNING),
   /** Commits wait for fewer standbys than configured. */
   DURABILITY_REDUCED(SEVERITY_WARNING),

@@ -50,8 +50,8 @@ public final class NoActionText {
           "no failover: the primary does not answer its agent in time, but it answers others";
       case NO_ACTION_REASON_WAITING_FOR_POOLERS ->
           "the poolers let open transactions end before the primary stops";
-      case NO_ACTION_REASON_PACING_CHECKPOINT ->
-          "the primary writes its changed pages slowly, so that clients do not notice; a switchover follows";
+      case NO_ACTION_REASON_WRITING_CHECKPOINT ->
+          "the primary writes a checkpoint for a switchover, and still takes writes";
       case NO_ACTION_REASON_WAITING_FOR_CHECKPOINT ->
           "the primary writes a checkpoint before it stops";
       case NO_ACTION_REASON_WAITING_FOR_PRIMARY_TO_STOP -> "the old primary is being stopped";

@@ -46,7 +46,7 @@ final class PrimaryDiagnostics {
               .create(
                   waiting.isEmpty() ? describeOutage(cluster, isInDoubt) : waiting,
                   cluster.hasCommitWait() ? remedy : addLastResort(remedy, cluster)));
-    } else if (cluster.getWaiting() == NoActionReason.NO_ACTION_REASON_PACING_CHECKPOINT) {
+    } else if (cluster.getWaiting() == NoActionReason.NO_ACTION_REASON_WRITING_CHECKPOINT) {
       found.add(DiagnosticCode.SWITCHOVER_PENDING.create(waiting, ""));
     } else if (cluster.getPhase() != Phase.PHASE_STEADY) {
       found.add(

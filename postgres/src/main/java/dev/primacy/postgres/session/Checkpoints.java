@@ -1,10 +1,14 @@
 package dev.primacy.postgres.session;
 
+import dev.primacy.os.Deadline;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.process.RunningProcesses;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.function.BooleanSupplier;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,14 +17,27 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Checkpoints implements AutoCloseable {
 
-  private static final int MOST_ROUNDS = 3;
   private static final Duration SHORT = Duration.ofSeconds(1);
+  private static final Duration PROGRESS_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration HOST_SHUTDOWN_BUDGET = Duration.ofSeconds(30);
 
   private final LocalServerSettings config;
   private final Runnable onCompleted;
   private volatile @Nullable BackgroundSession session;
   private volatile Done done = new Done(0, 0);
   private Done begun = new Done(0, 0);
+  private volatile boolean isHostShuttingDown;
+  private volatile Optional<Writing> writing = Optional.empty();
+  private String ioProgress = "";
+  private Deadline nextProgress = Deadline.after(Duration.ZERO);
+
+  /**
+   * The rounds of one order.
+   *
+   * @param longAfter from when on they are worth a report
+   * @param lastRound zero during the first round
+   */
+  private record Writing(int checkpointerPid, Deadline longAfter, Duration lastRound) {}
 
   /** The newest completed checkpoint, with the incarnation of the server that completed it. */
   private record Done(long incarnation, long number) {}
@@ -40,13 +57,8 @@ public final class Checkpoints implements AutoCloseable {
     return newest.incarnation() == incarnation ? newest.number() : 0;
   }
 
-  /**
-   * Begins a checkpoint, which counts as completed when {@code afterwards} has run too.
-   *
-   * @param pacing writes most pages beforehand, and returns whether the checkpoint is still wanted
-   */
-  public EffectOutcome begin(
-      long number, long incarnation, BooleanSupplier pacing, BackgroundSession.Work afterwards)
+  /** Begins a checkpoint, which counts as completed when {@code afterwards} has run too. */
+  public EffectOutcome begin(long number, long incarnation, BackgroundSession.Work afterwards)
       throws SQLException {
     Done wanted = new Done(incarnation, number);
     BackgroundSession before = session;
@@ -56,15 +68,13 @@ public final class Checkpoints implements AutoCloseable {
     }
     close();
     begun = wanted;
+    writing = Optional.empty();
     session =
         BackgroundSession.begin(
             "checkpoint-" + number,
             config.times(),
             answer -> SuperuserSession.open(config, answer),
             opened -> {
-              if (!pacing.getAsBoolean()) {
-                return;
-              }
               runUntilShort(opened);
               afterwards.run(opened);
               done = wanted;
@@ -78,28 +88,64 @@ public final class Checkpoints implements AutoCloseable {
    * a long checkpoint is followed by another one, which has only those changes to write.
    */
   private void runUntilShort(SuperuserSession opened) throws SQLException {
-    long began = System.nanoTime();
-    int rounds = 0;
-    Duration last;
-    Duration all = Duration.ZERO;
+    int pid =
+        opened.queryOne(
+            "select coalesce(max(pid), 0) from pg_stat_get_activity(null) where backend_type = 'checkpointer'",
+            row -> row.getInt(1));
+    Deadline longAfter = Deadline.after(SHORT);
+    List<Duration> rounds = new ArrayList<>();
     do {
+      writing =
+          Optional.of(
+              new Writing(pid, longAfter, rounds.isEmpty() ? Duration.ZERO : rounds.getLast()));
+      long began = System.nanoTime();
       opened.execute("checkpoint");
-      rounds++;
-      last = Duration.ofNanos(System.nanoTime() - began).minus(all);
-      all = all.plus(last);
-    } while (isRepeated(rounds, last, all, config.times().patience()));
+      rounds.add(Duration.ofNanos(System.nanoTime() - began));
+    } while (isRepeated(rounds, isHostShuttingDown));
+    writing = Optional.empty();
   }
 
-  /**
-   * The managers cancel a switchover whose preparation takes twice the patience. So a further round
-   * must be likely to end within the patience.
-   */
-  static boolean isRepeated(int rounds, Duration last, Duration all, Duration patience) {
-    return rounds < MOST_ROUNDS
-        && last.compareTo(SHORT) > 0
-        && all.plus(last).compareTo(patience) <= 0;
+  /** Rounds go on only while they halve, so all later ones together take about twice the second. */
+  static boolean isRepeated(List<Duration> rounds, boolean isHostShuttingDown) {
+    Duration last = rounds.getLast();
+    boolean hasGained =
+        rounds.size() == 1 || last.multipliedBy(2).compareTo(rounds.get(rounds.size() - 2)) <= 0;
+    boolean hasTime =
+        !isHostShuttingDown
+            || rounds.stream().reduce(last, Duration::plus).compareTo(HOST_SHUTDOWN_BUDGET) <= 0;
+    return last.compareTo(SHORT) > 0 && hasGained && hasTime;
   }
 
+  /** Limits the rounds, because systemd waits for the handover only so long. */
+  public void recordHostShutdown() {
+    isHostShuttingDown = true;
+  }
+
+  /** Whether a long checkpoint runs, and the checkpointer has recently written or synced. */
+  public boolean isAdvancing() {
+    Optional<String> progress =
+        findWriting()
+            .filter(rounds -> rounds.longAfter().hasPassed())
+            .flatMap(rounds -> RunningProcesses.find(rounds.checkpointerPid()))
+            .map(RunningProcesses::readIoProgress);
+    if (progress.isPresent() && !progress.get().equals(ioProgress)) {
+      ioProgress = progress.get();
+      nextProgress = Deadline.after(PROGRESS_TIMEOUT);
+    }
+    return progress.isPresent() && !nextProgress.hasPassed();
+  }
+
+  /** Returns how long the round before the running one took; zero if there is none. */
+  public Duration lastRound() {
+    return findWriting().map(Writing::lastRound).orElse(Duration.ZERO);
+  }
+
+  private Optional<Writing> findWriting() {
+    BackgroundSession open = session;
+    return writing.filter(_ -> open != null && !open.hasEnded());
+  }
+
+  /** Begins no further round. PostgreSQL completes the one that runs. */
   @Override
   public void close() {
     BackgroundSession open = session;

@@ -3,6 +3,8 @@ package dev.primacy.postgres.session;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -10,22 +12,18 @@ class CheckpointsTest {
 
   @ParameterizedTest(name = "{0}")
   @CsvSource({
-    "a short one is enough,                   1,   900,   900, false",
-    "a long one is repeated,                  1, 15000, 15000, true",
-    "so is a long second one,                 2,  4000, 19000, true",
-    "three are enough,                        3,  2000,  6000, false",
-    "another could get the switchover cancelled, 1, 16000, 16000, false",
-    "earlier rounds count for that,           2,  9000, 23000, false"
+    "a short one is enough,                  1,      false, false",
+    "a long one is repeated,                 90,     false, true",
+    "so is one that has gained,              90 40,  false, true",
+    "clients change pages as quickly,        12 10,  false, false",
+    "only the last gain counts,              90 9 8, false, false",
+    "a host's shutdown leaves some time,     15,     true,  true",
+    "earlier rounds count against that time, 18 7,   true,  false"
   })
-  void repeatsACheckpointOnlyWhileItIsLongAndThereIsTime(
-      String why, int rounds, long lastMillis, long allMillis, boolean repeated) {
-    assertThat(
-            Checkpoints.isRepeated(
-                rounds,
-                Duration.ofMillis(lastMillis),
-                Duration.ofMillis(allMillis),
-                Duration.ofSeconds(30)))
-        .as(why)
-        .isEqualTo(repeated);
+  void repeatsALongCheckpointWhileThatGains(
+      String why, String seconds, boolean isHostShuttingDown, boolean repeated) {
+    List<Duration> rounds =
+        Stream.of(seconds.split(" ")).map(Long::valueOf).map(Duration::ofSeconds).toList();
+    assertThat(Checkpoints.isRepeated(rounds, isHostShuttingDown)).as(why).isEqualTo(repeated);
   }
 }

@@ -2,7 +2,6 @@ package dev.primacy.agent.server.settings;
 
 import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.agent.replication.prewarm.PrimaryPages;
-import dev.primacy.agent.server.checkpoint.CheckpointSql;
 import dev.primacy.postgres.EpochMarkerTable;
 import dev.primacy.postgres.session.OwnDatabase;
 import dev.primacy.postgres.session.SecretStatement;
@@ -62,7 +61,8 @@ public record CatalogObjects(SuperuserSession session) {
 
     statements.add(PrimaryPages.FUNCTION);
     statements.add("revoke execute on function primacy.cached_pages() from public");
-    statements.add(CheckpointSql.FUNCTION);
+    statements.add(
+        "create or replace function primacy.checkpoint(timeline integer default null) returns void language sql security definer set search_path = pg_catalog, pg_temp as 'checkpoint'");
     statements.add("revoke execute on function primacy.checkpoint(integer) from public");
     copier
         .map(SqlText::quoteIdentifier)

@@ -1,7 +1,6 @@
 package dev.primacy.agent.server.settings;
 
 import dev.primacy.agent.replication.logical.SynchronizedStandbySlots;
-import dev.primacy.agent.server.checkpoint.CheckpointSql;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.monitor.WalEndFinder;
@@ -39,6 +38,20 @@ public final class DurabilityRuleLoader {
 
   private static final Duration INTERVAL = Duration.ofMillis(1);
   private static final Duration COMMIT_TIMEOUT = Duration.ofMillis(500);
+
+  /**
+   * Whether an immediate checkpoint could disturb a primary's clients. It cannot if few pages have
+   * changed, or if commits wait for a missing standby anyway.
+   */
+  public static final String CHECKPOINT_COULD_DISTURB =
+      """
+      case when pg_is_in_recovery() then false
+      else pg_size_bytes(current_setting('shared_buffers')) > pg_size_bytes('32MB')
+        and pg_current_wal_lsn() - (pg_control_checkpoint()).redo_lsn > pg_size_bytes('4MB')
+        and (select count(*) from pg_stat_replication where sync_priority > 0)
+          >= coalesce(substring(current_setting('synchronous_standby_names') from '^ANY ([0-9]+)')::int, 0) end
+      """;
+
   private static final Duration RELEASE_INTERVAL = Duration.ofMillis(25);
   private static final Duration RELEASE_TIMEOUT = Duration.ofMillis(200);
 
@@ -222,7 +235,7 @@ public final class DurabilityRuleLoader {
   private static boolean isProvenByCommit(SuperuserSession session, Deadline deadline)
       throws SQLException, IOException {
     Deadline soon = deadline.limitTo(COMMIT_TIMEOUT);
-    if (!holds(session, CheckpointSql.COULD_DISTURB)
+    if (!holds(session, CHECKPOINT_COULD_DISTURB)
         || !soon.await(INTERVAL, () -> holds(session, CHECKPOINTER_WAITS))) {
       return false;
     }

@@ -94,7 +94,7 @@ public final class PooledPrimacy implements PooledCluster {
             cluster.plan().openOperatorCertificate())) {
       var answer =
           new SwitchoverRequests(managers, status.getName(), status.getPrimary(), "")
-              .prewarmAndSend(Duration.ofMinutes(1), _ -> {});
+              .prewarmAndSend(Duration.ofMinutes(2), Duration.ofMinutes(1), _ -> {});
       if (answer.getOperation() == 0) {
         throw new CommandFailure(Exit.FAILED, "no switchover: " + answer.getFindingsList());
       }

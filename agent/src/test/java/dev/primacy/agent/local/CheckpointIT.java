@@ -2,13 +2,10 @@ package dev.primacy.agent.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.agent.server.checkpoint.CheckpointSql;
+import dev.primacy.agent.server.settings.DurabilityRuleLoader;
 import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.durability.PrimaryEpoch;
-import dev.primacy.core.id.Epoch;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalFacts;
-import dev.primacy.core.order.Goal;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.postgres.process.Libc;
 import dev.primacy.postgres.session.BackgroundSession;
@@ -16,24 +13,15 @@ import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/**
- * Judges by PostgreSQL's log that no immediate checkpoint writes many pages. By itself, a spread
- * one would take minutes.
- */
+/** The checkpoints of a switchover, a rewind and a new durability rule. */
 @ExtendWith(OrdinaryUser.class)
-class PacedCheckpointIT {
+class CheckpointIT {
   private static final int CHANGED_PAGES = 1200;
-  private static final Pattern CHECKPOINT =
-      Pattern.compile(
-          "checkpoint starting:([^\\n]*).*?checkpoint complete: wrote (\\d+) buffers",
-          Pattern.DOTALL);
 
   private TestCluster cluster;
   private TestServer a;
@@ -68,38 +56,24 @@ class PacedCheckpointIT {
   }
 
   @Test
-  void aSwitchoverPacesItsCheckpointAndSaysSo() throws Exception {
-    b.local.setGoal(
-        new Goal.PrepareSwitchover(
-            new Goal.BePrimary(
-                new Epoch(1),
-                PrimaryEpoch.Origin.BOOTSTRAPPED,
-                Timeline.FIRST,
-                b.primary().walEnd(),
-                1,
-                DurabilityRule.NONE_REQUIRED,
-                1,
-                false),
-            7));
-    b.does(new LocalEffect.Checkpoint(7));
-    TestCluster.await().until(() -> b.facts().checkpoint() == LocalFacts.CheckpointStage.PACED);
+  void aLongCheckpointIsReportedUntilItStandsStill() throws Exception {
+    b.execute("checkpoint");
+    freezeProcessIn("CheckpointerMain");
+    try {
+      b.does(new LocalEffect.Checkpoint(7));
+      TestCluster.await().until(() -> b.facts().checkpoint() == LocalFacts.CheckpointStage.WRITING);
+      TestCluster.await().until(() -> b.facts().checkpoint() == LocalFacts.CheckpointStage.NONE);
+      assertThat(b.primary().checkpointed()).isZero();
+    } finally {
+      b.signalAll(Libc.SIGCONT);
+    }
     TestCluster.await().until(() -> b.primary().checkpointed() == 7);
-    assertThat(b.facts().checkpoint()).isEqualTo(LocalFacts.CheckpointStage.NONE);
-    assertWrittenGently();
-    assertThat(b.log()).doesNotContain("aborting backup");
   }
 
   @Test
-  void aCloneLetsItsSourcePace() throws Exception {
-    rebuild(new LocalEffect.Clone(b.address(), 41));
-    assertWrittenGently();
-  }
-
-  @Test
-  void neitherARewindNorTheFirstSynchronousRuleHurriesACheckpoint() throws Exception {
-    rebuild(new LocalEffect.Rewind(b.address(), 41));
-    assertThat(b.log()).doesNotContain("checkpoint starting: immediate");
-
+  void theFirstSynchronousRuleHurriesNoCheckpoint() throws Exception {
+    a.does(new LocalEffect.Rewind(b.address(), 41));
+    int logged = b.log().length();
     a.does(new LocalEffect.StartDetached());
     TestCluster.attach(a, b, 42);
     b.execute("update public.t set filler = 'y'");
@@ -108,12 +82,12 @@ class PacedCheckpointIT {
           new LocalEffect.LoadRule(
               cluster.number(), DurabilityRule.anyOf(1, List.of(a.admission(42)))));
     }
-    assertThat(b.log()).doesNotContain("checkpoint starting: immediate");
+    assertThat(b.log().substring(logged)).doesNotContain("checkpoint starting: immediate");
   }
 
   @Test
   void noCommitProvesARuleThatTheCheckpointerHasNotRead() throws Exception {
-    rebuild(new LocalEffect.Rewind(b.address(), 41));
+    a.does(new LocalEffect.Rewind(b.address(), 41));
     DurabilityRule rule = DurabilityRule.anyOf(1, List.of(a.admission(42)));
     b.does(new LocalEffect.LoadRule(cluster.number(), rule));
     try (BackgroundSession _ = beginClient()) {
@@ -130,7 +104,7 @@ class PacedCheckpointIT {
       }
       assertThat(b.primary().loaded()).isEmpty();
       assertThat(b.facts().trouble().orElseThrow()).contains("the checkpointer has not loaded");
-      assertThat(b.sql("select " + CheckpointSql.COULD_DISTURB)).isEqualTo("t");
+      assertThat(b.sql("select " + DurabilityRuleLoader.CHECKPOINT_COULD_DISTURB)).isEqualTo("t");
 
       // PostgreSQL indeed acknowledges a commit that no standby has.
       a.kill();
@@ -151,7 +125,7 @@ class PacedCheckpointIT {
 
   private BackgroundSession beginClient() throws SQLException {
     return BackgroundSession.begin(
-        "client", b.config.times(), _ -> b.session(), PacedCheckpointIT::commitUntilClosed);
+        "client", b.config.times(), _ -> b.session(), CheckpointIT::commitUntilClosed);
   }
 
   private static void commitUntilClosed(SuperuserSession client) throws SQLException {
@@ -159,36 +133,5 @@ class PacedCheckpointIT {
     while (client.isOpen()) {
       client.execute("insert into public.t values (null)");
     }
-  }
-
-  @Test
-  void theCheckpointIsHurriedWhileCommitsWaitForTheNode() throws Exception {
-    b.does(
-        new LocalEffect.LoadRule(
-            cluster.number(), DurabilityRule.anyOf(1, List.of(a.admission(42)))));
-    b.execute("checkpoint", "update public.t set filler = 'y'");
-    rebuild(new LocalEffect.Clone(b.address(), 41));
-    assertThat(countWrittenPages(false)).isLessThan(CHANGED_PAGES);
-  }
-
-  private void rebuild(LocalEffect effect) {
-    CompletableFuture<Void> rebuilt = CompletableFuture.runAsync(() -> a.does(effect));
-    TestCluster.await()
-        .until(() -> b.isPrimary() && rebuilt.isDone()); // the source's agent takes its turns
-    rebuilt.join();
-  }
-
-  private void assertWrittenGently() throws IOException {
-    assertThat(countWrittenPages(false)).isGreaterThanOrEqualTo(CHANGED_PAGES);
-    assertThat(countWrittenPages(true)).isLessThan(CHANGED_PAGES / 4);
-  }
-
-  private int countWrittenPages(boolean immediately) throws IOException {
-    return CHECKPOINT
-        .matcher(b.log())
-        .results()
-        .filter(found -> found.group(1).contains("immediate") == immediately)
-        .mapToInt(found -> Integer.parseInt(found.group(2)))
-        .sum();
   }
 }
