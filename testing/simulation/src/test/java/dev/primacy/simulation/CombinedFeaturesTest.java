@@ -8,6 +8,7 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.core.upkeep.slots.SlotNames;
 import dev.primacy.simulation.operator.SimulatedOperator;
 import dev.primacy.simulation.postgres.SimulatedHost;
+import dev.primacy.simulation.postgres.SimulatedReplayBlockReason;
 import dev.primacy.simulation.scenario.HostSettings;
 import dev.primacy.simulation.scenario.ScenarioDraft;
 import java.time.Duration;
@@ -31,6 +32,28 @@ final class CombinedFeaturesTest {
     new Drill(stage.world()).requireBoundedGap(N3);
 
     assertThat(stage.primary()).isEqualTo(N3);
+  }
+
+  @Test
+  void theFallbackEndsTheWaitForAFollowersReplay() {
+    Stage stage =
+        withPrimaryN1(
+            ScenarioDraft.tight(1)
+                .degradesAfterMillis(500)
+                .host(3, new HostSettings("", PromotionPriority.MUST_NOT, true, false)));
+    stage.commits(5);
+    stage.world().host(N3).holdReplay(SimulatedReplayBlockReason.BACKLOG);
+    stage.commits(5);
+    stage.agent(N1).power(false);
+    stage.until("n2 is promoted", stage.world().host(N2)::isPrimary);
+    assertThat(stage.primaryEpoch().newestRule().rule().includes(N3)).isTrue();
+
+    stage.commits(5);
+
+    assertThat(stage.primaryEpoch().mayBeAsync()).isTrue();
+    stage.world().host(N3).holdReplay(SimulatedReplayBlockReason.NONE);
+    stage.until("commits wait for n3 again", () -> !stage.primaryEpoch().mayBeAsync());
+    stage.commits(5);
   }
 
   @Test

@@ -14,7 +14,7 @@ record SimulatedReplay(SimulatedHost host) implements Subject<ReplayPlan.Facts, 
         switch (Objects.requireNonNull(host.disk()).hold) {
           case PAUSED -> Set.of(ReplayPlan.Obstacle.PAUSE);
           case IN_CONFLICT -> Set.of(ReplayPlan.Obstacle.READER);
-          case NONE, DELAYED, DELAY_SUSPENDED -> Set.of();
+          case NONE, BACKLOG, DELAYED, DELAY_SUSPENDED -> Set.of();
         },
         turn.standby().orElseThrow().receiving(),
         host.acknowledges());

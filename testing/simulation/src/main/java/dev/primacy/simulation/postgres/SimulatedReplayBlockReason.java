@@ -3,6 +3,8 @@ package dev.primacy.simulation.postgres;
 /** The reason why a simulated standby does not replay the WAL that it has received. */
 public enum SimulatedReplayBlockReason {
   NONE,
+  /** Replay is far behind, and no agent can speed it up. */
+  BACKLOG,
   /** A person paused the replay, until the server ends or is promoted. */
   PAUSED,
   /** A reader conflicts with the next record, until that reader is ended. */
@@ -31,6 +33,6 @@ public enum SimulatedReplayBlockReason {
 
   /** Whether a promotion has to wait. It ignores a pause or a delay, but waits for a reader. */
   boolean holdsPromotion() {
-    return this == IN_CONFLICT;
+    return this == IN_CONFLICT || this == BACKLOG;
   }
 }

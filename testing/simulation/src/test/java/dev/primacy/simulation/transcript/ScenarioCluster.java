@@ -348,7 +348,7 @@ final class ScenarioCluster implements SimulatedServerNetwork {
       case ReplicatedCommand.Choose(var epoch, var choice) ->
           "Choose " + epoch + ": " + say(choice);
       case ReplicatedCommand.Confirm(var epoch, _, _) -> "Confirm " + epoch;
-      case ReplicatedCommand.ChangeRule(var rule, _, _) -> "ChangeRule " + rule;
+      case ReplicatedCommand.ChangeRule(var rule, _, _, _) -> "ChangeRule " + rule;
       case ReplicatedCommand.ActivateRule _ ->
           "ActivateRule " + after.primaryEpochs().getLast().newestRule().rule();
       case ReplicatedCommand.GrantSyncStandby(var node) ->
