@@ -172,10 +172,11 @@ final class EntryCodec {
                   .setEpoch(epoch.number())
                   .setChoice(OperationMapper.write(choice)));
       case ReplicatedCommand.Confirm confirm -> builder.setConfirm(write(confirm));
-      case ReplicatedCommand.ChangeRule(var rule, var watchdog, var shortestLease) -> {
+      case ReplicatedCommand.ChangeRule(var rule, var watchdog, var shortestLease, var busy) -> {
         var change = builder.getChangeRuleBuilder().setRule(ValueMapper.write(rule));
         watchdog.map(Duration::toMillis).ifPresent(change::setWatchdogMillis);
         change.setShortestLeaseMillis(shortestLease.toMillis());
+        busy.forEach(node -> change.addBusyStandbys(node.name()));
       }
       case ReplicatedCommand.ActivateRule activate -> builder.setActivateRule(write(activate));
       case ReplicatedCommand.GrantSyncStandby(var node) ->
@@ -307,7 +308,8 @@ final class EntryCodec {
               Optional.of(command.getChangeRule())
                   .filter(CommandProto.ChangeRule::hasWatchdogMillis)
                   .map(change -> Duration.ofMillis(change.getWatchdogMillis())),
-              Duration.ofMillis(command.getChangeRule().getShortestLeaseMillis()));
+              Duration.ofMillis(command.getChangeRule().getShortestLeaseMillis()),
+              command.getChangeRule().getBusyStandbysList().stream().map(NodeId::new).toList());
       case ACTIVATE_RULE -> read(command.getActivateRule());
       case GRANT_SYNC_STANDBY ->
           new ReplicatedCommand.GrantSyncStandby(

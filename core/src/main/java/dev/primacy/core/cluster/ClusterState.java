@@ -361,8 +361,7 @@ public record ClusterState(
           draft.choosePrimary(c.choice());
       case Confirm c when operation instanceof Promoting && c.epoch().equals(epoch) ->
           draft.confirmPrimary(c, atMillis);
-      case ChangeRule c when hasLivePrimary() && mayAcknowledge(c.rule()) ->
-          draft.changeRule(c.rule(), c.watchdog(), c.shortestLease());
+      case ChangeRule c when hasLivePrimary() && mayAcknowledge(c.rule()) -> draft.changeRule(c);
       case ActivateRule c when hasLivePrimary() && isPending(c.number()) -> draft.activateRule(c);
       case GrantSyncStandby(NodeId node)
           when hasLivePrimary() && isStandby(node) && !isObserved(node) ->
@@ -1083,7 +1082,7 @@ public record ClusterState(
     }
 
     void changeRule(DurabilityRule rule) {
-      changeRule(rule, Optional.empty(), findLastLeaseLength());
+      changeRule(new ChangeRule(rule, Optional.empty(), findLastLeaseLength(), List.of()));
     }
 
     /** Only the leader knows the election timeout, so only {@link ChangeRule} shortens a lease. */
@@ -1095,19 +1094,21 @@ public record ClusterState(
           .orElse(Duration.ZERO);
     }
 
-    void changeRule(DurabilityRule rule, Optional<Duration> watchdog, Duration shortestLease) {
+    void changeRule(ChangeRule c) {
+      DurabilityRule rule = c.rule();
       PrimaryEpoch primaryEpoch = primaryEpochs.getLast();
       for (SyncStandbyGrant a : primaryEpoch.newestRule().rule().syncStandbys()) {
         // A paused node keeps its grant, so that it still streams when its agent lets go of it.
         if (!rule.includes(a.node())
             && !pauses.isNodePaused(a.node())
+            && !c.busyStandbys().contains(a.node())
             && nodes.grantOf(a.node()).filter(a::equals).isPresent()) {
           nodes = nodes.update(a.node(), Node::withoutGrant);
         }
       }
       List<LoggedDurabilityRule> rules = new ArrayList<>(primaryEpoch.rules());
       Optional<LeaseTerms> lease =
-          before.policy().leaseFor(rule, shortestLease).map(l -> l.withWatchdog(watchdog));
+          before.policy().leaseFor(rule, c.shortestLease()).map(l -> l.withWatchdog(c.watchdog()));
       rules.add(new LoggedDurabilityRule(index, rule, PENDING, Optional.empty(), lease));
       replaceLastPrimaryEpoch(primaryEpoch.withRules(rules));
     }

@@ -114,11 +114,20 @@ public sealed interface ReplicatedCommand {
    *
    * @param watchdog the timeout of the watchdog that backs the rule's lease
    * @param shortestLease the lease is at least this long, whatever the policy says
+   * @param busyStandbys the exceptions: they keep their grants, and so their connections
    */
-  record ChangeRule(DurabilityRule rule, Optional<Duration> watchdog, Duration shortestLease)
+  record ChangeRule(
+      DurabilityRule rule,
+      Optional<Duration> watchdog,
+      Duration shortestLease,
+      List<NodeId> busyStandbys)
       implements ReplicatedCommand {
+    public ChangeRule {
+      busyStandbys = List.copyOf(busyStandbys);
+    }
+
     public ChangeRule(DurabilityRule rule) {
-      this(rule, Optional.empty(), Duration.ZERO);
+      this(rule, Optional.empty(), Duration.ZERO, List.of());
     }
   }
 

@@ -368,14 +368,10 @@ final class ManagerObservations {
     if (!primary.marker().isBefore(primaryEpoch.epoch())) {
       marks = marks.withPhase(PhaseTime.Phase.FIRST_COMMIT, now);
     }
-    for (SyncStandbyGrant a : primaryEpoch.newestRule().rule().syncStandbys()) {
-      if (primary.findWalsender(a.applicationName()).isPresent()) {
-        missingSince.remove(a);
-      } else {
-        missingSince.putIfAbsent(a, now);
-      }
-    }
     DurabilityRule rule = primaryEpoch.newestRule().rule();
+    rule.syncStandbys().forEach(a -> missingSince.putIfAbsent(a, now));
+    // Also outside the rule: a busy standby returns with the same grant.
+    missingSince.keySet().removeIf(a -> primary.findWalsender(a.applicationName()).isPresent());
     long present =
         rule.syncStandbys().stream()
             .filter(a -> state.nodes().grantOf(a.node()).filter(a::equals).isPresent())

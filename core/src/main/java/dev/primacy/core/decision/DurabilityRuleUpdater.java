@@ -19,6 +19,7 @@ import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.observation.NodeObservations;
 import dev.primacy.core.preflight.NodePausePreflight;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.view.ClusterView;
@@ -88,7 +89,9 @@ final class DurabilityRuleUpdater {
     boolean needsNewRule = !wanted.equals(newest.rule()) || !(hasWantedLease || lacksOnlyWatchdog);
     // A silent primary may be dead, and a rule that it never loads could prevent its failover.
     if (needsNewRule && view.isPrimaryReportCurrent() && mayAddRule(newest)) {
-      return new Commit(new ChangeRule(wanted, Optional.empty(), view.shortestLease()));
+      return new Commit(
+          new ChangeRule(
+              wanted, Optional.empty(), view.shortestLease(), listBusyStandbys(newest.rule())));
     }
     if (newest.stage() == Stage.PENDING) {
       return activate(newest);
@@ -98,7 +101,7 @@ final class DurabilityRuleUpdater {
     if ((lacksOnlyWatchdog || (lease.isPresent() && hasNewNode()))
         && !needsNewRule
         && view.isPrimaryReportCurrent()) {
-      return new Commit(new ChangeRule(wanted, armed, view.shortestLease()));
+      return new Commit(new ChangeRule(wanted, armed, view.shortestLease(), List.of()));
     }
     return new Hold(
         newest.rule().syncStandbys().size() < view.state().policy().required()
@@ -272,7 +275,47 @@ final class DurabilityRuleUpdater {
       return true;
     }
     MonoTime missing = view.missingSince().get(a);
-    return missing != null && view.now().since(missing).compareTo(view.times().drop()) >= 0;
+    if (missing == null) {
+      return false;
+    }
+    // Under heavy writes, standbys stall in turn. The one that is left may be the next.
+    Duration timeout =
+        hasBusyDisk(a.node()) && !mayDegrade() ? view.times().stuck() : view.times().drop();
+    return view.now().since(missing).compareTo(timeout) >= 0;
+  }
+
+  /**
+   * Whether a slow, but working volume explains a standby's silence. A WAL receiver sends no reply
+   * while it waits for an fsync.
+   */
+  private boolean hasBusyDisk(NodeId node) {
+    NodeObservations seen = view.observations(node);
+    // An agent whose loop waits for the disk still reports its volumes. A lost host does not.
+    Duration recently =
+        seen.isSilentFor(view.now(), view.times().grace())
+            ? view.times().grace()
+            : view.times().stuck();
+    return seen.volumes().wasSlowWithin(recently, view.now())
+        && !view.hasAnyStalledVolume(node)
+        && seen.report().filter(heard -> mayHaveStream(heard.report().server())).isPresent();
+  }
+
+  private static boolean mayHaveStream(ObservedServer server) {
+    return server instanceof ObservedServer.Standby standby
+        ? standby.receiving() && !standby.lacksWal()
+        : server instanceof ObservedServer.Unresponsive;
+  }
+
+  /**
+   * Lists the standbys that are silent because of a busy disk. A new grant would make them
+   * reconnect, which PostgreSQL does only after it has replayed all its WAL.
+   */
+  private List<NodeId> listBusyStandbys(DurabilityRule rule) {
+    return rule.syncStandbys().stream()
+        .filter(a -> isDead(a) && !acknowledgesFalsely(a))
+        .map(SyncStandbyGrant::node)
+        .filter(this::hasBusyDisk)
+        .toList();
   }
 
   /**

@@ -74,6 +74,10 @@ public record VolumeObservations(
         .toList();
   }
 
+  public boolean wasSlowWithin(Duration time, MonoTime now) {
+    return isWithin(time, slowAt, now);
+  }
+
   /** Whether any volume was stalled within this time. */
   public boolean wasStalledWithin(Duration time, MonoTime now) {
     return isWithin(time, stalledAt, now);

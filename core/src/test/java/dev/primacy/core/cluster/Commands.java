@@ -168,7 +168,8 @@ final class Commands {
         new ReplicatedCommand.ChangeRule(
             DurabilityRule.NONE_REQUIRED,
             Optional.of(Duration.ofSeconds(5)),
-            Duration.ofSeconds(40)));
+            Duration.ofSeconds(40),
+            List.of(B)));
     commands.add(new ReplicatedCommand.ChangeRule(DurabilityRule.anyOf(1, List.of())));
     List<SyncStandbyGrant> current =
         state.nodes().byId().values().stream().flatMap(n -> n.grant().stream()).toList();

@@ -377,6 +377,16 @@ final class ControllerTest {
   }
 
   @Test
+  void aStandbyThatRepliesOutsideTheRuleIsNotMissingAnyMore() {
+    cluster.primary(p -> p.noWalsender("c_3"));
+    reportAll();
+    on(new ControllerInput.Committed(cluster.pendingRule(1, "b").state()));
+    cluster.primary(p -> p.walsender("c_3", 100));
+    reportAll();
+    assertThat(controller.buildView(now).missingSince()).isEmpty();
+  }
+
+  @Test
   void aRuleRunsShortWhenFewerStreamThanItRequires() {
     cluster.primary(p -> p.noWalsender("c_3"));
     reportAll();

@@ -119,6 +119,60 @@ final class DurabilityRuleUpdaterTest {
 
   @ParameterizedTest(name = "{0}")
   @MethodSource
+  void keepsAStandbyWhoseDiskIsBusy(String why, ClusterBuilder cluster, String expected) {
+    assertThat(said(cluster)).as(why).isEqualTo(expected);
+  }
+
+  static Stream<Arguments> keepsAStandbyWhoseDiskIsBusy() {
+    String stays = "NOTHING_TO_DO";
+    String leaves = "rule 1 of (b_2)";
+    return Stream.of(
+        arguments("it does not reply", withBusyStandby(), stays),
+        arguments(
+            "the last test writes were quick", withBusyStandby().busyVolume("c", 5000), stays),
+        arguments("its agent waits for the disk too", withBusyStandby().silent("c", 5000), stays),
+        arguments(
+            "so does a query", withBusyStandby().sees("c", new Unresponsive("timeout")), stays),
+        arguments("its stream may be dead as well", withBusyStandby().missing("c", 10_000), leaves),
+        arguments("the disk was busy long ago", withBusyStandby().busyVolume("c", 10_001), leaves),
+        arguments(
+            "its host is lost", withBusyStandby().busyVolume("c", 3000).silent("c", 3000), leaves),
+        arguments("the disk hangs", withBusyStandby().hungVolume("c"), leaves),
+        arguments("it has no receiver", withBusyStandby().sees("c", aStandby().build()), leaves),
+        arguments(
+            "it cannot connect",
+            withBusyStandby().sees("c", aStandby().streamingFrom("a", "c_3").lacksWal().build()),
+            leaves),
+        arguments(
+            "the fallback is due",
+            duo(new AsyncFallbackPolicy.After(Duration.ofSeconds(3)))
+                .primary(p -> p.noWalsender("b_2"))
+                .missing("b", 3000)
+                .busyVolume("b", 0)
+                .given(v -> v.shortFor(3000)),
+            "rule " + DurabilityRule.NONE_REQUIRED));
+  }
+
+  @Test
+  void onlyABusyStandbyKeepsItsGrantOutsideTheRule() {
+    assertThat(keepsGrant(withBusyStandby())).isTrue();
+    assertThat(keepsGrant(withBusyStandby().hungVolume("c"))).isFalse();
+    assertThat(keepsGrant(withBusyStandby().busyVolume("c", 10_001))).isFalse();
+    assertThat(keepsGrant(withBusyStandby().primary(p -> p.walsender("c_3", 101)))).isFalse();
+  }
+
+  private static boolean keepsGrant(ClusterBuilder cluster) {
+    var node = cluster.grant("c").node();
+    Commit change = (Commit) DurabilityRuleUpdater.decide(cluster.missing("c", 10_000).view());
+    return cluster.apply(change.command()).state().nodes().grantOf(node).isPresent();
+  }
+
+  private static ClusterBuilder withBusyStandby() {
+    return trio().primary(p -> p.noWalsender("c_3")).missing("c", 9_999).busyVolume("c", 0);
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @MethodSource
   void takesInWhoHasCaughtUp(String why, ClusterBuilder cluster, String expected) {
     assertThat(said(cluster)).as(why).isEqualTo(expected);
   }
@@ -388,7 +442,7 @@ final class DurabilityRuleUpdaterTest {
 
   private static DurabilityRule rule(ClusterBuilder cluster) {
     return DurabilityRuleUpdater.decide(cluster.view())
-            instanceof Decision.Commit(ChangeRule(DurabilityRule changed, _, _))
+            instanceof Decision.Commit(ChangeRule(DurabilityRule changed, _, _, _))
         ? changed
         : cluster.state().primaryEpoch().orElseThrow().newestRule().rule();
   }
@@ -444,7 +498,7 @@ final class DurabilityRuleUpdaterTest {
   private static String said(ClusterBuilder cluster) {
     return switch (DurabilityRuleUpdater.decide(cluster.view())) {
       case Hold(NoActionReason reason) -> reason.name();
-      case Commit(ChangeRule(var rule, _, _)) -> "rule " + rule;
+      case Commit(ChangeRule(var rule, _, _, _)) -> "rule " + rule;
       case Commit(ActivateRule(long number, var floor)) -> {
         LoggedDurabilityRule newest = cluster.state().primaryEpochs().getLast().newestRule();
         assertThat(number).isEqualTo(newest.number());

@@ -161,7 +161,7 @@ final class RemovedWalTest {
 
   private static DurabilityRule rule(ClusterBuilder cluster) {
     return DurabilityRuleUpdater.decide(cluster.view())
-            instanceof Decision.Commit(ChangeRule(DurabilityRule changed, _, _))
+            instanceof Decision.Commit(ChangeRule(DurabilityRule changed, _, _, _))
         ? changed
         : cluster.state().primaryEpoch().orElseThrow().newestRule().rule();
   }

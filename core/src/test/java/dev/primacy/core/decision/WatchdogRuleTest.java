@@ -48,7 +48,7 @@ final class WatchdogRuleTest {
     assertThat(decision)
         .isEqualTo(
             new Decision.Commit(
-                new ChangeRule(DurabilityRule.NONE_REQUIRED, watchdog, Duration.ZERO)));
+                new ChangeRule(DurabilityRule.NONE_REQUIRED, watchdog, Duration.ZERO, List.of())));
     cluster.apply(((Decision.Commit) decision).command());
   }
 

@@ -23,6 +23,7 @@ import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.wal.OrderedTimeline;
 import dev.primacy.core.wal.Timeline;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -386,7 +387,13 @@ public final class ClusterBuilder {
 
   /** The node's agent still reports, but its volume has completed no write for a minute. */
   public ClusterBuilder hungVolume(String name) {
-    observationsByNode.hungVolume(name);
+    observationsByNode.slowVolume(name, Duration.ofMinutes(1), Duration.ofMinutes(1), 0);
+    return this;
+  }
+
+  /** So long ago, the node's test write waited in a queue that advanced. */
+  public ClusterBuilder busyVolume(String name, long millisAgo) {
+    observationsByNode.slowVolume(name, Duration.ofSeconds(1), Duration.ZERO, millisAgo);
     return this;
   }
 

@@ -37,7 +37,8 @@ public final class ObservationFixtures {
     boolean setBack;
     boolean reconnected;
     boolean unheard;
-    boolean hungVolume;
+    Optional<VolumeSample> volume = Optional.empty();
+    long volumeMillisAgo;
     long unenrolledMillis;
     Optional<Answer> probed = Optional.empty();
     final SortedMap<NodeId, Answer> asked = new TreeMap<>();
@@ -85,8 +86,12 @@ public final class ObservationFixtures {
     draft(name).reconnected = true;
   }
 
-  void hungVolume(String name) {
-    draft(name).hungVolume = true;
+  void slowVolume(String name, Duration write, Duration stalled, long millisAgo) {
+    draft(name).volume =
+        Optional.of(
+            new VolumeSample(
+                "data", "/pg", write, stalled, Optional.empty(), Optional.empty(), stalled));
+    draft(name).volumeMillisAgo = millisAgo;
   }
 
   void unheard(String name) {
@@ -137,12 +142,12 @@ public final class ObservationFixtures {
         observations = observations.withReport(report, now.minusMillis(draft.unenrolledMillis));
       }
       observations = observations.withReport(report, now.minusMillis(draft.silentMillis));
-      if (draft.hungVolume) {
-        Duration waited = Duration.ofMinutes(1);
-        var volume =
-            new VolumeSample(
-                "data", "/pg", waited, waited, Optional.empty(), Optional.empty(), waited);
-        observations = observations.withVolumes(List.of(volume), now, Policy.Times.DEFAULT);
+      if (draft.volume.isPresent()) {
+        observations =
+            observations.withVolumes(
+                List.of(draft.volume.get()),
+                now.minusMillis(draft.volumeMillisAgo),
+                Policy.Times.DEFAULT);
       }
       if (draft.probed.isPresent()) {
         observations =
