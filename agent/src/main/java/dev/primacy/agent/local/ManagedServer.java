@@ -136,9 +136,7 @@ final class ManagedServer implements AutoCloseable {
     backlog = new BacklogKeeper(instance, archive);
     timelines = new TimelineWatch(instance, archive);
     handover = new ArchiverHandover(instance, archive);
-    rebuilder =
-        new StandbyRebuilder(
-            instance, observations, cloneSlots, done -> copying.record(done, System.nanoTime()));
+    rebuilder = new StandbyRebuilder(instance, observations, cloneSlots, copying);
     effects =
         new EffectRunner(
             instance,
@@ -253,11 +251,7 @@ final class ManagedServer implements AutoCloseable {
   private LocalFacts addEffectResults(LocalFacts collected) {
     LocalFacts seen = rebuilder.addStartFailure(collected);
     // While the next attempt copies, the cause of the last failure is gone.
-    boolean copies =
-        copying
-            .getProgressAt(System.nanoTime())
-            .filter(copy -> copy.getDoneBytes() > 0)
-            .isPresent();
+    boolean copies = copying.hasCopied();
     return rebuilder.addRewindState(
         failure.filter(_ -> !copies).map(seen::withTrouble).orElse(seen));
   }
@@ -281,7 +275,9 @@ final class ManagedServer implements AutoCloseable {
 
   boolean perform(LocalEffect effect) {
     EffectOutcome outcome = effects.perform(effect);
-    copying.clear();
+    if (!(effect instanceof LocalEffect.StartDetached)) { // its replay goes on
+      copying.end(System.nanoTime());
+    }
     Optional<String> before = failure;
     failure =
         switch (outcome) {

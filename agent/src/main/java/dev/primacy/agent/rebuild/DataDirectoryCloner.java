@@ -313,6 +313,7 @@ final class DataDirectoryCloner {
             List.copyOf(disks),
             SeparateWalDisk.chooseWalLocation(config),
             config.deleteOldDataSignalFile());
+    progress.accept(CopyProgress.ofPhase("waiting for a checkpoint on " + from));
     EffectOutcome copied =
         new CopySource(config, from)
             .prepareBaseBackup(transfer)
@@ -323,11 +324,7 @@ final class DataDirectoryCloner {
     }
     return copied
         .then(space::failIfOutOfSpace)
-        .then(() ->
-            EffectOutcome.of(
-                new ProgramRunner(
-                        List.of(config.programPath("pg_verifybackup").toString(), draft.toString()))
-                    .run(deadline)))
+        .then(() -> verify(draft, deadline))
         .then(() -> {
           new HostFileBackup(config).save();
           EffectOutcome adopted = adoptCopy(new DataDirectory(draft), deadline);
@@ -336,8 +333,16 @@ final class DataDirectoryCloner {
         });
   }
 
+  private EffectOutcome verify(Path draft, Deadline deadline) throws IOException {
+    progress.accept(CopyProgress.ofPhase("verifying the copy"));
+    Path program = instance.config().programPath("pg_verifybackup");
+    return EffectOutcome.of(
+        new ProgramRunner(List.of(program.toString(), draft.toString())).run(deadline));
+  }
+
   private EffectOutcome adoptCopy(DataDirectory copy, Deadline deadline)
       throws SQLException, IOException {
+    progress.accept(CopyProgress.ofPhase("writing the data to disk"));
     return retryWhileSourceStalls(
         () -> {
           AgentFile.deleteStale(Fates::atClone, AgentFile.Place.DATA, copy.path());
@@ -410,6 +415,7 @@ final class DataDirectoryCloner {
    * earlier clone. Both may take long.
    */
   EffectOutcome prepareSwap(Deadline deadline) throws IOException {
+    progress.accept(CopyProgress.ofPhase("putting the copy in place"));
     return prepareSwap(
         new DataDirectory(instance.replacementPaths().cloneDirectory()).inspectContents(),
         deadline);

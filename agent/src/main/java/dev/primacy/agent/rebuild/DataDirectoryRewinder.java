@@ -128,6 +128,10 @@ final class DataDirectoryRewinder {
     return impossible;
   }
 
+  private void beginPhase(String phase) {
+    progress.accept(CopyProgress.ofPhase(phase));
+  }
+
   private EffectOutcome failPermanently(String reason) {
     impossible = true;
     return EffectOutcome.failed(reason);
@@ -177,6 +181,7 @@ final class DataDirectoryRewinder {
    * server must be stopped.
    */
   EffectOutcome prepare(Deadline deadline) throws SQLException, IOException {
+    beginPhase("checking the primary");
     // Not earlier, because the server's last restartpoint may have deleted WAL. A repeated
     // attempt first deletes what the last one has copied.
     Optional<String> full = DiskSpace.describeFull(DiskSpace.measure(config));
@@ -219,6 +224,7 @@ final class DataDirectoryRewinder {
 
   /** First ends the programs of the interrupted attempt, which may have outlived their agent. */
   private EffectOutcome undoInterruptedAttempt(Deadline deadline) throws IOException, SQLException {
+    beginPhase("undoing the interrupted rewind");
     List<String> marks =
         List.of(
             "--target-pgdata=" + draftDirectory().path(),
@@ -251,6 +257,7 @@ final class DataDirectoryRewinder {
    */
   private EffectOutcome dryRunWithArchive(List<String> lines, Deadline deadline)
       throws IOException, SQLException {
+    beginPhase("finding the last common checkpoint");
     for (long count = 1; ; count = Math.min(2 * count, 256)) {
       lines.clear();
       EffectOutcome tried = dryRun(lines::add, deadline);
@@ -368,6 +375,7 @@ final class DataDirectoryRewinder {
               "the interrupted rewind began at another checkpoint than this one would");
     }
     instance.replacementPaths().journal().delete();
+    beginPhase("saving its own WAL");
     return new WalQuarantine(config, token)
         .saveDivergedWal(
             targetDirectory(), divergence.get(), WalQuarantine.TransferMode.COPY, deadline)
@@ -426,6 +434,7 @@ final class DataDirectoryRewinder {
   /** Rewinds the directory that was moved aside, and makes it this host's own again. */
   EffectOutcome rewind(Deadline deadline) throws SQLException, IOException {
     CopySource from = new CopySource(config, source);
+    beginPhase("finding the changed pages");
     int timeline = draftDirectory().readCheckpointTimeline();
     updateControlFileTimeline(draftDirectory(), deadline);
     EffectOutcome rewound =
@@ -445,6 +454,7 @@ final class DataDirectoryRewinder {
                 Files.exists(draftDirectory().path().resolve("backup_label")),
                 "pg_rewind changed nothing"))
         .then(() -> {
+          beginPhase("fetching the newest WAL");
           from.advanceWal();
           ControlData control = ControlData.of(config, draftDirectory(), deadline);
           return new WalFetch(config, source)
@@ -465,6 +475,7 @@ final class DataDirectoryRewinder {
   /** With a gap in its WAL, the server would wait forever before it accepts a session. */
   private EffectOutcome complete(ControlData control, Deadline deadline)
       throws IOException, SQLException {
+    beginPhase("writing the data to disk");
     instance.replacementPaths().journal().restoreWalBefore(fork, draftDirectory());
     Lsn oldest =
         draftDirectory()

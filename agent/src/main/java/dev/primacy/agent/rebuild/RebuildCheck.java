@@ -1,6 +1,8 @@
 package dev.primacy.agent.rebuild;
 
+import dev.primacy.agent.replication.copy.CopyProgress;
 import dev.primacy.agent.server.lifecycle.ServerLogExcerpt;
+import dev.primacy.api.v1.Copying;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
@@ -25,6 +27,7 @@ final class RebuildCheck {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(RebuildCheck.class);
   private static final int MAX_FAILED_STARTS = 3;
+  private static final String REPLAYING = "replaying WAL";
   // A scan reads all WAL that is still to be replayed, so only a stalled replay gets one.
   private static final Duration STALL_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration SCAN_INTERVAL = Duration.ofMinutes(1);
@@ -43,6 +46,7 @@ final class RebuildCheck {
   }
 
   private final LocalInstance instance;
+  private final CopyProgress copying;
   private final BackgroundTask scan = BackgroundTask.create("rebuild-check");
 
   // Guarded by this. The order is also the token of the data that it makes.
@@ -50,13 +54,15 @@ final class RebuildCheck {
   private Repair repair = Repair.NONE;
   private Optional<String> failure = Optional.empty();
   private Optional<ServerLogExcerpt> lastStart = Optional.empty();
+  private Optional<RecoveryWal.Range> replay = Optional.empty();
   private int failedStarts;
   private long incarnation;
   private boolean hasAllWal;
   private String progress = "";
   private Deadline stall = Deadline.after(STALL_TIMEOUT);
 
-  RebuildCheck(LocalInstance instance) {
+  RebuildCheck(LocalInstance instance, CopyProgress copying) {
+    this.copying = copying;
     this.instance = instance;
   }
 
@@ -77,6 +83,8 @@ final class RebuildCheck {
   /** Forgets the evidence, which no longer applies to the data. */
   synchronized void reset(Repair done) {
     repair = done;
+    replay = Optional.empty();
+    copying.endIfIn(REPLAYING, System.nanoTime());
     failure = Optional.empty();
     lastStart = Optional.empty();
     failedStarts = 0;
@@ -105,6 +113,11 @@ final class RebuildCheck {
       fail("their recovery keeps failing with " + error.orElseThrow());
     }
     lastStart = Optional.of(ServerLogExcerpt.startAtCurrentEnd(instance.config()));
+    try {
+      replay = Optional.of(RecoveryWal.read(instance).findRange());
+    } catch (IOException e) {
+      replay = Optional.empty(); // the start will fail with a better reason
+    }
   }
 
   private void fail(String reason) {
@@ -127,6 +140,7 @@ final class RebuildCheck {
       return facts;
     }
     Optional<Postmaster> starting = instance.findPostmaster().filter(Postmaster::isStarting);
+    recordReplayProgress();
     LocalFacts shown = facts;
     if (starting.isEmpty()) {
       if (facts.server() instanceof ObservedServer.Standby standby && standby.settled()) {
@@ -142,6 +156,26 @@ final class RebuildCheck {
     return failure.isEmpty()
         ? shown
         : shown.withTrouble(failure.get()).withRebuildFailed(repair != Repair.CLONED);
+  }
+
+  private void recordReplayProgress() throws IOException {
+    Optional<Postmaster> server = instance.findPostmaster();
+    if (server.isEmpty() || replay.isEmpty() || failure.isPresent()) {
+      copying.endIfIn(REPLAYING, System.nanoTime());
+      return;
+    }
+    RecoveryWal.Range range = replay.get();
+    server
+        .get()
+        .findReplayedSegment()
+        .ifPresent(segment ->
+            copying.record(
+                Copying.newBuilder()
+                    .setMethod(REPLAYING)
+                    .setDoneBytes(range.countBytesBefore(segment))
+                    .setTotalBytes(range.bytes())
+                    .build(),
+                System.nanoTime()));
   }
 
   private void scanIfStalled(Postmaster server) throws IOException {

@@ -6,9 +6,11 @@ import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.datadir.ControlData;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.wal.HistoryFiles;
+import dev.primacy.postgres.wal.WalFileNames;
 import dev.primacy.postgres.wal.WholeRecords;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Optional;
 
 /** The WAL that this node must replay before its data are consistent. */
@@ -20,6 +22,30 @@ record RecoveryWal(LocalInstance instance, Lsn start, ControlData control) {
     Deadline deadline = Deadline.after(instance.config().times().patience());
     ControlData control = ControlData.of(instance.config(), instance.directory(), deadline);
     return new RecoveryWal(instance, label.orElse(control.redo()), control);
+  }
+
+  /** The WAL by which the progress of a replay is measured. */
+  record Range(Lsn start, long bytes, long segmentBytes) {
+    long countBytesBefore(String segment) {
+      long position = WalFileNames.parseSegmentNumber(segment, segmentBytes) * segmentBytes;
+      return Math.clamp(position - start.value(), 0, bytes);
+    }
+  }
+
+  Range findRange() throws IOException {
+    Lsn end = control.consistentFrom();
+    if (!end.isAfter(start)) { // the control file of a base backup names no end
+      Optional<Path> last = instance.directory().segments().findLastFile(control.timeline());
+      end =
+          last.isEmpty()
+              ? start
+              : new Lsn(
+                  (WalFileNames.parseSegmentNumber(
+                              String.valueOf(last.get().getFileName()), control.segmentBytes())
+                          + 1)
+                      * control.segmentBytes());
+    }
+    return new Range(start, Math.max(0, end.value() - start.value()), control.segmentBytes());
   }
 
   /** Reads every record, and returns the first segment that is missing or damaged. */

@@ -2,6 +2,7 @@ package dev.primacy.agent.rebuild;
 
 import dev.primacy.agent.archive.WalArchive;
 import dev.primacy.agent.replication.copy.CloneSlots;
+import dev.primacy.agent.replication.copy.CopyProgress;
 import dev.primacy.agent.replication.copy.LongStatement;
 import dev.primacy.agent.server.lifecycle.ReplayUnblocker;
 import dev.primacy.agent.server.lifecycle.ServerStarter;
@@ -67,13 +68,13 @@ public final class StandbyRebuilder {
       LocalInstance instance,
       IncarnationObservations observations,
       CloneSlots slots,
-      Consumer<Copying> progress) {
+      CopyProgress copying) {
     this.instance = instance;
     this.observations = observations;
     this.slots = slots;
-    this.progress = progress;
+    this.progress = done -> copying.record(done, System.nanoTime());
     this.methods = new CloneMethods(instance, progress);
-    this.check = new RebuildCheck(instance);
+    this.check = new RebuildCheck(instance, copying);
   }
 
   /** Takes the options of the next clone from the goal. May be called from any thread. */
@@ -288,6 +289,7 @@ public final class StandbyRebuilder {
    * the WAL end from the control file, which after a crash shows only the last checkpoint.
    */
   private EffectOutcome replayAndStopCleanly(Deadline deadline) throws IOException, SQLException {
+    progress.accept(CopyProgress.ofPhase("replaying its own WAL"));
     EffectOutcome started = new ServerStarter(instance, observations).startDetached(deadline);
     if (instance.findPostmaster().flatMap(observations::findClosedStandbyWalEnd).isPresent()) {
       return stopAndWait(deadline); // it lets nobody in, but has replayed all its WAL
@@ -333,6 +335,7 @@ public final class StandbyRebuilder {
    * reads. Only a stop without a restartpoint writes the true WAL end into the control file.
    */
   private EffectOutcome forceRestartpoint(Deadline deadline) throws IOException, SQLException {
+    progress.accept(CopyProgress.ofPhase("waiting for a restartpoint"));
     try (SuperuserSession session = SuperuserSession.open(instance.config(), STALL)) {
       session.execute(
           """
@@ -347,6 +350,7 @@ public final class StandbyRebuilder {
   }
 
   private EffectOutcome stopAndWait(Deadline deadline) throws IOException, SQLException {
+    progress.accept(CopyProgress.ofPhase("stopping PostgreSQL"));
     EffectOutcome _ =
         new ServerStopper(instance).beginCleanStop(); // it may just have ended by itself
 

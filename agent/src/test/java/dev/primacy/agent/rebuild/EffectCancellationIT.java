@@ -72,6 +72,7 @@ class EffectCancellationIT extends RejoinFixture {
     a.restartAgent(parted.withProgram("pg_verifybackup", script));
     Future<Boolean> cloned = begin(new Clone(b.address(), 41));
     TestCluster.await().until(() -> Files.exists(verifies));
+    assertThat(a.details().getCopying().getMethod()).isEqualTo("verifying the copy");
     a.local.cancelEffect();
     assertThat(cloned.get(SOON_SECONDS, TimeUnit.SECONDS)).isFalse();
     assertThat(a.facts().token()).as("of what is in place").hasValue(1);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.agent.local.OrdinaryUser;
 import dev.primacy.agent.local.RejoinFixture;
 import dev.primacy.agent.local.TestCluster;
+import dev.primacy.api.v1.Copying;
 import dev.primacy.core.node.LocalEffect.Clone;
 import dev.primacy.core.node.LocalEffect.Rewind;
 import dev.primacy.core.node.LocalEffect.StartDetached;
@@ -12,10 +13,12 @@ import dev.primacy.core.node.LocalEffect.Stop;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.order.Goal;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.process.Postmaster;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -98,7 +101,16 @@ class RebuildCheckIT extends RejoinFixture {
 
   private void startUntilItFails() {
     var start = CompletableFuture.supplyAsync(() -> a.local.perform(new StartDetached()));
+    TestCluster.await()
+        .until(() -> {
+          Optional<Postmaster> server = Postmaster.of(a.config.dataDir());
+          return server.isPresent() && server.get().findReplayedSegment().isPresent();
+        });
+    Copying replay = a.details().getCopying();
+    assertThat(replay.getMethod()).isEqualTo("replaying WAL");
+    assertThat(replay.getTotalBytes()).isGreaterThan(replay.getDoneBytes());
     TestCluster.await().until(() -> a.facts().rebuildFailed());
+    assertThat(a.details().hasCopying()).isFalse();
     assertThat(a.facts().trouble().orElseThrow())
         .contains(middle.getFileName() + " is missing or damaged");
     a.local.cancelEffect();

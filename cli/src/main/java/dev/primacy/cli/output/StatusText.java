@@ -433,13 +433,13 @@ public final class StatusText {
 
   private static String describeCopiedAmount(Copying copy) {
     if (copy.getDoneBytes() >= copy.getTotalBytes()) {
-      return ", all %s copied; checking them and writing them to disk"
-          .formatted(Amounts.formatBytes(copy.getDoneBytes()));
+      return ", all %s done".formatted(Amounts.formatBytes(copy.getDoneBytes()));
     }
-    return ", %s of %s copied (%d%%)%s"
+    return ", %s of %s%s (%d%%)%s"
         .formatted(
             Amounts.formatBytes(copy.getDoneBytes()),
             Amounts.formatBytes(copy.getTotalBytes()),
+            copy.getMethod().isEmpty() ? " copied" : "",
             100 * copy.getDoneBytes() / copy.getTotalBytes(),
             copy.hasMillisLeft()
                 ? ", about %s left".formatted(Amounts.formatMillis(copy.getMillisLeft()))

@@ -353,6 +353,10 @@ final class StatusTextTest {
     assertThat(Answers.printStatus(cluster.build()))
         .contains(
             "  n3 is being rebuilt: diverged, 34 MB of 512 MB copied (6%), about 1 min 30 s left");
+    cluster.getNodesBuilder(2).getDetailsBuilder().getCopyingBuilder().setMethod("replaying WAL");
+    assertThat(Answers.printStatus(cluster.build()))
+        .contains(
+            "  n3 is being rebuilt: diverged, replaying WAL, 34 MB of 512 MB (6%), about 1 min 30 s left");
   }
 
   @Test

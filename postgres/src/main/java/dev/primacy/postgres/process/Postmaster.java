@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /**
@@ -112,6 +113,11 @@ public record Postmaster(
             RunningProcesses.readTitle(child.pid())
                 + RunningProcesses.readCpuTicks(child.pid()) / TICKS_OF_WORK)
         .orElse("");
+  }
+
+  /** Returns the WAL file that the startup process names in its title. */
+  public Optional<String> findReplayedSegment() throws IOException {
+    return WAL_FILE.matcher(readRecoveryProgress()).results().map(MatchResult::group).findFirst();
   }
 
   /** Returns the processor time that the startup process has used, in hundredths of a second. */

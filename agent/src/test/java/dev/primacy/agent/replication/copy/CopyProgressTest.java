@@ -22,7 +22,7 @@ final class CopyProgressTest {
         .as("it stalls")
         .isEqualTo(16_000);
 
-    progress.clear();
+    progress.end(60 * SECOND);
     note("   0/2000 kB (0%) copied", 90);
     note("1000/2000 kB (50%) copied", 91);
     assertThat(progress.getProgressAt(91 * SECOND).orElseThrow().getMillisLeft()).isEqualTo(1000);
