@@ -314,10 +314,7 @@ final class DataDirectoryCloner {
             SeparateWalDisk.chooseWalLocation(config),
             config.deleteOldDataSignalFile());
     progress.accept(CopyProgress.ofPhase("waiting for a checkpoint on " + from));
-    EffectOutcome copied =
-        new CopySource(config, from)
-            .prepareBaseBackup(transfer)
-            .then(() -> EffectOutcome.of(backup.runUntil(space::isTooSmall, transfer)));
+    EffectOutcome copied = EffectOutcome.of(backup.runUntil(space::isTooSmall, transfer));
     if (copied instanceof EffectOutcome.Failed failed && failed.reason().contains(NO_SPACE)) {
       return EffectOutcome.failed(
           space.describeFullDisk(DiskSpace.measure(config), failed.reason()));

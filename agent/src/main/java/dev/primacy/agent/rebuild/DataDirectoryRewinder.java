@@ -53,8 +53,8 @@ import java.util.regex.Pattern;
  * Rewinds a data directory to the point where its history diverged from another node's, with {@code
  * pg_rewind}. It copies only what differs, instead of all files.
  *
- * <p>Nothing is changed before a dry run has shown that a rewind is possible. Then the directory is
- * moved aside until it is complete again. If the rewind is interrupted, the directory is never
+ * <p>Nothing is changed before a dry run has found where the histories diverge. Then the directory
+ * is moved aside until it is complete again. If the rewind is interrupted, the directory is never
  * started, and the {@link RewindJournal} lets the next attempt begin again.
  */
 final class DataDirectoryRewinder {
@@ -219,7 +219,12 @@ final class DataDirectoryRewinder {
         })
         .then(() -> isRepeated() ? undoInterruptedAttempt(deadline) : EffectOutcome.DONE)
         .then(() -> dryRunWithArchive(lines, deadline))
-        .then(() -> saveDivergedWal(lines, deadline));
+        .then(() -> saveDivergedWal(lines, deadline))
+        .then(() -> {
+          // As late as possible, because the WAL from here on is fetched again.
+          segment = from.readCurrentSegmentName();
+          return EffectOutcome.DONE;
+        });
   }
 
   /** First ends the programs of the interrupted attempt, which may have outlived their agent. */
@@ -316,11 +321,35 @@ final class DataDirectoryRewinder {
       Files.createSymbolicLink(
           trial.walDirectory(), targetDirectory().walDirectory().toAbsolutePath());
       updateControlFileTimeline(trial, deadline);
+      ControlData control = ControlData.of(config, targetDirectory(), deadline);
       return EffectOutcome.of(
           buildRewindRunner(trial, List.of("--dry-run", "--progress"), onLine)
-              .runUntil(line -> line.startsWith(NEED), deadline));
+              .runUntil(
+                  line ->
+                      line.startsWith(NEED)
+                          || parseDivergence(line)
+                              .flatMap(at -> findCommonCheckpoint(control, at))
+                              .isPresent(),
+                  deadline));
     } finally {
       DurableFiles.deleteTree(trial.path());
+    }
+  }
+
+  /**
+   * Returns the last common checkpoint if the control file shows it, as after most crashes. The
+   * server has just replayed all WAL from there, so the dry run need not read it.
+   */
+  private Optional<Lsn> findCommonCheckpoint(ControlData control, Fork divergence) {
+    try {
+      Lsn last = control.checkpoint().lsn();
+      return !isRepeated()
+              && last.isBefore(divergence.lsn())
+              && control.consistentFrom().isAfter(divergence.lsn())
+          ? Optional.of(last)
+          : Optional.empty();
+    } catch (IOException e) {
+      return Optional.empty(); // then the dry run finds it
     }
   }
 
@@ -339,12 +368,14 @@ final class DataDirectoryRewinder {
       throws IOException, SQLException {
     Optional<Fork> divergence =
         output.stream().flatMap(l -> parseDivergence(l).stream()).findFirst();
+    ControlData control = ControlData.of(config, targetDirectory(), deadline);
     Optional<Lsn> common =
         output.stream()
             .map(COMMON::matcher)
             .filter(Matcher::matches)
             .map(match -> Lsn.parse(match.group(1)))
-            .findFirst();
+            .findFirst()
+            .or(() -> divergence.flatMap(at -> findCommonCheckpoint(control, at)));
     if (divergence.isEmpty() || common.isEmpty()) {
       return failPermanently("pg_rewind found nothing to rewind: " + output);
     }
@@ -360,11 +391,9 @@ final class DataDirectoryRewinder {
     if (new UnloggedHints(config).mayFollow(fork)) {
       return failPermanently(NO_HINTS);
     }
-    segment = new CopySource(config, source).readCurrentSegmentName();
     if (!hasArchive() && !new CopySource(config, source).hasWalFrom(fork)) {
       return lacksWal();
     }
-    ControlData control = ControlData.of(config, targetDirectory(), deadline);
     redo =
         new WholeRecords(targetDirectory().walDirectory(), control.segmentBytes())
             .readRedoLsn(control.timeline(), common.get());

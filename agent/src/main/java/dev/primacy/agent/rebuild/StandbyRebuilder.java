@@ -3,6 +3,7 @@ package dev.primacy.agent.rebuild;
 import dev.primacy.agent.archive.WalArchive;
 import dev.primacy.agent.replication.copy.CloneSlots;
 import dev.primacy.agent.replication.copy.CopyProgress;
+import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.agent.replication.copy.LongStatement;
 import dev.primacy.agent.server.lifecycle.ReplayUnblocker;
 import dev.primacy.agent.server.lifecycle.ServerStarter;
@@ -23,6 +24,7 @@ import dev.primacy.monitor.IncarnationObservations;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.FailureText;
+import dev.primacy.os.TaskSupervisor;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.DrillNote;
@@ -39,6 +41,7 @@ import java.sql.SQLTransientException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -277,7 +280,8 @@ public final class StandbyRebuilder {
               slots.reserve(source);
               return EffectOutcome.DONE;
             }))
-        .then(() -> rewinder.isRepeated() ? EffectOutcome.DONE : replayAndStopCleanly(deadline))
+        .then(() ->
+            rewinder.isRepeated() ? EffectOutcome.DONE : replayAndStopCleanly(source, deadline))
         .then(() -> runWithoutLock(() -> rewinder.prepare(deadline)))
         .then(() -> rewinder.moveAside(deadline))
         .then(() -> runWithoutLock(() -> rewinder.rewind(deadline)))
@@ -288,7 +292,8 @@ public final class StandbyRebuilder {
    * Replays the server's own WAL to its end and stops the server cleanly. {@code pg_rewind} reads
    * the WAL end from the control file, which after a crash shows only the last checkpoint.
    */
-  private EffectOutcome replayAndStopCleanly(Deadline deadline) throws IOException, SQLException {
+  private EffectOutcome replayAndStopCleanly(Address source, Deadline deadline)
+      throws IOException, SQLException {
     progress.accept(CopyProgress.ofPhase("replaying its own WAL"));
     EffectOutcome started = new ServerStarter(instance, observations).startDetached(deadline);
     if (instance.findPostmaster().flatMap(observations::findClosedStandbyWalEnd).isPresent()) {
@@ -296,7 +301,7 @@ public final class StandbyRebuilder {
     }
     return started
         .then(() -> awaitReplayed(deadline))
-        .then(() -> runWithoutLock(() -> forceRestartpoint(deadline)))
+        .then(() -> runWithoutLock(() -> runCheckpoints(source, deadline)))
         .then(() -> stopAndWait(deadline));
   }
 
@@ -330,12 +335,37 @@ public final class StandbyRebuilder {
     }
   }
 
+  /** A source of version 15 writes its checkpoint while this server writes its restartpoint. */
+  private EffectOutcome runCheckpoints(Address source, Deadline deadline)
+      throws IOException, SQLException {
+    progress.accept(CopyProgress.ofPhase("waiting for checkpoints"));
+    CompletableFuture<EffectOutcome> remote =
+        TaskSupervisor.supplyAsync(
+            "source-checkpoint",
+            () -> {
+              try {
+                CopySource from = new CopySource(instance.config(), source);
+                return instance
+                    .gate()
+                    .call(ChangeKind.ROLE, () -> from.runCheckpoint(deadline))
+                    .orElse(EffectOutcome.DONE);
+              } catch (IOException | SQLException e) {
+                return EffectOutcome.DONE; // the rewinder asks again, and reports the error
+              }
+            });
+    try {
+      EffectOutcome local = forceRestartpoint(deadline);
+      return remote.join().then(() -> local);
+    } finally {
+      var _ = remote.join();
+    }
+  }
+
   /**
    * Makes the restartpoint that the stop would make, while a slot keeps the WAL that the rewind
    * reads. Only a stop without a restartpoint writes the true WAL end into the control file.
    */
   private EffectOutcome forceRestartpoint(Deadline deadline) throws IOException, SQLException {
-    progress.accept(CopyProgress.ofPhase("waiting for a restartpoint"));
     try (SuperuserSession session = SuperuserSession.open(instance.config(), STALL)) {
       session.execute(
           """

@@ -46,6 +46,14 @@ class DataDirectoryRewinderIT extends RejoinFixture {
 
   @Test
   void aKilledOneIsBroughtToTheEndOfItsWalFirst() throws Exception {
+    // The dry run need not get beyond the fork, because the control file names the checkpoint.
+    a.restartAgent(
+        parted.withProgram(
+            "pg_rewind",
+            """
+            case "$*" in *--dry-run*) "$REAL" "$@" 2>&1 | grep diverged; exit 1 ;; esac
+            exec "$REAL" "$@"
+            """));
     a.does(new Rewind(b.address(), 41));
     parted.follows();
   }

@@ -61,7 +61,8 @@ class EffectCancellationIT extends RejoinFixture {
     } finally {
       Libc.kill(checkpointer, Libc.SIGCONT);
     }
-    assertThat(a.facts().trouble().orElseThrow()).contains("checkpoint");
+    assertThat(a.facts().trouble().orElseThrow())
+        .containsAnyOf("checkpoint", "pg_basebackup was cancelled");
     a.does(new Rewind(b.address(), 41));
   }
 

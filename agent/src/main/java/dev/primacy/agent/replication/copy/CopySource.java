@@ -172,21 +172,6 @@ public final class CopySource {
     }
   }
 
-  /**
-   * Lets the source write its changed pages gently, so that the fast checkpoint of a base backup is
-   * short. Not every source can.
-   */
-  public EffectOutcome prepareBaseBackup(Deadline deadline) throws IOException {
-    try (Connection connection = connect()) {
-      if (OwnDatabase.explainIfUntrusted(connection).isEmpty()) {
-        return awaitCheckpoint(connection, "select primacy.checkpoint()", deadline);
-      }
-    } catch (SQLException e) {
-      // The base backup works without it, or reports the same trouble.
-    }
-    return EffectOutcome.DONE;
-  }
-
   private EffectOutcome awaitCheckpoint(Connection connection, String sql, Deadline deadline)
       throws SQLException, IOException {
     Statement statement = connection.createStatement(); // ends with the connection

@@ -34,7 +34,7 @@ public final class WalFetch {
   }
 
   /**
-   * Fetches the WAL into {@code copy}.
+   * Fetches the WAL into {@code copy}. The caller must sync it.
    *
    * @param first the first segment file to fetch; an existing one is replaced
    * @param until the end; must be before the source's flush position
@@ -56,7 +56,7 @@ public final class WalFetch {
       try (DirectoryStream<Path> files = Files.newDirectoryStream(draft)) {
         for (Path file : files) {
           String name = String.valueOf(file.getFileName()).replace(PARTIAL, "");
-          DurableFiles.move(file, copy.walDirectory().resolve(name));
+          DurableFiles.moveWithoutSync(file, copy.walDirectory().resolve(name));
         }
       }
     }
@@ -74,6 +74,7 @@ public final class WalFetch {
         "--directory=" + draft,
         "--endpos=" + until,
         "--no-loop",
+        "--no-sync",
         "--host=" + source.host(),
         "--port=" + source.port(),
         "--username=" + config.replication().user(),
