@@ -46,6 +46,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -249,7 +250,26 @@ final class DataDirectoryRewinder {
               return left.isEmpty();
             });
     return EffectOutcome.doneIf(alone, "the last pg_rewind still runs")
-        .then(() -> instance.replacementPaths().journal().restore(draftDirectory(), deadline));
+        .then(() -> instance.replacementPaths().journal().restore(draftDirectory(), deadline))
+        .then(() -> fetchShortSegments(deadline));
+  }
+
+  /** A segment that the source lacks is deleted, so that it is looked for in the archive. */
+  private EffectOutcome fetchShortSegments(Deadline deadline) throws IOException, SQLException {
+    long bytes = ControlData.of(config, draftDirectory(), deadline).segmentBytes();
+    Path wal = draftDirectory().walDirectory();
+    for (String name :
+        DurableFiles.listNames(
+            wal,
+            file -> WalFileNames.isSegment(file) && wal.resolve(file).toFile().length() < bytes)) {
+      if (deadline.hasPassed()) {
+        return EffectOutcome.failed("the rewind was cancelled");
+      }
+      if (!new CopySource(config, source).copySegment(name, bytes, bytes, wal.resolve(name))) {
+        Files.delete(wal.resolve(name));
+      }
+    }
+    return EffectOutcome.DONE;
   }
 
   private boolean hasArchive() {
@@ -418,20 +438,37 @@ final class DataDirectoryRewinder {
 
   /** No rewind begins without a journal: if it filled the disk, only a clone could follow. */
   private EffectOutcome writeJournal(Lsn checkpoint, long segmentBytes, Deadline deadline)
-      throws IOException {
+      throws IOException, SQLException {
     List<Path> files =
         new ArrayList<>(
             targetDirectory().segments().listFilesFrom(new Fork(1, redo), segmentBytes));
-    // The rewind needs room for the source's WAL as well.
     boolean isOneDisk =
         Files.getFileStore(targetDirectory().path())
             .equals(Files.getFileStore(targetDirectory().walDirectory()));
-    CopySpace.require(targetDirectory().path(), (isOneDisk ? 2 : 1) * segmentBytes * files.size());
+    Predicate<Path> mayLink = isOneDisk ? findReplaceableSegments(segmentBytes) : _ -> false;
+    long copies = files.stream().filter(mayLink.negate()).count();
+    // The rewind needs room for the source's WAL as well.
+    CopySpace.require(
+        targetDirectory().path(), segmentBytes * (copies + (isOneDisk ? files.size() : 0)));
     files.addAll(targetDirectory().historyFiles().listFiles());
     return instance
         .replacementPaths()
         .journal()
-        .write(targetDirectory(), files, draftDirectory(), checkpoint, deadline);
+        .write(targetDirectory(), files, mayLink, draftDirectory(), checkpoint, deadline);
+  }
+
+  /** Selects the segments before the fork that the archive or the source's slot keeps. */
+  private Predicate<Path> findReplaceableSegments(long segmentBytes)
+      throws IOException, SQLException {
+    Lsn keptFrom = hasArchive() ? Lsn.ZERO : slots.findRestartLsn(source).orElse(fork);
+    return file -> {
+      String name = String.valueOf(file.getFileName());
+      if (!WalFileNames.isSegment(name)) {
+        return false;
+      }
+      long number = WalFileNames.parseSegmentNumber(name, segmentBytes);
+      return number >= keptFrom.value() / segmentBytes && number < fork.value() / segmentBytes;
+    };
   }
 
   static Optional<Fork> parseDivergence(String line) {
@@ -505,7 +542,10 @@ final class DataDirectoryRewinder {
   private EffectOutcome complete(ControlData control, Deadline deadline)
       throws IOException, SQLException {
     beginPhase("writing the data to disk");
-    instance.replacementPaths().journal().restoreWalBefore(fork, draftDirectory());
+    instance
+        .replacementPaths()
+        .journal()
+        .restoreWalBefore(fork, control.segmentBytes(), draftDirectory());
     Lsn oldest =
         draftDirectory()
             .segments()
