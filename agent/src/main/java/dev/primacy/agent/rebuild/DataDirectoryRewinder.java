@@ -9,6 +9,7 @@ import dev.primacy.agent.replication.copy.CopySpace;
 import dev.primacy.agent.replication.copy.WalFetch;
 import dev.primacy.api.v1.Copying;
 import dev.primacy.core.id.Address;
+import dev.primacy.core.node.RebuildCosts;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.monitor.DiskSpace;
 import dev.primacy.os.Deadline;
@@ -72,6 +73,9 @@ final class DataDirectoryRewinder {
 
   private static final Pattern MISSING =
       Pattern.compile("could not open file \".*/([0-9A-F]{24})\": No such file");
+
+  // Data with so many files are not cloned quickly either.
+  private static final Duration COUNT_TIMEOUT = Duration.ofSeconds(5);
 
   private static final String NO_HINTS =
       "the server ran with neither data checksums nor wal_log_hints = on, so pg_rewind cannot find all changed pages, and the node is cloned";
@@ -175,6 +179,36 @@ final class DataDirectoryRewinder {
             && !new UnloggedHints(config).areStillUnlogged()
         ? EffectOutcome.DONE
         : failPermanently(NO_HINTS);
+  }
+
+  /** Returns the costs if a clone should take the place of this rewind. */
+  Optional<RebuildCosts> findCostsFavouringClone(Deadline deadline)
+      throws IOException, SQLException {
+    // A second site may copy over a slow link. The signal file would delete data that can be
+    // rewound.
+    if (isRepeated()
+        || config.source().isConfigured()
+        || Files.exists(config.deleteOldDataSignalFile())) {
+      return Optional.empty();
+    }
+    DataDirectory data = targetDirectory();
+    CopySource from = new CopySource(config, source);
+    long wal = from.measureWalBytes();
+    long replay =
+        Math.max(
+            0,
+            from.identifySystem().end().bytesSince(ControlData.of(config, data, deadline).redo()));
+    long usable = Long.MAX_VALUE;
+    for (Path disk : data.listStorageDirectories()) {
+      usable = Math.min(usable, CopySpace.measureUsableBytes(disk));
+    }
+    Deadline count = deadline.limitTo(COUNT_TIMEOUT);
+    long size =
+        CopySpace.measureSize(data.path().resolve("base"), count)
+            + CopySpace.measureSize(data.path().resolve("pg_tblspc"), count);
+    return Optional.of(new RebuildCosts(wal, replay, size, usable))
+        .filter(costs ->
+            !count.hasPassed() && costs.favoursClone(config.cluster().postgres().cloning()));
   }
 
   /**

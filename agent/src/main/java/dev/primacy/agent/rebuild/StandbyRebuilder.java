@@ -14,7 +14,9 @@ import dev.primacy.core.node.LocalEffect.Clone;
 import dev.primacy.core.node.LocalEffect.Rewind;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.node.RebuildCosts;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.units.Amounts;
 import dev.primacy.core.upkeep.ChangeKind;
 import dev.primacy.core.upkeep.Schedule;
 import dev.primacy.core.upkeep.UpkeepRunner;
@@ -66,6 +68,9 @@ public final class StandbyRebuilder {
   private final RebuildCheck check;
   private final RewindAttempts attempts = new RewindAttempts();
   private final BackgroundTask cleanup = BackgroundTask.create("clone-remains");
+
+  // The order for which a rewind was last compared with a clone.
+  private long comparedToken;
 
   public StandbyRebuilder(
       LocalInstance instance,
@@ -160,7 +165,12 @@ public final class StandbyRebuilder {
       throws IOException, SQLException {
     return runWithoutLock(() -> cloner.deleteOldDataIfRequested(deadline))
         .then(() -> runWithoutLock(() -> methods.copy(cloner, deadline)))
-        .then(() -> runWithoutLock(() -> cloner.prepareSwap(deadline)))
+        .then(() -> putCopyInPlace(cloner, deadline));
+  }
+
+  private EffectOutcome putCopyInPlace(DataDirectoryCloner cloner, Deadline deadline)
+      throws IOException, SQLException {
+    return runWithoutLock(() -> cloner.prepareSwap(deadline))
         .then(() -> cloner.swapCopyIntoPlace(deadline))
         .then(() -> {
           if (check.hasFailed()) {
@@ -220,7 +230,9 @@ public final class StandbyRebuilder {
     }
     attempts.begin(effect.token());
     try {
-      EffectOutcome outcome = attemptRewind(rewinder, source.get(), deadline);
+      EffectOutcome outcome =
+          runWithoutLock(() -> rewinder.checkRewindable(deadline))
+              .then(() -> rewindOrClone(rewinder, source.get(), effect.token(), deadline));
       if (rewinder.isImpossible()) {
         attempts.giveUp();
       } else if (outcome instanceof EffectOutcome.Failed failed) {
@@ -271,15 +283,65 @@ public final class StandbyRebuilder {
     }
   }
 
+  /**
+   * Tries one clone if that is quicker. It keeps the old data, so a rewind can follow its failure.
+   */
+  private EffectOutcome rewindOrClone(
+      DataDirectoryRewinder rewinder, Address source, long token, Deadline deadline)
+      throws IOException, SQLException {
+    if (token != comparedToken) {
+      comparedToken = token;
+      DataDirectoryCloner cloner =
+          new DataDirectoryCloner(instance, slots, Optional.of(source), token, progress);
+      if (copyIfQuicker(rewinder, cloner, deadline)) {
+        return putCopyInPlace(cloner, deadline);
+      }
+    }
+    return EffectOutcome.doneIf(!deadline.hasPassed(), "the rewind was cancelled before it began")
+        .then(() -> attemptRewind(rewinder, source, deadline));
+  }
+
+  /** Returns whether a complete copy lies beside the old data. */
+  private boolean copyIfQuicker(
+      DataDirectoryRewinder rewinder, DataDirectoryCloner cloner, Deadline deadline) {
+    EffectOutcome copied;
+    try {
+      Optional<RebuildCosts> costs =
+          instance.lock().runWithoutLock(() -> rewinder.findCostsFavouringClone(deadline));
+      if (costs.isEmpty() || !(instance.hasEnded() || instance.directory().runsAsStandby())) {
+        return false;
+      }
+      LOGGER.info(
+          "this node is cloned, because it has {} of data, and a rewind would copy and replay about {}",
+          Amounts.formatBytes(costs.get().dataBytes()),
+          Amounts.formatBytes(costs.get().estimateRewindBytes()));
+      // The old data need no restartpoint, and the copy need not wait until the server has exited.
+      new ServerStopper(instance).requestImmediateShutdown();
+      copied = runWithoutLock(() -> methods.copy(cloner, deadline));
+      EffectOutcome stopped =
+          new ServerStopper(instance).stop(Deadline.after(instance.config().times().effect()));
+      copied = copied.then(() -> stopped);
+    } catch (IOException | SQLException e) {
+      copied = EffectOutcome.failed(FailureText.describe(e));
+    }
+    if (copied instanceof EffectOutcome.Failed(String reason) && !deadline.hasPassed()) {
+      LOGGER.info("this node is rewound, because it cannot be cloned now: {}", reason);
+    }
+    return copied instanceof EffectOutcome.Done;
+  }
+
   private EffectOutcome attemptRewind(
       DataDirectoryRewinder rewinder, Address source, Deadline deadline)
       throws IOException, SQLException {
-    return runWithoutLock(() -> rewinder.checkRewindable(deadline))
-        .then(() ->
-            runWithoutLock(() -> {
+    return runWithoutLock(
+            () -> {
+              CloneRemains remains = new CloneRemains(instance);
+              if (!rewinder.isRepeated() && remains.exist()) {
+                remains.delete(); // the rewind may need their space
+              }
               slots.reserve(source);
               return EffectOutcome.DONE;
-            }))
+            })
         .then(() ->
             rewinder.isRepeated() ? EffectOutcome.DONE : replayAndStopCleanly(source, deadline))
         .then(() -> runWithoutLock(() -> rewinder.prepare(deadline)))

@@ -16,11 +16,15 @@ import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.postgres.datadir.AutoConf;
+import dev.primacy.postgres.datadir.ReplacementPaths;
 import dev.primacy.postgres.process.Libc;
 import dev.primacy.postgres.process.Postmaster;
 import dev.primacy.postgres.process.RunningProcesses;
 import dev.primacy.postgres.session.SuperuserSession;
+import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -158,6 +162,39 @@ class DataDirectoryRewinderIT extends RejoinFixture {
       late.does(new StartDetached());
       TestCluster.attach(late, chosen, 42);
     }
+  }
+
+  @Test
+  void aSmallDatabaseWithMuchWalIsClonedInstead() throws Exception {
+    var _ = inflateWalOfSource();
+    a.restartAgent(parted.withProgram("pg_rewind", "exit 1"));
+    a.does(new StartDetached());
+
+    a.does(new Rewind(b.address(), 41));
+
+    assertThat(a.facts().token()).hasValue(41);
+    assertThat(parted.quarantine().resolve("41-timeline-1")).isNotEmptyDirectory();
+    parted.follows();
+  }
+
+  @Test
+  void itIsRewoundIfThatCloneFails() throws Exception {
+    Path filler = inflateWalOfSource();
+    a.restartAgent(parted.withProgram("pg_verifybackup", "rm " + filler + "; exit 1"));
+
+    a.does(new Rewind(b.address(), 41));
+
+    assertThat(filler).doesNotExist();
+    assertThat(a.config.dataDir().resolve(ReplacementPaths.WORK)).doesNotExist();
+    parted.follows();
+  }
+
+  private Path inflateWalOfSource() throws IOException {
+    Path filler = b.config.directory().walDirectory().resolve("filler");
+    try (RandomAccessFile sparse = new RandomAccessFile(filler.toFile(), "rw")) {
+      sparse.setLength(3L << 30);
+    }
+    return filler;
   }
 
   private static void awaitAll(TestServer standby, TestServer primary) {

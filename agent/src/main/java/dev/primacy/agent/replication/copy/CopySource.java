@@ -185,6 +185,14 @@ public final class CopySource {
     return EffectOutcome.failed("the checkpoint on " + address + " took too long or was cancelled");
   }
 
+  /** Returns the size of the files in the source's {@code pg_wal}. */
+  public long measureWalBytes() throws SQLException, IOException {
+    return query(
+            "select sum(size) from pg_ls_dir('pg_wal', true, false) name, pg_stat_file('pg_wal/' || name, true)",
+            row -> row.getLong(1))
+        .getFirst();
+  }
+
   /** Returns whether the source's WAL reaches back to this position. */
   public boolean hasWalFrom(Lsn start) throws SQLException, IOException {
     // A standby refuses pg_walfile_name.
