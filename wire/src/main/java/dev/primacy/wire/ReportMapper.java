@@ -120,6 +120,7 @@ public final class ReportMapper {
         dev.primacy.api.v1.LocalFacts.newBuilder()
             .setIncarnation(facts.incarnation())
             .setFsync(facts.fsync())
+            .setRebuildAdvancing(facts.rebuildAdvancing())
             .setServer(writeServer(facts.server()));
     facts.systemId().ifPresent(builder::setSystemId);
     facts.token().ifPresent(builder::setToken);
@@ -169,6 +170,7 @@ public final class ReportMapper {
                 new TreeMap<>(facts.getLimitsMap()),
                 false,
                 false,
+                facts.getRebuildAdvancing(),
                 facts.hasShutdown()
                     ? Optional.of(readShutdown(facts.getShutdown()))
                     : Optional.empty(),

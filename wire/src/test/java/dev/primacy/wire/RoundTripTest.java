@@ -257,6 +257,7 @@ class RoundTripTest {
             new TreeMap<>(Map.of("max_connections", 100L)),
             false,
             false,
+            true,
             Optional.of(
                 new LocalFacts.Shutdown(true, 4, "archiver", true, "PANIC: no space", true)),
             Optional.of(new Timeline(3, 77)),

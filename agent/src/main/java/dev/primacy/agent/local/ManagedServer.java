@@ -249,7 +249,10 @@ final class ManagedServer implements AutoCloseable {
   }
 
   private LocalFacts addEffectResults(LocalFacts collected) {
-    LocalFacts seen = rebuilder.addStartFailure(collected);
+    LocalFacts seen =
+        rebuilder
+            .addStartFailure(collected)
+            .withRebuildAdvancing(copying.isAdvancingAt(System.nanoTime()));
     // While the next attempt copies, the cause of the last failure is gone.
     boolean copies = copying.hasCopied();
     return rebuilder.addRewindState(

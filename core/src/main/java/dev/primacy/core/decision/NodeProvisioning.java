@@ -50,8 +50,9 @@ import java.util.OptionalLong;
  */
 public final class NodeProvisioning {
 
-  // Before CONFIRM, a clone waits so long for the rewind of another node.
-  private static final Duration LONGEST_REWIND = Duration.ofMinutes(30);
+  // Before CONFIRM, a clone waits so long for the rewind of another node, and then only while that
+  // advances.
+  private static final Duration REWIND_GRACE_PERIOD = Duration.ofMinutes(30);
 
   private NodeProvisioning() {}
 
@@ -337,12 +338,13 @@ public final class NodeProvisioning {
 
   /** Whether a node is being rewound. After that, the next one can be rewound instead of cloned. */
   private static boolean isRewindAwaited(ClusterView view) {
-    return !view.hasOperationLasted(LONGEST_REWIND)
-        && view.state().nodes().byId().entrySet().stream()
-            .filter(
-                e -> e.getValue().rebuild().filter(r -> r.reason().isUndoneByRewind()).isPresent())
-            .filter(e -> mayEndWait(view, e.getKey()))
-            .anyMatch(e -> view.findFreshReport(e.getKey()).isPresent());
+    return view.state().nodes().byId().entrySet().stream()
+        .filter(e -> e.getValue().rebuild().filter(r -> r.reason().isUndoneByRewind()).isPresent())
+        .filter(e -> mayEndWait(view, e.getKey()))
+        .flatMap(e -> view.findFreshReport(e.getKey()).stream())
+        .anyMatch(r ->
+            !view.hasOperationLasted(REWIND_GRACE_PERIOD)
+                || (r.facts().rebuildAdvancing() && r.facts().trouble().isEmpty()));
   }
 
   private static RebuildReason determineRebuildReason(ClusterView view, NodeId id) {

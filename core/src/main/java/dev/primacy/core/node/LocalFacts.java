@@ -28,6 +28,8 @@ import java.util.stream.Stream;
  *     managers are not told
  * @param rebuildFailed whether the data that a rebuild has just made cannot start, and another
  *     attempt is left; the managers are not told
+ * @param rebuildAdvancing whether a rewind, a clone or the replay after it has made progress within
+ *     the last 30 minutes
  * @param shutdown present from the beginning of a shutdown until the next start
  * @param storedTimeline the newest timeline in the data directory; only a paused agent reads it
  * @param archivedTimeline the highest timeline number above its own that the agent has found in the
@@ -53,6 +55,7 @@ public record LocalFacts(
     SortedMap<String, Long> limits,
     boolean rewindPending,
     boolean rebuildFailed,
+    boolean rebuildAdvancing,
     Optional<Shutdown> shutdown,
     Optional<Timeline> storedTimeline,
     int archivedTimeline,
@@ -119,6 +122,7 @@ public record LocalFacts(
         server,
         trouble,
         Collections.emptySortedMap(),
+        false,
         false,
         false,
         Optional.empty(),
@@ -198,6 +202,10 @@ public record LocalFacts(
     return copyWith(copy -> copy.rebuildFailed = failed);
   }
 
+  public LocalFacts withRebuildAdvancing(boolean advancing) {
+    return copyWith(copy -> copy.rebuildAdvancing = advancing);
+  }
+
   private LocalFacts copyWith(Consumer<Copy> change) {
     Copy copy = new Copy();
     change.accept(copy);
@@ -211,6 +219,7 @@ public record LocalFacts(
         copy.limits,
         copy.rewindPending,
         copy.rebuildFailed,
+        copy.rebuildAdvancing,
         copy.shutdown,
         copy.storedTimeline,
         copy.archivedTimeline,
@@ -230,6 +239,7 @@ public record LocalFacts(
     SortedMap<String, Long> limits = limits();
     boolean rewindPending = rewindPending();
     boolean rebuildFailed = rebuildFailed();
+    boolean rebuildAdvancing = rebuildAdvancing();
     Optional<Shutdown> shutdown = shutdown();
     Optional<Timeline> storedTimeline = storedTimeline();
     int archivedTimeline = archivedTimeline();

@@ -379,6 +379,28 @@ final class NodeProvisioningTest {
         .isEqualTo("rebuild a DIVERGED_BUT_NEEDED");
   }
 
+  @Test
+  void waitsForALongRewindOnlyWhileItAdvances() {
+    ObservedServer diverged = aStandby().at("1:101").build();
+    ClusterBuilder cluster =
+        chosenB()
+            .withNode("d", diverged)
+            .apply(
+                new ReplicatedCommand.OrderRebuild(
+                    id("a"), RebuildReason.DIVERGED, RebuildGround.NEVER_ACKNOWLEDGED))
+            .sees("c", aStandby().at("1:99").build())
+            .silent("c", 60_000)
+            .promised("a d")
+            .sees("a", diverged)
+            .sees("d", diverged)
+            .given(v -> v.operationMillis(3_600_000));
+
+    assertThat(said(cluster)).isEqualTo("rebuild d DIVERGED_BUT_NEEDED");
+    assertThat(said(cluster.facts("a", f -> f.rebuildAdvancing()))).isEqualTo(NOTHING);
+    assertThat(said(cluster.facts("a", f -> f.rebuildAdvancing().trouble("no space"))))
+        .isEqualTo("rebuild d DIVERGED_BUT_NEEDED");
+  }
+
   private static NodeId id(String name) {
     return Texts.node(name);
   }

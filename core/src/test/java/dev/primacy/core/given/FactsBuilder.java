@@ -32,6 +32,7 @@ public final class FactsBuilder {
   private Optional<Duration> watchdog = Optional.empty();
   private LocalFacts.CheckpointStage checkpoint = LocalFacts.CheckpointStage.NONE;
   private boolean fsync = true;
+  private boolean rebuildAdvancing;
   private ObservedServer server = StandbyBuilder.aStandby().build();
   private Optional<String> trouble = Optional.empty();
   private final SortedMap<String, Long> limits = new TreeMap<>();
@@ -117,6 +118,11 @@ public final class FactsBuilder {
     return this;
   }
 
+  public FactsBuilder rebuildAdvancing() {
+    rebuildAdvancing = true;
+    return this;
+  }
+
   public FactsBuilder plannedStop() {
     shutdown = Optional.of(new LocalFacts.Shutdown(true, 0, "", true));
     return this;
@@ -188,6 +194,7 @@ public final class FactsBuilder {
             .withSource(source)
             .withCondition(condition)
             .withLimits(limits)
+            .withRebuildAdvancing(rebuildAdvancing)
             .withRefusedServers(refusedServers)
             .withFailoverSlots(failoverSlots);
     facts = noCommitAfter.map(facts::withNoCommitAfter).orElse(facts);

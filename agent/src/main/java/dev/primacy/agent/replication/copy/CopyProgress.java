@@ -2,7 +2,9 @@ package dev.primacy.agent.replication.copy;
 
 import dev.primacy.api.v1.Copying;
 import dev.primacy.core.units.Amounts;
+import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
@@ -16,12 +18,14 @@ import org.slf4j.event.Level;
 public final class CopyProgress {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(CopyProgress.class);
+  private static final Duration STALL_TIMEOUT = Duration.ofMinutes(30);
   private static final Pattern LINE = Pattern.compile("\\s*(\\d+)/(\\d+) kB \\(.*");
 
   private Optional<Copying> last = Optional.empty();
   private long firstBytes;
   private long firstNanos;
   private boolean hasCopied;
+  private OptionalLong changedNanos = OptionalLong.empty();
 
   /** Returns the progress of a phase that counts no bytes. */
   public static Copying ofPhase(String phase) {
@@ -36,6 +40,9 @@ public final class CopyProgress {
     }
     // Recovery reads its checkpoint record first, and then goes back.
     firstBytes = Math.min(firstBytes, progress.getDoneBytes());
+    if (last.filter(progress::equals).isEmpty()) {
+      changedNanos = OptionalLong.of(nowNanos);
+    }
     last = Optional.of(progress);
     hasCopied |= progress.getDoneBytes() > 0;
   }
@@ -66,6 +73,12 @@ public final class CopyProgress {
                 phase.getDoneBytes() == 0
                     ? ""
                     : " (" + Amounts.formatBytes(phase.getDoneBytes()) + ")"));
+  }
+
+  /** Whether the phase or its bytes have changed lately. That outlasts the gap before a start. */
+  public synchronized boolean isAdvancingAt(long nowNanos) {
+    return changedNanos.isPresent()
+        && nowNanos - changedNanos.getAsLong() < STALL_TIMEOUT.toNanos();
   }
 
   /** Whether any phase of the running attempt has counted bytes. */

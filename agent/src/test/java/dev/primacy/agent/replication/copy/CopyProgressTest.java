@@ -27,4 +27,14 @@ final class CopyProgressTest {
     note("1000/2000 kB (50%) copied", 91);
     assertThat(progress.getProgressAt(91 * SECOND).orElseThrow().getMillisLeft()).isEqualTo(1000);
   }
+
+  @Test
+  void aRepeatedLineIsNoProgress() {
+    assertThat(progress.isAdvancingAt(0)).isFalse();
+    note("100/2000 kB (5%) copied", 0);
+    note("100/2000 kB (5%) copied", 1700);
+    assertThat(progress.isAdvancingAt(1900 * SECOND)).isFalse();
+    note("200/2000 kB (10%) copied", 2000);
+    assertThat(progress.isAdvancingAt(3700 * SECOND)).isTrue();
+  }
 }
