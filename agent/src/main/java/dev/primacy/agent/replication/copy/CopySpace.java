@@ -7,6 +7,8 @@ import dev.primacy.monitor.DiskSpace;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.process.EffectOutcome;
 import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -70,13 +72,22 @@ public final class CopySpace {
 
   /** Returns the size of a directory's files, as far as they can be counted in time. */
   public static long measureSize(Path path, Deadline deadline) {
-    String[] names = path.toFile().list();
-    return names == null
-        ? path.toFile().length()
-        : Stream.of(names)
-            .takeWhile(_ -> !deadline.hasPassed())
-            .mapToLong(name -> measureSize(path.resolve(name), deadline))
-            .sum();
+    if (!Files.isDirectory(path)) {
+      return path.toFile().length();
+    }
+    long bytes = 0;
+    // The names of a million files would not fit into the agent's heap.
+    try (DirectoryStream<Path> entries = Files.newDirectoryStream(path)) {
+      for (Path entry : entries) {
+        if (deadline.hasPassed()) {
+          break;
+        }
+        bytes += measureSize(entry, deadline);
+      }
+    } catch (IOException | DirectoryIteratorException e) {
+      // The directory was removed meanwhile, or belongs to another user.
+    }
+    return bytes;
   }
 
   private static long computeReserveBytes(FileStore disk) throws IOException {
