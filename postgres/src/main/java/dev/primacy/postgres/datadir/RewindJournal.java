@@ -188,11 +188,7 @@ public record RewindJournal(Path path) {
   }
 
   private void removeAdditions(DataDirectory draft) throws IOException {
-    // The names of a million files would not fit into the agent's memory.
-    long[] known;
-    try (Stream<String> lines = Files.lines(sizesFile())) {
-      known = lines.mapToLong(line -> hash(line.split(" ", 2)[1])).sorted().toArray();
-    }
+    long[] known = readSortedHashes();
     forEachRelation(
         draft,
         (name, _) -> {
@@ -205,6 +201,19 @@ public record RewindJournal(Path path) {
         String[] words = line.split(" ", 2);
         truncate(draft.path().resolve(words[1]), Long.parseLong(words[0]));
       }
+    }
+  }
+
+  /** The agent's heap has no room for the names of a million files, or for a growing array. */
+  private long[] readSortedHashes() throws IOException {
+    try (Stream<String> all = Files.lines(sizesFile());
+        BufferedReader lines = Files.newBufferedReader(sizesFile())) {
+      long[] hashes = new long[Math.toIntExact(all.count())];
+      for (int i = 0; i < hashes.length; i++) {
+        hashes[i] = hash(lines.readLine().split(" ", 2)[1]);
+      }
+      Arrays.sort(hashes);
+      return hashes;
     }
   }
 

@@ -52,7 +52,11 @@ public final class DataFiles {
   }
 
   static List<Path> listInWal(DataDirectory data) throws IOException {
-    return list(data.walDirectory(), WAL.asMatchPredicate());
+    return list(data.walDirectory(), DataFiles::isWal);
+  }
+
+  static boolean isWal(String name) {
+    return WAL.matcher(name).matches() && !name.contains("\uFFFD");
   }
 
   /** Returns what stays in a data directory. {@code pg_stat_tmp} does: it is often a RAM disk. */

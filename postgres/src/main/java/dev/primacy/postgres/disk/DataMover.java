@@ -145,7 +145,7 @@ public record DataMover(ReplacementPaths paths) {
         disk.map(place -> SeparateWalDisk.resolveWorkDirectory(place, to))
             .orElse(to.walDirectory());
     DurableFiles.createPrivateDirectories(wal);
-    DataFiles.listInWal(liveDirectory()).forEach(file -> steps.add(planRename(file, wal)));
+    steps.addAll(planWalMove(liveDirectory(), wal));
     disk.ifPresent(_ -> steps.add(new Step(Action.LINK, to.walDirectory(), wal)));
 
     Tablespaces tablespaces = new Tablespaces(liveDirectory());
@@ -196,7 +196,7 @@ public record DataMover(ReplacementPaths paths) {
         && SeparateWalDisk.findWalDirectory(from)
             .map(DurableFiles::parentOf)
             .equals(SeparateWalDisk.findWalDirectory(liveDirectory()))) {
-      return DataFiles.listInWal(from).stream().map(file -> planRename(file, wal)).toList();
+      return planWalMove(from, wal);
     }
     try {
       Files.deleteIfExists(wal); // agent.postgres.wal_dir names a new place
@@ -222,6 +222,12 @@ public record DataMover(ReplacementPaths paths) {
           new Step(Action.LINK, new Tablespaces(liveDirectory()).linkPath(link.getKey()), place));
     }
     return steps;
+  }
+
+  private static List<Step> planWalMove(DataDirectory from, Path to) {
+    return Files.notExists(from.walDirectory())
+        ? List.of()
+        : List.of(new Step(Action.MOVE_WAL, from.walDirectory(), to));
   }
 
   private static Step planRename(Path entry, Path directory) {

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 
 /**
@@ -22,6 +23,8 @@ record MoveLog(Path file) {
 
   enum Action {
     RENAME,
+    /** Moves all WAL from one directory to another. A step for each file could fill the heap. */
+    MOVE_WAL,
     /** Makes {@code from} a link to {@code to}. */
     LINK,
     /** Deletes a directory that was made for a copy of a tablespace. */
@@ -34,6 +37,7 @@ record MoveLog(Path file) {
     void run() throws IOException {
       switch (action) {
         case RENAME -> rename();
+        case MOVE_WAL -> moveWal();
         case LINK -> {
           Files.deleteIfExists(from);
           Files.createSymbolicLink(from, to);
@@ -46,10 +50,36 @@ record MoveLog(Path file) {
       if (Files.exists(from, LinkOption.NOFOLLOW_LINKS)) {
         DurableFiles.moveWithoutSync(from, to);
       } else if (Files.notExists(to, LinkOption.NOFOLLOW_LINKS)) {
-        throw new IOException(
-            "%s is missing, so the data cannot be moved; mount its disk, or empty the data directory to clone this node"
-                .formatted(from));
+        throw buildMissingFailure(from);
       }
+    }
+
+    private void moveWal() throws IOException {
+      for (Path directory : List.of(from, to)) {
+        if (!Files.isDirectory(directory)) {
+          throw buildMissingFailure(directory);
+        }
+      }
+      // Some file systems skip names while a directory changes.
+      AtomicBoolean hasMoved = new AtomicBoolean(true);
+      while (hasMoved.getAndSet(false)) {
+        DurableFiles.forEachName(
+            from,
+            name -> {
+              if (DataFiles.isWal(name)) {
+                DurableFiles.moveWithoutSync(from.resolve(name), to.resolve(name));
+                hasMoved.set(true);
+              }
+            });
+      }
+      DurableFiles.syncDirectory(to);
+      DurableFiles.syncDirectory(from);
+    }
+
+    private static IOException buildMissingFailure(Path path) {
+      return new IOException(
+          "%s is missing, so the data cannot be moved; mount its disk, or empty the data directory to clone this node"
+              .formatted(path));
     }
   }
 

@@ -14,6 +14,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class DataMoverTest {
 
@@ -76,14 +78,30 @@ class DataMoverTest {
     assertThat(live.inspectContents()).isInstanceOf(DataDirectory.Contents.Data.class);
   }
 
-  @Test
-  void aMoveIsNotCompletedWithoutOneOfItsDisks() throws IOException {
+  @ParameterizedTest
+  @ValueSource(strings = {"space", "wal"})
+  void aMoveIsNotCompletedWithoutOneOfItsDisks(String disk) throws IOException {
     mover.moveOut(away.path(), DataMover.Purpose.REWIND);
     crashAfter(1, mover.planMoveIn(away));
-    Files.move(root.resolve("space"), root.resolve("unmounted"));
-    Files.createDirectory(root.resolve("space"));
+    Files.move(root.resolve(disk), root.resolve("unmounted"));
+    Files.createDirectory(root.resolve(disk));
     assertThatThrownBy(mover::recover).hasMessageContaining("mount its disk");
     assertNoData();
+  }
+
+  @Test
+  void theLogOfAMoveDoesNotGrowWithTheWalAndAHalfMovedWalIsCompleted() throws IOException {
+    int steps = mover.planMoveOut(away, DataMover.Purpose.REWIND).size();
+    String second = "000000010000000000000002";
+    write(live.walDirectory().resolve(second));
+    assertThat(mover.planMoveOut(away, DataMover.Purpose.REWIND)).hasSize(steps);
+
+    mover.moveOut(away.path(), DataMover.Purpose.REWIND);
+    crashAfter(1, mover.planMoveIn(away));
+    Files.move(away.walDirectory().resolve(second), live.walDirectory().resolve(second));
+    mover.recover();
+    assertThat(live.walDirectory().resolve(second)).exists();
+    assertThat(DATA).allSatisfy(name -> assertThat(live.path().resolve(name)).exists());
   }
 
   @Test
