@@ -14,6 +14,7 @@ import java.time.Duration;
 final class OldestWal {
 
   private static final Duration INTERVAL = Duration.ofSeconds(1);
+  private static final int FILES_PER_INTERVAL = 5000;
 
   private final Segments segments;
   private Lsn found = Lsn.ZERO;
@@ -27,7 +28,8 @@ final class OldestWal {
   Lsn findBefore(Lsn end, long segmentBytes) throws IOException {
     if (next.hasPassed()) {
       found = segments.findOldestBefore(end, segmentBytes);
-      next = Deadline.after(INTERVAL);
+      long files = found.equals(Lsn.ZERO) ? 0 : (end.value() - found.value()) / segmentBytes;
+      next = Deadline.after(INTERVAL.multipliedBy(1 + files / FILES_PER_INTERVAL));
     }
     return found;
   }

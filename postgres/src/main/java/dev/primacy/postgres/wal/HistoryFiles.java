@@ -444,9 +444,7 @@ public record HistoryFiles(Path wal) {
   }
 
   private List<Integer> listNumbers() throws IOException {
-    return DurableFiles.listNames(wal, WalFileNames::isHistory).stream()
-        .map(WalFileNames::parseTimeline)
-        .toList();
+    return HistoryListing.listNumbers(wal);
   }
 
   /** Deletes a history file, and the request to archive it. */

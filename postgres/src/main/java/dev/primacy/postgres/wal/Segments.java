@@ -2,6 +2,7 @@ package dev.primacy.postgres.wal;
 
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
+import dev.primacy.core.wal.Timeline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.wal.HistoryFiles.Fork;
 import java.io.EOFException;
@@ -11,17 +12,19 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -52,14 +55,11 @@ public record Segments(Path wal) {
     // An end on a segment boundary belongs to the segment before it.
     long number = Long.divideUnsigned(end.value() - 1, segmentBytes);
     HistoryFiles history = new HistoryFiles(wal);
-    String ending = WalFileNames.formatSegmentName(0, number, segmentBytes).substring(8);
-    List<Integer> there =
-        listNames(name -> name.endsWith(ending)).stream()
-            .map(WalFileNames::parseTimeline)
-            .sorted(Comparator.reverseOrder())
-            .toList();
-    for (int timeline : there) {
-      if (history.wasUsed(timeline)) {
+    SortedSet<Integer> timelines = new TreeSet<>(HistoryListing.listNumbers(wal));
+    timelines.add(Timeline.FIRST.number());
+    for (int timeline : timelines.reversed()) {
+      if (exists(WalFileNames.formatSegmentName(timeline, number, segmentBytes))
+          && history.wasUsed(timeline)) {
         return OptionalInt.of(findTimelineHolding(end, timeline));
       }
     }
@@ -308,6 +308,16 @@ public record Segments(Path wal) {
       }
     }
     return head.hasRemaining() ? -1 : head.getLong(PAGE_ADDRESS);
+  }
+
+  /** Unlike {@link Files#exists}, it does not take an I/O error for a missing file. */
+  private boolean exists(String name) throws IOException {
+    try {
+      wal.getFileSystem().provider().checkAccess(wal.resolve(name));
+      return true;
+    } catch (NoSuchFileException e) {
+      return false;
+    }
   }
 
   private int findTimelineHolding(Lsn end, int highest) throws IOException {

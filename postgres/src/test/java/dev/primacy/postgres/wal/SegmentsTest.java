@@ -6,12 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
+import dev.primacy.os.Deadline;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -130,6 +132,31 @@ final class SegmentsTest {
     assertThat(allocated() - before).as("an agent has 48 MiB in all").isLessThan(2 * MEGABYTE);
     assertThat(wal.resolve("000000020000000000000003"))
         .hasBinaryContent(Arrays.copyOf(Arrays.copyOf(parent, 0xFF0000), parent.length));
+  }
+
+  @Test
+  void aLargeDirectoryIsListedAgainOnlyAfterAChange() throws Exception {
+    Path first = Files.createFile(wal.resolve("000000010000000000000003"));
+    for (int number = 4; number < 5000; number++) {
+      Files.createLink(wal.resolve(WalFileNames.formatSegmentName(1, number, BYTES)), first);
+    }
+    Segments segments = new Segments(wal);
+    Lsn end = Lsn.parse("0/3000140");
+
+    Deadline.Condition needsNoListing =
+        () -> {
+          long before = allocated();
+          assertThat(segments.findTimelineOf(end, BYTES)).hasValue(1);
+          // ZFS gives the number of names as the size.
+          return allocated() - before < 50_000 || Files.size(wal) < 64 << 10;
+        };
+    assertThat(Deadline.after(Duration.ofSeconds(20)).await(Duration.ofMillis(50), needsNoListing))
+        .isTrue();
+
+    Files.createFile(wal.resolve("000000070000000000000003"));
+    assertThat(segments.findTimelineOf(end, BYTES)).as("it has no history").hasValue(1);
+    Files.writeString(wal.resolve("00000007.history"), "1\t0/3000100\tno recovery target\n");
+    assertThat(segments.findTimelineOf(end, BYTES)).hasValue(7);
   }
 
   private static long allocated() {
