@@ -139,10 +139,11 @@ public record Postmaster(
    * Returns the WAL receiver processes, including one that is still connecting and is in no view.
    */
   public List<Integer> listWalReceiverPids() throws IOException {
-    return listChildren().stream()
+    return RunningProcesses.listChildrenOf(
+            pid, child -> RunningProcesses.readTitle(child).contains("walreceiver"))
+        .stream()
         .filter(p -> !p.isZombie())
         .map(RunningProcesses.ProcessInfo::pid)
-        .filter(child -> RunningProcesses.readTitle(child).contains("walreceiver"))
         .toList();
   }
 }

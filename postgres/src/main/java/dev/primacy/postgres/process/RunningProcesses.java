@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -59,7 +60,7 @@ public final class RunningProcesses {
   private RunningProcesses() {}
 
   /** Returns the processor time that a process has used, in hundredths of a second. */
-  static long readCpuTicks(int pid) {
+  public static long readCpuTicks(int pid) {
     String stat = readProcFile(pid, "stat").orElse("");
     String[] rest = stat.substring(stat.lastIndexOf(')') + 1).split(" ", -1);
     return rest.length > SYSTEM_TIME
@@ -73,13 +74,22 @@ public final class RunningProcesses {
 
   /** Lists the children of a process that has one thread. A failover waits for this. */
   static List<ProcessInfo> listChildrenOf(int parent) throws IOException {
-    String file = "task/" + parent + "/children";
-    Optional<List<Integer>> pids = readCompletePids(() -> readProcFile(parent, file));
+    return listChildrenOf(parent, _ -> true);
+  }
+
+  /** Reads nothing else about a process that is not wanted. */
+  static List<ProcessInfo> listChildrenOf(int parent, IntPredicate wanted) throws IOException {
+    Optional<List<Integer>> pids = readCompletePids(() -> readChildrenFile(parent));
     Stream<ProcessInfo> candidates =
         pids.isPresent()
-            ? pids.get().stream().flatMap(pid -> find(pid).stream())
-            : listAll().stream();
+            ? pids.get().stream().filter(wanted::test).flatMap(pid -> find(pid).stream())
+            : listAll().stream().filter(p -> p.parent() == parent && wanted.test(p.pid()));
     return candidates.filter(p -> p.parent() == parent).toList();
+  }
+
+  /** Returns the IDs of a process's children, separated by spaces. Some may be missing. */
+  public static Optional<String> readChildrenFile(int parent) {
+    return readProcFile(parent, "task/" + parent + "/children");
   }
 
   /**

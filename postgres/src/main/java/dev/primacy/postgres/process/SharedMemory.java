@@ -31,7 +31,11 @@ public record SharedMemory(long key, long id) {
   }
 
   public boolean isAttached() throws IOException {
-    return countAttachedProcesses(Files.readAllLines(TABLE)) > 0;
+    return countAttachedProcesses() > 0;
+  }
+
+  public long countAttachedProcesses() throws IOException {
+    return countAttachedProcesses(Files.readAllLines(TABLE));
   }
 
   /**

@@ -1,12 +1,17 @@
 package dev.primacy.agent.adoption.othertools;
 
+import dev.primacy.postgres.process.Postmaster;
+import dev.primacy.postgres.process.RunningProcesses;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Finds the other failover tools that run for one data directory, or would after a boot. Two tools
@@ -40,7 +45,7 @@ public final class OtherTools {
 
   public List<Found> find() {
     Map<String, Found> found = new LinkedHashMap<>();
-    for (Path process : listProcesses()) {
+    for (Path process : listProcessesExceptBackends()) {
       findToolInProcess(process).ifPresent(one -> found.putIfAbsent(one.name(), one));
     }
     for (Path unit : listEnabledUnits()) {
@@ -86,6 +91,20 @@ public final class OtherTools {
                         : " runs as process %s, and the agent cannot read in its configuration that it is for other data"
                             .formatted(process.getFileName())),
                 tool.remedy));
+  }
+
+  /** The server may have thousands of children, and none of them is a tool. */
+  private List<Path> listProcessesExceptBackends() {
+    Set<Path> backends =
+        Postmaster.parse(
+                dataDir, ForeignFiles.readText(dataDir.resolve("postmaster.pid")).lines().toList())
+            .filter(Postmaster::isAlive)
+            .flatMap(server -> RunningProcesses.readChildrenFile(server.pid()))
+            .stream()
+            .flatMap(pids -> Stream.of(pids.split(" ")))
+            .map(PROCESSES::resolve)
+            .collect(Collectors.toSet());
+    return listProcesses().stream().filter(process -> !backends.contains(process)).toList();
   }
 
   static List<Path> listProcesses() {

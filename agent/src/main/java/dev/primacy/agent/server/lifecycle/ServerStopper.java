@@ -22,6 +22,7 @@ import java.util.Optional;
 public final class ServerStopper {
 
   private static final Duration INTERVAL = Duration.ofMillis(1);
+  private static final int MANY_PROCESSES = 100;
 
   private final LocalInstance instance;
 
@@ -40,7 +41,7 @@ public final class ServerStopper {
         killOneByOne(running.get(), deadline);
       }
     }
-    boolean dead = deadline.limitTo(INTERVAL.multipliedBy(50)).await(INTERVAL, instance::hasEnded);
+    boolean dead = awaitEndWhileManyExit(deadline);
     if (!dead) {
       killSharedMemoryHolders();
       dead = deadline.await(INTERVAL.multipliedBy(5), instance::hasEnded);
@@ -136,6 +137,23 @@ public final class ServerStopper {
           return living.isEmpty();
         });
     postmaster.signal(Libc.SIGKILL);
+  }
+
+  /**
+   * The search for survivors reads the memory map of each process, which takes longer than its
+   * exit.
+   */
+  private boolean awaitEndWhileManyExit(Deadline deadline) throws SQLException, IOException {
+    Optional<SharedMemory> memory = instance.lastSharedMemory();
+    long before = Long.MAX_VALUE;
+    while (!deadline.limitTo(INTERVAL.multipliedBy(50)).await(INTERVAL, instance::hasEnded)) {
+      long left = memory.isPresent() ? memory.get().countAttachedProcesses() : 0;
+      if (left < MANY_PROCESSES || left >= before || deadline.hasPassed()) {
+        return false;
+      }
+      before = left;
+    }
+    return true;
   }
 
   /** Kills the processes that remain after only the postmaster was killed. */

@@ -10,7 +10,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -21,21 +20,58 @@ final class ShutdownWaitReader {
   // A title begins with "postgres: " and cluster_name. A client that is only turned away has none.
   private static final Pattern TITLE = Pattern.compile("postgres: (?:.*?: )?(.*)");
 
+  private static final int MAX_SAMPLED_SESSIONS = 100;
+  // A client that is only turned away uses less CPU time.
+  private static final int TICKS_OF_WORK = 10;
+
   private ShutdownWaitReader() {}
 
   static ShutdownWait read(LocalInstance instance, Postmaster postmaster) throws IOException {
-    List<Child> all =
-        postmaster.listChildren().stream().flatMap(p -> findChild(p.pid()).stream()).toList();
-    List<Child> frozen =
-        Stream.concat(Stream.of(new Child(postmaster.pid(), "postmaster")), all.stream())
-            .filter(c -> RunningProcesses.find(c.pid()).filter(p -> p.state() == 'T').isPresent())
-            .toList();
+    List<Child> all = new ArrayList<>();
+    List<Child> frozen = new ArrayList<>();
+    List<Integer> exiting = new ArrayList<>();
+    if (RunningProcesses.find(postmaster.pid()).filter(p -> p.state() == 'T').isPresent()) {
+      frozen.add(new Child(postmaster.pid(), "postmaster"));
+    }
+    for (RunningProcesses.ProcessInfo process : postmaster.listChildren()) {
+      String text = RunningProcesses.readTitle(process.pid()).strip();
+      Matcher title = TITLE.matcher(text);
+      if (title.matches()) {
+        all.add(new Child(process.pid(), title.group(1)));
+        if (process.state() == 'T') {
+          frozen.add(all.getLast());
+        }
+      } else if (text.isEmpty()) {
+        exiting.add(process.pid());
+      }
+    }
     if (!frozen.isEmpty()) {
       return new ShutdownWait(Stage.FROZEN, frozen, List.of());
     }
+    ShutdownWait wait = findWait(instance, all);
+    if (wait.stage() == Stage.STANDBYS_AND_ARCHIVER && wait.processes().isEmpty()) {
+      exiting.add(postmaster.pid());
+    }
+    return addExitProgress(wait, exiting);
+  }
+
+  /** Releasing large shared buffers takes long, and shows only as CPU time. */
+  private static ShutdownWait addExitProgress(ShutdownWait wait, List<Integer> exiting) {
+    long work =
+        exiting.stream().mapToLong(pid -> RunningProcesses.readCpuTicks(pid) / TICKS_OF_WORK).sum();
+    return new ShutdownWait(
+        wait.stage(),
+        wait.processes(),
+        Stream.concat(wait.progress().stream(), Stream.of("exit " + work)).toList());
+  }
+
+  private static ShutdownWait findWait(LocalInstance instance, List<Child> all) throws IOException {
     List<Child> sessions = all.stream().filter(Child::isSession).toList();
     if (!sessions.isEmpty()) {
-      return new ShutdownWait(Stage.SESSIONS, sessions, readProgress(sessions));
+      List<String> progress =
+          new ArrayList<>(readProgress(sessions.stream().limit(MAX_SAMPLED_SESSIONS).toList()));
+      progress.add(sessions.size() + " sessions");
+      return new ShutdownWait(Stage.SESSIONS, sessions, progress);
     }
     if (instance.directory().isShutDown()) {
       List<Child> last =
@@ -84,10 +120,5 @@ final class ShutdownWaitReader {
         .flatMap(c -> RunningProcesses.find(c.pid()).stream())
         .map(RunningProcesses::readIoProgress)
         .toList();
-  }
-
-  private static Optional<Child> findChild(int pid) {
-    Matcher title = TITLE.matcher(RunningProcesses.readTitle(pid).strip());
-    return title.matches() ? Optional.of(new Child(pid, title.group(1))) : Optional.empty();
   }
 }
