@@ -496,7 +496,7 @@ public final class Agent implements AutoCloseable {
    * Moves the primary to another host if it is here, and stops PostgreSQL cleanly. Call it before
    * {@link #close} if this host shuts down.
    */
-  public void prepareHostShutdown() throws Exception {
+  public void prepareHostShutdown(Consumer<Duration> extendTimeout) throws Exception {
     if (!server.gate().allows(ChangeKind.SHUTDOWN)) {
       return;
     }
@@ -514,7 +514,7 @@ public final class Agent implements AutoCloseable {
     disarmWatchdog(FOR_MANAGERS);
     loop.stop();
     control.join();
-    HostShutdown.stop(server, leases);
+    HostShutdown.stop(server, leases, extendTimeout);
     role.onHostShutdown();
   }
 

@@ -4,6 +4,7 @@ import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.LocalEffect;
+import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.LocalServer;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
@@ -14,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -130,19 +132,40 @@ public final class HostShutdown {
     };
   }
 
-  /** Stops PostgreSQL cleanly. */
-  static void stop(LocalServer server, LeaseTimer leases) throws Exception {
+  /**
+   * Stops PostgreSQL cleanly.
+   *
+   * @param extendTimeout asks systemd to wait so much longer
+   */
+  static void stop(LocalServer server, LeaseTimer leases, Consumer<Duration> extendTimeout)
+      throws Exception {
     boolean begun = server.perform(new LocalEffect.StopCleanly());
     if (begun) {
       // A fast shutdown ends all sessions first. Nobody renews the lease any more, and its end
       // would turn the shutdown checkpoint into a crash.
       leases.setLease(Optional.empty());
     }
-    boolean ended =
-        begun
-            && Deadline.after(FOR_STOP)
-                .await(INTERVAL, () -> hasEnded(server.observeAndMaintain().server()));
+    boolean ended = begun && awaitEnd(server::observeAndMaintain, extendTimeout, System::nanoTime);
     LOGGER.info("PostgreSQL {}", ended ? "has stopped" : "still runs; systemd will terminate it");
+  }
+
+  /**
+   * The last checkpoint may take any time. The timeout runs only while the agent does not supervise
+   * the shutdown, because it ends one that makes no progress.
+   */
+  static boolean awaitEnd(
+      Supplier<LocalFacts> observer, Consumer<Duration> extendTimeout, LongSupplier nanoTime) {
+    long supervisedAt = nanoTime.getAsLong();
+    for (LocalFacts facts = observer.get(); !hasEnded(facts.server()); facts = observer.get()) {
+      if (facts.shutdown().filter(LocalFacts.Shutdown::underWay).isPresent()) {
+        supervisedAt = nanoTime.getAsLong();
+        extendTimeout.accept(FOR_STOP.multipliedBy(2));
+      } else if (nanoTime.getAsLong() - supervisedAt >= FOR_STOP.toNanos()) {
+        return false;
+      }
+      LockSupport.parkNanos(INTERVAL.toNanos());
+    }
+    return true;
   }
 
   private static boolean hasEnded(ObservedServer server) {

@@ -8,6 +8,7 @@ import dev.primacy.core.given.MemoryBuilder;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.SteppedAgent;
 import dev.primacy.core.order.Goal;
@@ -17,6 +18,7 @@ import dev.primacy.fencing.LeaseFile;
 import dev.primacy.fencing.LeaseTimer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -78,9 +80,32 @@ final class HostShutdownTest {
                   1, new MonoTime(System.nanoTime()).minusMillis(30_000), Duration.ofMinutes(1))));
 
       HostShutdown.stop(
-          new SlowServer(SteppedAgent.facts(new ObservedServer.Down(false)).build()), leases);
+          new SlowServer(SteppedAgent.facts(new ObservedServer.Down(false)).build()),
+          leases,
+          _ -> {});
 
       assertThat(leases.findOverdueLease()).isEmpty();
+    }
+  }
+
+  @Test
+  void onlyASupervisedShutdownMayTakeLongerThanAMinute() {
+    LocalFacts down = SteppedAgent.facts(new ObservedServer.Down(false)).build();
+    for (boolean isSupervised : List.of(true, false)) {
+      LocalFacts stopping =
+          SteppedAgent.facts(new ObservedServer.Unresponsive("stopping"))
+              .build()
+              .withShutdown(new LocalFacts.Shutdown(isSupervised, 0, "", false));
+      List<Duration> extensions = new ArrayList<>();
+      asked.set(0);
+
+      assertThat(
+              HostShutdown.awaitEnd(
+                  () -> asked.addAndGet(10) < 40 ? stopping : down,
+                  extensions::add,
+                  this::readClock))
+          .isEqualTo(isSupervised);
+      assertThat(extensions).hasSize(isSupervised ? 3 : 0);
     }
   }
 

@@ -128,7 +128,7 @@ final class RunningAgent implements AutoCloseable {
       setLogContext();
     }
     if (running != null && HostShutdown.isUnderWay()) {
-      running.prepareHostShutdown();
+      running.prepareHostShutdown(SystemdNotifier::extendTimeout);
     }
     close();
   }

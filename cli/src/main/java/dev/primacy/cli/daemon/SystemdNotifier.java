@@ -1,6 +1,7 @@
 package dev.primacy.cli.daemon;
 
 import dev.primacy.postgres.process.Libc;
+import java.time.Duration;
 import java.util.BitSet;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -45,6 +46,11 @@ final class SystemdNotifier {
     String socket = environment.getOrDefault("NOTIFY_SOCKET", "");
     // A lost message does no harm, because the next one follows in a second.
     return socket.isEmpty() ? _ -> {} : message -> Libc.sendDatagram(socket, message);
+  }
+
+  /** Lets a stop last at least so much longer, also beyond {@code TimeoutStopSec}. */
+  static void extendTimeout(Duration time) {
+    createSocketSender(System.getenv()).accept("EXTEND_TIMEOUT_USEC=" + time.toMillis() * 1000);
   }
 
   /** Returns what a loop has to call after each turn. */
