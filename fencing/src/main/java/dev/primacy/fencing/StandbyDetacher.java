@@ -10,6 +10,7 @@ import dev.primacy.postgres.datadir.WalEndAtFollow;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.process.Libc;
 import dev.primacy.postgres.process.Postmaster;
+import dev.primacy.postgres.session.ActivityViews;
 import dev.primacy.postgres.session.ServerState;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
@@ -109,7 +110,8 @@ public final class StandbyDetacher {
   private static void terminateSlotSyncWorker(SuperuserSession session) throws SQLException {
     session
         .query(
-            "select pid from pg_stat_get_activity(null) where backend_type = 'slotsync worker'",
+            "select pid from %s a where backend_type = 'slotsync worker'"
+                .formatted(ActivityViews.SERVER_PROCESSES),
             row -> row.getInt(1))
         .forEach(pid -> Libc.kill(pid, Libc.SIGTERM));
   }
@@ -117,7 +119,8 @@ public final class StandbyDetacher {
   /** Lists all receivers, including one that is still connecting. */
   private static List<Integer> listWalReceiverPids(SuperuserSession session) throws SQLException {
     return session.query(
-        "select pid from pg_stat_get_activity(null) where backend_type = 'walreceiver'",
+        "select pid from %s a where backend_type = 'walreceiver'"
+            .formatted(ActivityViews.SERVER_PROCESSES),
         row -> row.getInt(1));
   }
 }

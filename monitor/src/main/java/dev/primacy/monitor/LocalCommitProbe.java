@@ -5,6 +5,7 @@ import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.gate.ChangeGate;
+import dev.primacy.postgres.session.ActivityViews;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -34,9 +35,10 @@ final class LocalCommitProbe implements AutoCloseable {
   private static final String TRANSACTIONS =
       """
       select pg_snapshot_xmax(pg_current_snapshot())::text::bigint,
-        exists (select from pg_stat_get_activity(null) where backend_xid is not null
+        exists (select from %s a where backend_xid is not null
           or backend_type = 'client backend' and wait_event_type = 'IO')
-      """;
+      """
+          .formatted(ActivityViews.NOT_IDLE);
 
   private final LocalServerSettings config;
   private final Consumer<Duration> committed;

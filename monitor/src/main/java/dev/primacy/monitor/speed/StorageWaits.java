@@ -4,6 +4,7 @@ import dev.primacy.monitor.ObservedDuration;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.process.RunningProcesses;
+import dev.primacy.postgres.session.ActivityViews;
 import dev.primacy.postgres.session.KeptSession;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.sql.SQLException;
@@ -37,12 +38,13 @@ public final class StorageWaits implements AutoCloseable {
   // Primacy's own sessions read files that no client needs, so only their commits count.
   private static final String CANDIDATES =
       """
-      select pid from pg_stat_get_activity(null)
+      select pid from %s a
       where (backend_type = 'io worker' or backend_type in ('client backend', 'parallel worker') and state in ('active', 'disabled'))
         and (wait_event is null or wait_event_type in ('IO', 'LWLock') or lower(wait_event) in ('bufferio', 'extend'))
-        and (application_name <> 'primacy' or wait_event ilike 'wal%') and pid <> pg_backend_pid()
+        and (application_name <> 'primacy' or wait_event ilike 'wal%%') and pid <> pg_backend_pid()
       order by query_start limit 50
-      """;
+      """
+          .formatted(ActivityViews.NOT_IDLE);
 
   /** One uninterrupted sleep of a process. */
   private record Sleep(int pid, long number) {}

@@ -80,6 +80,7 @@ public record ServerState(
   // was read before them, a standby that keeps up would often seem to hold more WAL than its
   // primary: under load, in one of twenty observations.
   // A session of an agent can be a walsender, too (SuperuserSession), but it sends no WAL.
+  // A standby that streams and has replayed everything needs no list of processes.
   private static final String SQL =
       """
       select s.*,
@@ -107,6 +108,7 @@ public record ServerState(
                      * 1000)::bigint as apply_delay) s
         left join lateral
           (select case when status = 'streaming' then pid end as streaming_pid,
+             case when status = 'streaming' then not pg_is_wal_replay_paused() end as may_replay,
              extract(epoch from clock_timestamp() - last_msg_receipt_time) * 1000 as heard
            from pg_stat_get_wal_receiver() where pid is not null) w on s.in_recovery
         left join lateral
@@ -117,13 +119,15 @@ public record ServerState(
                when backend_type <> 'startup' then null
                when wait_event = 'RecoveryPause' then 'PAUSED'
                when wait_event = 'RecoveryApplyDelay' then 'DELAYED'
-               when wait_event like 'RecoveryConflict%' or wait_event_type in ('Lock', 'BufferPin')
+               when wait_event like 'RecoveryConflict%%' or wait_event_type in ('Lock', 'BufferPin')
                then 'IN_CONFLICT' end) as held_up,
              count(*) filter (where backend_type = 'walreceiver') as receivers
-           from pg_stat_get_activity(null)) a on s.in_recovery
-        left join pg_stat_replication r on not s.in_recovery
+           from %s p
+           where s.in_recovery and (w.may_replay and s.received = s.replayed) is not true) a on s.in_recovery
+        left join %s r on not s.in_recovery
           and (r.application_name <> 'primacy' or r.state <> 'startup')
-      """;
+      """
+          .formatted(ActivityViews.SERVER_PROCESSES, ActivityViews.REPLICATION);
 
   /** Returns whether the server receives WAL from another one. */
   public boolean isStreaming() {
@@ -171,7 +175,7 @@ public record ServerState(
             readLsn(row, "flushed").orElse(Lsn.ZERO),
             readLsn(row, "received"),
             readLsn(row, "replayed").orElse(Lsn.ZERO),
-            row.getLong("receivers") > 0,
+            row.getLong("receivers") > 0 || row.getObject("streaming_pid") != null,
             row.getObject("streaming_pid") instanceof Integer pid
                 ? OptionalInt.of(pid)
                 : OptionalInt.empty(),

@@ -45,6 +45,8 @@ public final class SessionOptions {
           "extra_float_digits=3",
           "default_tablespace=",
           "default_table_access_method=heap",
+          // A list of thousands of sessions or files would otherwise go to a temporary file.
+          "work_mem=128MB",
           // Compiling a small statement, or starting workers for it, may take a second.
           "jit=off",
           "max_parallel_workers_per_gather=0");

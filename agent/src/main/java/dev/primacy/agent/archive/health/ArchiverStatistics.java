@@ -1,5 +1,6 @@
 package dev.primacy.agent.archive.health;
 
+import dev.primacy.postgres.session.ActivityViews;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.sql.SQLException;
 
@@ -45,11 +46,12 @@ record ArchiverStatistics(
           then last_failed_wal else '' end as failed_file,
         failed_count,
         case when current_setting('server_version_num')::int < 140000 then 1
-          else (select coalesce(max(pid), 0) from pg_stat_activity where backend_type = 'archiver')
+          else (select coalesce(max(pid), 0) from %s a where backend_type = 'archiver')
           end as pid
       from pg_stat_archiver, current_setting('archive_mode') mode,
         current_setting('archive_command') command, pg_postmaster_start_time() started
-      """;
+      """
+          .formatted(ActivityViews.SERVER_PROCESSES);
 
   static ArchiverStatistics read(SuperuserSession session) throws SQLException {
     return session.queryOne(

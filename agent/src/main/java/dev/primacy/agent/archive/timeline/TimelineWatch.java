@@ -17,6 +17,7 @@ import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.gate.ChangeGate;
 import dev.primacy.postgres.gate.TaskWorker;
+import dev.primacy.postgres.session.ActivityViews;
 import dev.primacy.postgres.session.SuperuserSession;
 import dev.primacy.postgres.wal.HistoryFiles;
 import java.io.IOException;
@@ -54,12 +55,13 @@ public final class TimelineWatch {
   private static final String STREAMERS =
       """
       select distinct application_name
-      from pg_stat_replication left join pg_replication_slots on active_pid = pid
+      from %s w left join pg_replication_slots on active_pid = pid
       where replay_lsn is null and (application_name ~ 'receive_?wal'
         or slot_type = 'physical' and not temporary and write_lsn is not null
           and slot_name !~ '^primacy' and application_name <> 'pg_basebackup')
       order by 1
-      """;
+      """
+          .formatted(ActivityViews.REPLICATION);
 
   private final LocalInstance instance;
   private final ArchivedHistories archive;

@@ -13,6 +13,7 @@ import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
 import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.session.ActivityViews;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -38,9 +39,10 @@ public record PatroniNode(ClusterId cluster, NodeId name, Supplier<ServerDetails
         'paused', case when pg_is_in_recovery() then pg_is_wal_replay_paused() else false end,
         'replication', (select json_agg(r order by application_name) from (
           select usename, application_name, client_addr, state, sync_state, sync_priority
-          from pg_stat_replication where application_name <> 'primacy') r))
+          from %s w where application_name <> 'primacy') r))
       from (values ('YYYY-MM-DD HH24:MI:SS.USTZH:TZM')) format (f)\
-      """;
+      """
+          .formatted(ActivityViews.REPLICATION);
 
   /** Reads the fields that no report of the agent has. Empty if the server does not answer. */
   public static Optional<JsonObject> queryServer(LocalServerSettings server) {

@@ -11,6 +11,7 @@ import dev.primacy.monitor.AcknowledgedCommitProbe;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.process.Postmaster;
+import dev.primacy.postgres.session.ActivityViews;
 import dev.primacy.postgres.session.SuperuserSession;
 import dev.primacy.wire.ReportMapper;
 import java.io.IOException;
@@ -44,8 +45,9 @@ final class StandInChecks implements HttpHandler, AutoCloseable {
   private static final String REPLIES =
       """
       select substring(application_name from '^(.*)_[0-9]+$'), max(reply_time)::text
-      from pg_stat_replication where application_name ~ '_[0-9]+$' and reply_time is not null group by 1\
-      """;
+      from %s w where application_name ~ '_[0-9]+$' and reply_time is not null group by 1\
+      """
+          .formatted(ActivityViews.REPLICATION);
 
   /** The lag is in bytes, and negative without a stream. */
   private record Server(boolean isInRecovery, boolean waitsForStandbys, long lag) {}

@@ -6,6 +6,7 @@ import dev.primacy.core.node.ObservedServer.Upstream;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.process.Libc;
+import dev.primacy.postgres.session.ActivityViews;
 import dev.primacy.postgres.session.SqlText;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
@@ -28,7 +29,8 @@ final class SlotSynchronization implements AutoCloseable {
   private static final int QUICK_ATTEMPTS = 30;
   private static final int THEN_EVERY = 15;
   private static final String WORKER =
-      "select pid from pg_stat_get_activity(null) where backend_type = 'slotsync worker'";
+      "select pid from %s a where backend_type = 'slotsync worker'"
+          .formatted(ActivityViews.SERVER_PROCESSES);
 
   private final LocalInstance instance;
   private final Upstream upstream;

@@ -8,6 +8,7 @@ import dev.primacy.core.upkeep.slots.SlotNames;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.postgres.config.SlotLimit;
 import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.session.ActivityViews;
 import dev.primacy.postgres.session.Queries;
 import dev.primacy.postgres.session.SuperuserSession;
 import dev.primacy.postgres.wal.Segments;
@@ -48,9 +49,10 @@ final class SlotReader {
   private static final String SENDERS =
       """
       select pid, application_name, flush_lsn, coalesce(slot_name, '')
-      from pg_stat_replication left join pg_replication_slots on active_pid = pid
+      from %s w left join pg_replication_slots on active_pid = pid
       where usename = ? and application_name ~ '_[0-9]+$' order by backend_start
-      """;
+      """
+          .formatted(ActivityViews.REPLICATION);
 
   private SlotReader() {}
 

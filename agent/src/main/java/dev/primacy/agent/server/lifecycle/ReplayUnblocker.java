@@ -6,6 +6,7 @@ import dev.primacy.core.upkeep.Turn;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.config.StandbyLimits;
 import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.session.ActivityViews;
 import dev.primacy.postgres.session.ReplayBlockReason;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
@@ -26,9 +27,10 @@ public record ReplayUnblocker(LocalInstance instance, BooleanSupplier acknowledg
   private static final String GETS_NO_WAL =
       """
       select pg_is_in_recovery() and not exists (
-        select from pg_stat_activity left join pg_stat_wal_receiver r using (pid)
+        select from %s a left join pg_stat_wal_receiver r using (pid)
         where backend_type = 'walreceiver' and r.status is distinct from 'waiting')
-      """;
+      """
+          .formatted(ActivityViews.SERVER_PROCESSES);
   private static final String IS_PAUSED =
       "select pg_is_in_recovery() and pg_is_wal_replay_paused()";
   private static final String RESUME =

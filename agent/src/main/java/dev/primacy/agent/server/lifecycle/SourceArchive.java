@@ -11,6 +11,7 @@ import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.SettingsWriter;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.session.ActivityViews;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.Map;
@@ -68,7 +69,8 @@ public record SourceArchive(LocalInstance instance) {
     instance
         .session()
         .query(
-            "select pid from pg_stat_get_activity(null) where backend_type = 'startup'",
+            "select pid from %s a where backend_type = 'startup'"
+                .formatted(ActivityViews.SERVER_PROCESSES),
             row -> row.getInt(1))
         .stream()
         .flatMap(pid -> ProcessHandle.of(pid).stream())

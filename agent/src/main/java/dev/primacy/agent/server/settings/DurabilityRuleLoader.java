@@ -15,6 +15,7 @@ import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.StandbyNote;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.process.Postmaster;
+import dev.primacy.postgres.session.ActivityViews;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -56,13 +57,14 @@ public final class DurabilityRuleLoader {
   private static final Duration RELEASE_TIMEOUT = Duration.ofMillis(200);
 
   private static final String SENDERS =
-      "select pid, application_name, sync_priority, flush_lsn is not null from pg_stat_replication";
+      "select pid, application_name, sync_priority, flush_lsn is not null from %s w"
+          .formatted(ActivityViews.REPLICATION);
   // Not every sleep counts: SpinDelay may be the wait for the lock under which it clears its flag.
   private static final String CHECKPOINTER_WAITS =
       "exists (select from pg_stat_get_activity(null) where backend_type = 'checkpointer' and (wait_event_type = 'IO' or wait_event in ('CheckpointerMain', 'CheckpointWriteDelay')))";
 
   private static final String WAITERS =
-      "select count(*) from pg_stat_get_activity(null) where wait_event = 'SyncRep'";
+      "select count(*) from %s a where wait_event = 'SyncRep'".formatted(ActivityViews.NOT_IDLE);
 
   private final LocalInstance instance;
 

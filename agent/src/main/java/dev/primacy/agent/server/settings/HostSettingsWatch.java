@@ -44,14 +44,17 @@ public final class HostSettingsWatch {
   // By then each process has loaded the changed files.
   private static final Duration AFTER_RELOAD = Duration.ofMillis(300);
 
-  // PostgreSQL 15 does not know reserved_connections.
+  // PostgreSQL 15 does not know reserved_connections. Counting all processes is much cheaper than
+  // reading the view.
   private static final String TAKEN_CONNECTIONS =
       """
-      select used, most from (
-        select count(*) as used, current_setting('max_connections')::int as most
-        from pg_stat_activity where backend_type = 'client backend') s
-      where used >= most - current_setting('superuser_reserved_connections')::int
-        - coalesce(current_setting('reserved_connections', true)::int, 0)
+      select used, most
+      from cast(current_setting('max_connections') as int) most,
+        lateral (select most - current_setting('superuser_reserved_connections')::int
+          - coalesce(current_setting('reserved_connections', true)::int, 0) as ordinary) o,
+        lateral (select count(*) as used from pg_stat_activity where backend_type = 'client backend'
+          and (select count(*) from pg_stat_get_backend_idset()) >= ordinary) s
+      where used >= ordinary
       """;
 
   private final LocalInstance instance;

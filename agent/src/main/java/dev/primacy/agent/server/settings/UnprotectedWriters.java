@@ -40,6 +40,7 @@ public final class UnprotectedWriters {
         union all
         select distinct format('pglogical in the database %I', datname), 'off or local', '', ''
         from pg_stat_activity where backend_type like 'pglogical apply %' and datname is not null
+          and current_setting('shared_preload_libraries') ~ 'pglogical'
       ) writers (writer, level, place, remedy)
       where lower(level) not in ('on', 'true', 'yes', '1', 'remote_apply') order by remedy = '', 1 limit 20
       """;

@@ -1,0 +1,33 @@
+package dev.primacy.postgres.session;
+
+/**
+ * Subqueries that replace {@code pg_stat_activity} and {@code pg_stat_replication} in a superuser's
+ * frequent statements. Both views build a row for every session before any condition applies, and
+ * search all processes for each row. So their cost grows with the square of the sessions. These
+ * subqueries choose the process IDs first.
+ *
+ * <p>They have the columns of {@code pg_stat_get_activity}, and need an alias.
+ */
+public final class ActivityViews {
+
+  // For many processes, one call with null is cheaper. It returns all.
+  private static final String WHERE =
+      "(select a.* from unnest((select case when count(*) > 100 then array[null::int] else array_agg(pg_stat_get_backend_pid(id)) end from pg_stat_get_backend_idset() id where ";
+  private static final String END = ")) chosen, pg_stat_get_activity(chosen) a)";
+
+  /** Contains at least the processes without a user, such as the archiver and the WAL receiver. */
+  public static final String SERVER_PROCESSES =
+      WHERE + "coalesce(pg_stat_get_backend_userid(id), 0) = 0" + END;
+
+  /** Contains at least the processes that are in a transaction, or that report no statements. */
+  public static final String NOT_IDLE =
+      WHERE
+          + "pg_stat_get_backend_xact_start(id) is not null or pg_stat_get_backend_activity_start(id) is null"
+          + END;
+
+  /** Has the rows of {@code pg_stat_replication}, from the same functions, and its columns. */
+  public static final String REPLICATION =
+      "(select w.*, rolname as usename, application_name, client_addr, backend_start from pg_stat_get_wal_senders() w, pg_stat_get_activity(w.pid) a left join pg_authid u on u.oid = usesysid)";
+
+  private ActivityViews() {}
+}
