@@ -18,6 +18,7 @@ import picocli.CommandLine.Command;
       FleetBench.class,
       SaturationBench.class,
       SlowHostsBench.class,
+      SizesBench.class,
       TopologyBench.class,
       ClientsBench.class
     })

@@ -34,6 +34,9 @@ public abstract class OneClusterBench implements Callable<Integer> {
   /** Refuses wrong options, before anything is started. */
   abstract void checkOptions();
 
+  /** Changes the configuration files of the hosts, before their processes start. */
+  void editHostFiles(ChaosCluster cluster) throws IOException {}
+
   boolean needsNetworks() {
     return false;
   }
@@ -50,6 +53,7 @@ public abstract class OneClusterBench implements Callable<Integer> {
     checkOptions();
     LocalClusterLayout.Spec spec = options.prepareSpec(NODES, needsTls(), out);
     ClusterUnderTest testbed = ClusterUnderTest.prepare(spec, needsNetworks());
+    editHostFiles(testbed.cluster());
     Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(testbed::close));
     out.println(MachineInfo.here());
     testbed.cluster().start(TIMEOUT, out::println);
