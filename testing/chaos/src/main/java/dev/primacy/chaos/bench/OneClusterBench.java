@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Mixin;
 
@@ -45,6 +46,11 @@ public abstract class OneClusterBench implements Callable<Integer> {
     return false;
   }
 
+  /** Returns further keys of the cluster's configuration. */
+  Map<String, String> buildSettings(ChaosCluster cluster) {
+    return Map.of();
+  }
+
   /** Prints the figures, and returns whether the cluster did all that it must. */
   abstract boolean measure(ClusterUnderTest testbed) throws IOException, SQLException;
 
@@ -56,11 +62,13 @@ public abstract class OneClusterBench implements Callable<Integer> {
     editHostFiles(testbed.cluster());
     Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(testbed::close));
     out.println(MachineInfo.here());
-    testbed.cluster().start(TIMEOUT, out::println);
+    ChaosCluster cluster = testbed.cluster();
+    cluster.start(
+        buildSettings(cluster), () -> cluster.awaitSteady(TIMEOUT, out::println), out::println);
     boolean isGood = measure(testbed);
     testbed.close();
     if (isGood) {
-      testbed.cluster().removeFiles(); // otherwise the logs are needed
+      cluster.removeFiles(); // otherwise the logs are needed
     }
     return isGood ? Exit.DONE.code() : Exit.FAILED.code();
   }

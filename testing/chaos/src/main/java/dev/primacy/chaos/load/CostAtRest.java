@@ -70,6 +70,11 @@ public final class CostAtRest {
   /** Watches the one cluster that this process runs, and sends it no request meanwhile. */
   public static CostAtRest measure(Duration window) {
     rest(SETTLING);
+    return measureNow(window);
+  }
+
+  /** The same for a cluster that has settled. */
+  public static CostAtRest measureNow(Duration window) {
     List<Watched> watched =
         ProcessHandle.current().descendants().flatMap(process -> watch(process).stream()).toList();
     rest(window);
@@ -92,7 +97,7 @@ public final class CostAtRest {
     }
   }
 
-  private static void rest(Duration time) {
+  public static void rest(Duration time) {
     Deadline end = Deadline.after(time);
     while (!end.hasPassed()) {
       LockSupport.parkNanos(end.remaining().toNanos());
@@ -100,7 +105,7 @@ public final class CostAtRest {
   }
 
   /** Returns a section in Markdown, with the mean of each kind of process, and their sum. */
-  String format(String tool) {
+  public String format(String tool) {
     List<String> rows = new ArrayList<>();
     long allMib = 0;
     double allPercent = 0;
@@ -119,7 +124,7 @@ public final class CostAtRest {
 
     ## At rest, %s
 
-    Measured for %d s after the last scenario, without clients. PostgreSQL and PgBouncer are not counted.
+    Measured for %d s, without clients. PostgreSQL and PgBouncer are not counted.
     Memory that processes share is counted for each.
 
     | process | mean of | resident MiB | %% of one core |
