@@ -50,7 +50,7 @@ public final class AcknowledgedCommitProbe implements AutoCloseable {
     try {
       SuperuserSession open = session;
       if (open == null) {
-        open = SuperuserSession.open(config, config.times().observation());
+        open = SuperuserSession.openForPolls(config, config.times().observation());
         session = open;
         open.disableTimeout();
       }

@@ -90,7 +90,7 @@ public final class ActivityInspector {
    */
   public Result inspect(Duration queryTimeout, Duration scanTimeout) {
     Deadline due = Deadline.after(scanTimeout);
-    try (SuperuserSession session = SuperuserSession.open(config, queryTimeout)) {
+    try (SuperuserSession session = SuperuserSession.openForPolls(config, queryTimeout)) {
       session.execute("set statement_timeout = " + queryTimeout.toMillis());
       return new Result.Found(inspect(session).setInventory(inventory.awaitOrGetLast(due)).build());
     } catch (SQLException e) {

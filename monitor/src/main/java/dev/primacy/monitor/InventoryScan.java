@@ -166,7 +166,7 @@ public final class InventoryScan {
     List<String> rules;
     List<String> available;
     Pair path;
-    try (SuperuserSession session = SuperuserSession.open(config, ANSWER)) {
+    try (SuperuserSession session = SuperuserSession.openForPolls(config, ANSWER)) {
       databases = session.query(DATABASES, Pair::read);
       defects.add(compareDefaultCollations(session));
       rules = session.query(CLIENT_RULES, row -> row.getString(1));
@@ -202,7 +202,7 @@ public final class InventoryScan {
   /** Returns empty if the database does not answer. */
   private Optional<List<HostDefect>> scanDatabase(
       String database, String locale, Software software) {
-    try (SuperuserSession session = SuperuserSession.open(config, database, ANSWER)) {
+    try (SuperuserSession session = SuperuserSession.openForPolls(config, database, ANSWER)) {
       return read(session, database, software);
     } catch (SQLException e) {
       if (isNotLoaded(e)) {

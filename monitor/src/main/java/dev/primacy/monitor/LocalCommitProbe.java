@@ -82,7 +82,7 @@ final class LocalCommitProbe implements AutoCloseable {
       SuperuserSession open = session;
       if (open == null || !open.isKept()) {
         close();
-        open = SuperuserSession.open(config, config.times().patience());
+        open = SuperuserSession.openForPolls(config, config.times().patience());
         open.disableTimeout();
         session = open;
         idleUntil = Deadline.after(Duration.ZERO);

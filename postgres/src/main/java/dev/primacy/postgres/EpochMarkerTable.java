@@ -151,7 +151,7 @@ public final class EpochMarkerTable implements AutoCloseable {
         return replayed;
       }
       SuperuserSession session = instance.markerSession();
-      if (OwnDatabase.explainIfUntrusted(session.connection()).isEmpty()) {
+      if (OwnDatabase.explainIfUntrusted(session.connectionForQueries()).isEmpty()) {
         replayed = session.queryOne(NEWEST, row -> new Epoch(row.getLong(1)));
         notBefore = null;
       } else {

@@ -59,7 +59,7 @@ record ChecksumWatch(LocalInstance instance) {
 
   private ChecksumFailures addReading(ChecksumFailures known) {
     try (SuperuserSession session =
-        SuperuserSession.open(instance.config(), instance.config().times().patience())) {
+        SuperuserSession.openForPolls(instance.config(), instance.config().times().patience())) {
       return session.queryOne(QUERY, row -> known.withReading(row.getLong(1), row.getLong(2)));
     } catch (SQLException e) {
       return known; // the observation reports a server that takes no session

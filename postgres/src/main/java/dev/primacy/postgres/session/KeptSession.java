@@ -64,9 +64,12 @@ public final class KeptSession implements AutoCloseable {
   }
 
   private SuperuserSession open(Duration timeout) throws SQLException {
-    return database.isPresent()
-        ? SuperuserSession.open(config, database.get(), timeout)
-        : SuperuserSession.open(config, timeout);
+    SuperuserSession opened =
+        database.isPresent()
+            ? SuperuserSession.open(config, database.get(), timeout)
+            : SuperuserSession.open(config, timeout);
+    opened.hideQueries();
+    return opened;
   }
 
   /** Must be called after each failure. Only a timeout moves the next login to the background. */

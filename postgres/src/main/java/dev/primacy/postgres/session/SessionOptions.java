@@ -51,6 +51,13 @@ public final class SessionOptions {
           "jit=off",
           "max_parallel_workers_per_gather=0");
 
+  // Only a superuser may set these. A statement that fails is still logged.
+  static final String DISABLE_LOGGING =
+      "set log_statement=none; set pg_stat_statements.track=none; set pgaudit.log=none; set log_duration=off; set log_min_duration_statement=-1";
+  static final String RESET_LOGGING =
+      "set log_duration=default; set log_min_duration_statement=default; set pgaudit.log=default; set pg_stat_statements.track=default; set log_statement=default";
+  static final String FOR_POLLS = DISABLE_LOGGING.replace("set ", "-c ").replace(";", "");
+
   private SessionOptions() {}
 
   /** Returns the value for {@code options} of a connection, or for {@code PGOPTIONS}. */

@@ -18,6 +18,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
 import org.postgresql.Driver;
+import org.postgresql.core.BaseConnection;
+import org.postgresql.core.TransactionState;
 
 /**
  * A superuser session on the local socket. Each statement commits by itself and waits for no
@@ -33,6 +35,8 @@ public final class SuperuserSession implements AutoCloseable {
 
   private static final Driver DRIVER = new Driver();
 
+  private static final Map<String, String> WALSENDER =
+      Map.of("replication", "database", "preferQueryMode", "simple");
   private static final String TEMPLATE = "template1";
 
   private static final String TOO_MANY_CONNECTIONS = "53300";
@@ -43,6 +47,9 @@ public final class SuperuserSession implements AutoCloseable {
   private final boolean isProvisional;
   private final boolean isWalsender;
   private final Map<String, PreparedStatement> prepared = new HashMap<>();
+
+  private boolean hidesQueries;
+  private boolean isLoggingDisabled;
 
   private SuperuserSession(Connection connection, boolean isProvisional, boolean isWalsender) {
     this.isWalsender = isWalsender;
@@ -58,10 +65,30 @@ public final class SuperuserSession implements AutoCloseable {
    */
   public static SuperuserSession open(LocalServerSettings config, Duration answer)
       throws SQLException {
+    return openAnywhere(config, answer, "");
+  }
+
+  /**
+   * Opens a session for routine polls and test commits. The server neither logs nor tracks its
+   * statements.
+   */
+  public static SuperuserSession openForPolls(LocalServerSettings config, Duration answer)
+      throws SQLException {
+    return openAnywhere(config, answer, SessionOptions.FOR_POLLS);
+  }
+
+  /** The same, in one database. */
+  public static SuperuserSession openForPolls(
+      LocalServerSettings config, String database, Duration answer) throws SQLException {
+    return openWithOptions(config, database, answer, SessionOptions.FOR_POLLS);
+  }
+
+  private static SuperuserSession openAnywhere(
+      LocalServerSettings config, Duration answer, String options) throws SQLException {
     SQLException first = null;
     for (String database : List.of(config.admin().database(), OwnDatabase.NAME, TEMPLATE)) {
       try {
-        return open(config, database, answer);
+        return openWithOptions(config, database, answer, options);
       } catch (SQLException e) {
         if (!lacksDatabase(e)) {
           throw e;
@@ -90,27 +117,36 @@ public final class SuperuserSession implements AutoCloseable {
    */
   public static SuperuserSession open(LocalServerSettings config, String database, Duration answer)
       throws SQLException {
+    return openWithOptions(config, database, answer, "");
+  }
+
+  private static SuperuserSession openWithOptions(
+      LocalServerSettings config, String database, Duration answer, String options)
+      throws SQLException {
     try {
-      return open(config, database, answer, Map.of());
+      return open(config, database, answer, options, Map.of());
     } catch (SQLException e) {
       if (!isOutOfConnections(e)) {
         throw e;
       }
       // Clients have taken every connection, perhaps the reserved ones, too. A walsender also
       // carries out statements, and its places are counted apart (max_wal_senders).
-      return openWalsender(config, database, answer);
+      return open(config, database, answer, options, WALSENDER);
     }
   }
 
   /** Opens a session that also takes the commands of the replication protocol. */
   public static SuperuserSession openWalsender(
       LocalServerSettings config, String database, Duration answer) throws SQLException {
-    return open(
-        config, database, answer, Map.of("replication", "database", "preferQueryMode", "simple"));
+    return open(config, database, answer, "", WALSENDER);
   }
 
   private static SuperuserSession open(
-      LocalServerSettings config, String database, Duration answer, Map<String, String> more)
+      LocalServerSettings config,
+      String database,
+      Duration answer,
+      String options,
+      Map<String, String> more)
       throws SQLException {
     int millis = Math.toIntExact(answer.toMillis());
     Properties properties = new Properties();
@@ -125,7 +161,7 @@ public final class SuperuserSession implements AutoCloseable {
     properties.setProperty("assumeMinServerVersion", "13"); // saves the login two round trips
     properties.setProperty("prepareThreshold", "1");
     try {
-      properties.setProperty("options", SessionOptions.forSuperuser(config));
+      properties.setProperty("options", SessionOptions.forSuperuser(config) + " " + options);
     } catch (IOException e) {
       throw new SQLException(
           "the version of PostgreSQL is unknown: " + FailureText.describe(e), "08001", e);
@@ -157,14 +193,48 @@ public final class SuperuserSession implements AutoCloseable {
     connection.setNetworkTimeout(Runnable::run, Integer.MAX_VALUE);
   }
 
-  public Connection connection() {
+  /**
+   * Keeps {@link #query} out of the server's log and statistics, in a session that both polls and
+   * makes changes. Auditors still see what goes through {@link #execute} or {@link #connection}.
+   */
+  public void hideQueries() {
+    hidesQueries = true;
+  }
+
+  /**
+   * Returns the connection, which logs as the server is configured until the next {@link #query}.
+   */
+  public Connection connection() throws SQLException {
+    if (isLoggingDisabled) {
+      try (Statement statement = connection.createStatement()) {
+        statement.execute(SessionOptions.RESET_LOGGING);
+      }
+      isLoggingDisabled = false;
+    }
     return connection;
   }
 
+  /** Returns the connection for statements that change nothing. */
+  public Connection connectionForQueries() throws SQLException {
+    // A rollback would undo a SET within its transaction.
+    if (hidesQueries
+        && !isLoggingDisabled
+        && connection.getAutoCommit()
+        && connection.unwrap(BaseConnection.class).getTransactionState() == TransactionState.IDLE) {
+      try (Statement statement = connection.createStatement()) {
+        statement.execute(SessionOptions.DISABLE_LOGGING);
+      }
+      isLoggingDisabled = true;
+    }
+    return connection;
+  }
+
+  /** Runs a statement that changes nothing. */
   public <T> List<T> query(String sql, Reader<T> reader) throws SQLException {
+    Connection open = connectionForQueries();
     PreparedStatement statement = prepared.get(sql);
     if (statement == null) {
-      statement = connection.prepareStatement(sql);
+      statement = open.prepareStatement(sql);
       prepared.put(sql, statement);
     }
     return Queries.queryAll(statement, reader);
@@ -174,8 +244,13 @@ public final class SuperuserSession implements AutoCloseable {
     return query(sql, reader).getFirst();
   }
 
+  /** Runs a {@code SELECT} that changes something, and returns the number of its rows. */
+  public int executeAndCount(String sql) throws SQLException {
+    return Queries.queryAll(connection(), sql, _ -> true).size();
+  }
+
   public void execute(String sql) throws SQLException {
-    try (Statement statement = connection.createStatement()) {
+    try (Statement statement = connection().createStatement()) {
       statement.execute(sql);
     }
   }

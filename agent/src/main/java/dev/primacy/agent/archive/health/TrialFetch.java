@@ -142,7 +142,8 @@ final class TrialFetch {
       throws SQLException, IOException {
     LocalServerSettings config = instance.config();
     if (server instanceof ObservedServer.Primary) {
-      try (SuperuserSession session = SuperuserSession.open(config, config.times().patience())) {
+      try (SuperuserSession session =
+          SuperuserSession.openForPolls(config, config.times().patience())) {
         return Optional.of(queryLastArchived(session.connection()));
       }
     }

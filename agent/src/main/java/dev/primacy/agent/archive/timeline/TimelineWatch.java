@@ -202,7 +202,7 @@ public final class TimelineWatch {
   private void archiveSkippedHistories(Run run) throws IOException, SQLException {
     List<SkippedHistory.ArchiverCounts> archiver;
     List<String> streamers;
-    try (SuperuserSession session = SuperuserSession.open(instance.config(), INTERVAL)) {
+    try (SuperuserSession session = SuperuserSession.openForPolls(instance.config(), INTERVAL)) {
       archiver =
           session.query(
               ARCHIVER,

@@ -46,7 +46,7 @@ public record PatroniNode(ClusterId cluster, NodeId name, Supplier<ServerDetails
 
   /** Reads the fields that no report of the agent has. Empty if the server does not answer. */
   public static Optional<JsonObject> queryServer(LocalServerSettings server) {
-    try (SuperuserSession session = SuperuserSession.open(server, FOR_QUERY)) {
+    try (SuperuserSession session = SuperuserSession.openForPolls(server, FOR_QUERY)) {
       String json = session.queryOne(QUERY, row -> row.getString(1));
       return Optional.of(JsonParser.parseString(json).getAsJsonObject());
     } catch (SQLException e) {

@@ -162,7 +162,8 @@ final class StandInChecks implements HttpHandler, AutoCloseable {
 
   private synchronized <T> List<T> query(String sql, SuperuserSession.Reader<T> reader)
       throws SQLException {
-    SuperuserSession open = session == null ? SuperuserSession.open(settings, LIMIT) : session;
+    SuperuserSession open =
+        session == null ? SuperuserSession.openForPolls(settings, LIMIT) : session;
     session = open;
     try {
       return open.query(sql, reader);

@@ -154,7 +154,7 @@ public final class LogicalSlotWatch implements AutoCloseable {
   private void update(long incarnation, SuperuserSession session, SlotSupport support)
       throws SQLException, IOException {
     ServerState state = ServerState.read(session);
-    List<LogicalSlot> slots = LogicalSlot.read(session.connection());
+    List<LogicalSlot> slots = LogicalSlot.read(session.connectionForQueries());
     boolean moves = support == SlotSupport.FAILOVER;
     seen = moves ? new Seen(incarnation, slots) : Seen.NOTHING;
     Optional<Upstream> upstream =
@@ -175,7 +175,7 @@ public final class LogicalSlotWatch implements AutoCloseable {
       ofPrimary = current.readSlotsOfPrimary();
       current.recordProgress(slots, ofPrimary);
       apply(session, LogicalSlotPlan.plan(support, source, slots, Optional.of(ofPrimary)));
-      seen = new Seen(incarnation, LogicalSlot.read(session.connection()));
+      seen = new Seen(incarnation, LogicalSlot.read(session.connectionForQueries()));
     }
     if (state.inRecovery()) {
       List<String> ready = LogicalSlot.listReady(seen.slots());

@@ -83,7 +83,7 @@ final class SlotSynchronization implements AutoCloseable {
         """
             .formatted(
                 SqlText.quoteLiteral(slot), SqlText.quoteLiteral(sender.host()), sender.port());
-    boolean dropped = !session.query(drop, _ -> true).isEmpty();
+    boolean dropped = session.executeAndCount(drop) > 0;
     if (dropped) {
       LOGGER.info("the logical slot {} has moved to the new primary, so it is dropped here", slot);
     }

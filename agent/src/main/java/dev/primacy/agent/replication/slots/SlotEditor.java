@@ -36,8 +36,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param server names the server in the log
  */
-record SlotEditor(
-    LocalInstance instance, String server, Connection connection, Walsenders walsenders) {
+record SlotEditor(LocalInstance instance, String server, Session session, Walsenders walsenders) {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(SlotEditor.class);
   private static final String IN_USE = "55006";
@@ -51,6 +50,11 @@ record SlotEditor(
   private static final String TERMINATE =
       "select pg_terminate_backend(pid) from pg_stat_replication where pid = ?";
 
+  /** Is asked before each change, so that the server logs it. */
+  interface Session {
+    Connection connection() throws SQLException;
+  }
+
   /** Opens replication connections to the same server. */
   interface Walsenders {
     Connection open() throws SQLException, IOException;
@@ -62,7 +66,7 @@ record SlotEditor(
     return new SlotEditor(
         instance,
         "this node",
-        session.connection(),
+        session::connection,
         () ->
             SuperuserSession.openWalsender(config, database, config.times().effect()).connection());
   }
@@ -171,7 +175,7 @@ record SlotEditor(
   /** Returns false if the statement found no row, or its slot was in use. */
   private boolean execute(String sql, Object... arguments) throws SQLException {
     try {
-      return !Queries.queryAll(connection, sql, _ -> true, arguments).isEmpty();
+      return !Queries.queryAll(session.connection(), sql, _ -> true, arguments).isEmpty();
     } catch (SQLException e) {
       if (!IN_USE.equals(e.getSQLState())) {
         throw e;

@@ -79,7 +79,10 @@ final class SlotReader {
         server.inRecovery() && !config.source().isConfigured()
             ? List.of()
             : Queries.queryAll(
-                session.connection(), SENDERS, SlotReader::readSender, config.replication().user());
+                session.connectionForQueries(),
+                SENDERS,
+                SlotReader::readSender,
+                config.replication().user());
     return new SlotFacts(server, slots, shared, senders, oldest);
   }
 

@@ -116,7 +116,7 @@ final class UpstreamSlots implements AutoCloseable {
   private SlotEditor createEditor(Connection open) {
     CopySource source = new CopySource(instance.config(), address);
     return new SlotEditor(
-        instance, isStandby ? "the upstream" : "the primary", open, source::connectForReplication);
+        instance, isStandby ? "the upstream" : "the primary", () -> open, source::connectForReplication);
   }
 
   private void disconnect() {

@@ -94,7 +94,7 @@ final class SourceLagMeter {
 
   private void readLastCommit() throws SQLException {
     try (SuperuserSession session =
-        SuperuserSession.open(instance.config(), instance.config().times().patience())) {
+        SuperuserSession.openForPolls(instance.config(), instance.config().times().patience())) {
       long now = System.nanoTime();
       lastCommitNanos =
           session

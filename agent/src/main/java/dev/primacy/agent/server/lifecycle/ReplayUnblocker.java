@@ -86,7 +86,7 @@ public record ReplayUnblocker(LocalInstance instance, BooleanSupplier acknowledg
   }
 
   public static void resume(SuperuserSession session) throws SQLException {
-    if (!session.query(RESUME, row -> true).isEmpty()) {
+    if (session.executeAndCount(RESUME) > 0) {
       LOGGER.warn(
           "replay was paused, and is resumed: until then this standby would get no new WAL");
     }
@@ -98,7 +98,7 @@ public record ReplayUnblocker(LocalInstance instance, BooleanSupplier acknowledg
    * can repeat their queries, but no client may be able to write until then.
    */
   public static void terminateBlockingSessions(SuperuserSession session) throws SQLException {
-    int ended = session.query(READERS_IN_THE_WAY, row -> true).size();
+    int ended = session.executeAndCount(READERS_IN_THE_WAY);
     if (ended > 0) {
       LOGGER.warn(
           "sessions that blocked replay were terminated, because commits may wait: {}", ended);

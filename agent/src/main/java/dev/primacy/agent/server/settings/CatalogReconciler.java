@@ -164,7 +164,7 @@ public final class CatalogReconciler implements AutoCloseable {
   /** A lock or a huge setting must not hold up the repairs, which a failover needs. */
   private void reportWriters(SuperuserSession open) throws SQLException {
     boolean synchronous = open.queryOne(IS_SYNCHRONOUS, row -> row.getBoolean(1));
-    open.execute("set statement_timeout = " + WRITERS_TIMEOUT.toMillis());
+    setStatementTimeout(open, WRITERS_TIMEOUT);
     try {
       findings.publish(WRITERS, synchronous ? UnprotectedWriters.find(open) : List.of());
       findings.publish(WRITERS_CHECK, List.of());
@@ -174,7 +174,10 @@ public final class CatalogReconciler implements AutoCloseable {
       }
       findings.publish(WRITERS_CHECK, List.of(UnprotectedWriters.describeFailure(e)));
     }
-    open.execute("set statement_timeout = 0");
+    setStatementTimeout(open, Duration.ZERO); }
+
+private static void setStatementTimeout(SuperuserSession open, Duration timeout) throws SQLException {
+var _ = open.query("select set_config('statement_timeout', '" + timeout.toMillis() + "', false)", _ -> true);
   }
 
   private void restore(SuperuserSession open, long forIncarnation)
@@ -201,7 +204,7 @@ public final class CatalogReconciler implements AutoCloseable {
       return kept;
     }
     SuperuserSession opened = EpochMarkerTable.openSession(config, config.times().patience());
-    opened.disableTimeout();
+    opened.disableTimeout(); opened.hideQueries();
     session = opened;
     return opened;
   }
@@ -256,9 +259,9 @@ public final class CatalogReconciler implements AutoCloseable {
       closeSession();
       inside = SuperuserSession.open(config, name, config.times().effect());
       session = inside;
-      inside.disableTimeout();
+      inside.disableTimeout(); inside.hideQueries();
     }
-    Optional<String> distrust = OwnDatabase.explainIfUntrusted(inside.connection());
+    Optional<String> distrust = OwnDatabase.explainIfUntrusted(inside.connectionForQueries());
     if (distrust.isPresent()) {
       closeSession(); // so that the database can be renamed
       return distrust;
