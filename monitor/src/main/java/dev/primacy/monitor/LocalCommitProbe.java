@@ -3,12 +3,14 @@ package dev.primacy.monitor;
 import dev.primacy.core.upkeep.ChangeKind;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
+import dev.primacy.postgres.IdleBackoff;
+import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.datadir.LocalServerSettings;
-import dev.primacy.postgres.gate.ChangeGate;
 import dev.primacy.postgres.session.ActivityViews;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +25,8 @@ import org.jspecify.annotations.Nullable;
 final class LocalCommitProbe implements AutoCloseable {
 
   private static final Duration INTERVAL = Duration.ofSeconds(1);
+  // A client that waits for the disk may not have written any WAL.
+  private static final Duration INTERVAL_WITHOUT_WAL = Duration.ofSeconds(5);
   private static final Duration INTERVAL_WHILE_IDLE = Duration.ofMinutes(10);
 
   // A WAL message leaves no row behind, and logical decoding plugins ignore its prefix.
@@ -44,6 +48,8 @@ final class LocalCommitProbe implements AutoCloseable {
   private final Consumer<Duration> committed;
   private final ObservedDuration waited = new ObservedDuration();
   private final BackgroundTask commits = BackgroundTask.create("commit-probe");
+  private final IdleBackoff backoff = new IdleBackoff(INTERVAL_WITHOUT_WAL);
+  private final AtomicLong busyRounds = new AtomicLong();
   private volatile @Nullable SuperuserSession session;
   private volatile @Nullable Long committingSince;
   private long incarnation;
@@ -68,13 +74,24 @@ final class LocalCommitProbe implements AutoCloseable {
   }
 
   /** Begins the next commit if it is due and none is in progress. */
-  void probeIfDue(long forIncarnation, ChangeGate gate) {
+  void probeIfDue(long forIncarnation, LocalInstance instance) {
     if (forIncarnation != incarnation) {
       close();
       incarnation = forIncarnation;
     }
 
-    commits.start(INTERVAL, () -> gate.run(ChangeKind.TEST_COMMITS, this::commit));
+    commits.start(
+        INTERVAL,
+        () ->
+            backoff.run(
+                !instance.isVolumeStalled(),
+                instance.fingerprint(),
+                () -> instance.gate().run(ChangeKind.TEST_COMMITS, this::commit)));
+  }
+
+  /** Counts the rounds that have not found the server idle. */
+  long countBusyRounds() {
+    return busyRounds.get();
   }
 
   private void commit() throws SQLException {
@@ -92,10 +109,12 @@ final class LocalCommitProbe implements AutoCloseable {
       if (!idleUntil.hasPassed() && isIdle(open)) {
         return;
       }
+      busyRounds.incrementAndGet();
       nextTransaction = open.queryOne(COMMIT, row -> row.getLong(2));
       idleUntil = Deadline.after(INTERVAL_WHILE_IDLE);
       committed.accept(Duration.ofNanos(System.nanoTime() - since));
     } catch (SQLException e) {
+      busyRounds.incrementAndGet();
       close();
       throw e;
     } finally {

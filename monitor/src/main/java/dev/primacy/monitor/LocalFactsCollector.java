@@ -233,8 +233,16 @@ public final class LocalFactsCollector implements AutoCloseable {
   public void startProbes(LocalFacts facts) {
     closed.examineIfDue();
     if (facts.server() instanceof ObservedServer.Primary) {
-      commits.probeIfDue(facts.incarnation(), instance.gate());
+      commits.probeIfDue(facts.incarnation(), instance);
     }
+  }
+
+  /**
+   * Grows about once a second while transactions may be writing on this primary. Any thread may
+   * call it.
+   */
+  public long countBusyRounds() {
+    return commits.countBusyRounds();
   }
 
   static LocalFacts buildFactsWithoutData(ObservedServer server) {
@@ -292,6 +300,7 @@ public final class LocalFactsCollector implements AutoCloseable {
       ObservedServer server = state.inRecovery() ? observeStandby(state) : observePrimary(state);
       recordDetails(state, server);
       lastState = state;
+      instance.recordState(state);
       return new ServerObservation(
           server, state.settings().fsync(), observations.explainUnknownWalEnd(state));
     } catch (SQLException e) {

@@ -162,6 +162,7 @@ class IncarnationObservationsTest {
         parkedAt.map(Lsn::new),
         heldUp,
         new ServerState.Settings("", "", restoreCommand, true, false, 16 << 20, 0, true, "15.8"),
+        "",
         List.of());
   }
 }

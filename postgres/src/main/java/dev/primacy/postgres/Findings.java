@@ -64,6 +64,10 @@ public final class Findings {
     }
   }
 
+  public boolean has(String subject) {
+    return !bySubject.getOrDefault(subject, List.of()).isEmpty();
+  }
+
   public void clear() {
     bySubject.clear();
   }

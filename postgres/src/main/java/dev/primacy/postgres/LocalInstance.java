@@ -12,6 +12,7 @@ import dev.primacy.postgres.session.KeptSession;
 import dev.primacy.postgres.session.OwnDatabase;
 import dev.primacy.postgres.session.ServerState;
 import dev.primacy.postgres.session.SuperuserSession;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.SQLException;
@@ -19,9 +20,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Gives effects access to this host's PostgreSQL server: its files, processes and sessions. */
@@ -45,6 +48,8 @@ public final class LocalInstance implements AutoCloseable {
   private volatile Optional<ProcessHandle> lastProcess = Optional.empty();
   private volatile long lastIncarnation;
   private volatile boolean isVolumeStalled;
+  private volatile List<?> stateFingerprint = List.of();
+  private volatile Object upstreamSlots = "";
 
   public LocalInstance(LocalServerSettings config) {
     this.written = config;
@@ -188,6 +193,42 @@ public final class LocalInstance implements AutoCloseable {
   /** Takes the newest result of the test writes. May be called from any thread. */
   public void setVolumeStalled(boolean isStalled) {
     isVolumeStalled = isStalled;
+  }
+
+  /** Takes the state that an observation has found. */
+  public void recordState(ServerState state) {
+    stateFingerprint = state.toFingerprint();
+  }
+
+  /** Takes a value that changes with the slots of this standby's primary. Those leave no WAL. */
+  public void recordUpstreamSlots(Object fingerprint) {
+    upstreamSlots = fingerprint;
+  }
+
+  /**
+   * Changes with the WAL, the streams, the settings and the agent's mode. It needs no I/O, and any
+   * thread may call it.
+   */
+  public List<?> fingerprint() {
+    return List.of(lastIncarnation, stateFingerprint, config, gate.mode());
+  }
+
+  /**
+   * Like {@link #fingerprint}, but also changes with slots, checkpoints and the archiver's
+   * progress. It may wait for the disk.
+   */
+  public List<?> readWalFingerprint() {
+    File data = config.dataDir().toFile();
+    File[] slots =
+        Objects.requireNonNullElse(new File(data, "pg_replslot").listFiles(), new File[0]);
+    Stream<File> others =
+        Stream.of(
+                "pg_replslot", "pg_wal/archive_status", "global/pg_control", "postgresql.auto.conf")
+            .map(name -> new File(data, name));
+    return List.of(
+        fingerprint(),
+        upstreamSlots,
+        Stream.concat(Stream.of(slots), others).map(File::lastModified).toList());
   }
 
   /** Returns whether neither the postmaster nor any other process of the last start is left. */

@@ -127,7 +127,7 @@ final class ManagedServer implements AutoCloseable {
     logicalSlots = new LogicalSlotWatch(instance);
     shutdown = new ShutdownSupervisor(instance, collector, logicalSlots);
     hostSettings = new HostSettingsWatch(instance, reverted);
-    catalog = new CatalogReconciler(instance, marker);
+    catalog = new CatalogReconciler(instance, marker, collector::countBusyRounds);
     login = new UpstreamLogin(instance);
     tls = new TlsWatch(instance);
     prewarmer = new Prewarmer(instance, observeSoon);

@@ -22,6 +22,7 @@ import java.util.OptionalInt;
  * @param parkedAt position at which the startup process has replayed all local WAL and found no
  *     more
  * @param heldUp why the startup process replays nothing although there is more WAL
+ * @param changeMarker changes with each reload and, on a primary, with each WAL record
  */
 public record ServerState(
     boolean inRecovery,
@@ -35,6 +36,7 @@ public record ServerState(
     Optional<Lsn> parkedAt,
     Optional<ReplayBlockReason> heldUp,
     Settings settings,
+    String changeMarker,
     List<Sender> walsenders) {
 
   /**
@@ -94,7 +96,9 @@ public record ServerState(
       from (select pg_is_in_recovery() as in_recovery,
               case when not pg_is_in_recovery()
                 then substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8) end as timeline,
-              pg_last_wal_receive_lsn() as received,
+              concat(pg_conf_load_time(),
+                     case when not pg_is_in_recovery() then pg_current_wal_insert_lsn() end) as change_marker,
+                   pg_last_wal_receive_lsn() as received,
               pg_last_wal_replay_lsn() as replayed,
               current_setting('synchronous_standby_names') as standby_names,
               current_setting('primary_conninfo') as primary_conninfo,
@@ -139,6 +143,17 @@ public record ServerState(
     return !settings.restoreCommand().isBlank();
   }
 
+  /** Returns the values that stay the same on an idle server. */
+  public List<?> toFingerprint() {
+    return List.of(
+        changeMarker,
+        flushed,
+        received,
+        replayed,
+        streamingReceiver,
+        walsenders.stream().map(sender -> List.of(sender.pid(), sender.row())).toList());
+  }
+
   private record Row(ServerState state, Optional<Sender> walsender) {}
 
   public static ServerState read(SuperuserSession session) throws SQLException {
@@ -161,6 +176,7 @@ public record ServerState(
         parkedAt,
         heldUp,
         settings,
+        changeMarker,
         List.copyOf(found));
   }
 
@@ -183,6 +199,7 @@ public record ServerState(
             readLsn(row, "parked_at"),
             Optional.ofNullable(row.getString("held_up")).map(ReplayBlockReason::valueOf),
             Settings.read(row),
+            row.getString("change_marker"),
             List.of());
     String name = row.getString("application_name");
     return new Row(state, name == null ? Optional.empty() : Optional.of(readSender(row, name)));

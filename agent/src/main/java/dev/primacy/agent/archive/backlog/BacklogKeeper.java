@@ -15,6 +15,7 @@ import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.FailureText;
+import dev.primacy.postgres.IdleBackoff;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.gate.TaskWorker;
 import dev.primacy.postgres.session.KeptSession;
@@ -50,6 +51,7 @@ public final class BacklogKeeper implements AutoCloseable {
   private final PrimaryBacklog asPrimary;
   private final LeaderBacklog asLeader;
   private final KeptSession session;
+  private final IdleBackoff backoff = new IdleBackoff();
   private final BackgroundTask rounds = BackgroundTask.create("backlog");
   private volatile List<String> nodes = List.of();
   private volatile long withoutArchive; // an incarnation
@@ -135,7 +137,14 @@ public final class BacklogKeeper implements AutoCloseable {
       store.invalidateViews();
     }
     long generation = store.generation(); // now, so that a later effect makes the round void
-    round = () -> runRound(now, generation, lineage, end);
+    round =
+        () ->
+            backoff.run(
+                now.primary()
+                    ? asPrimary.isAllArchived()
+                    : asStandby.isAllArchived() && !now.leads(),
+                List.of(instance.readWalFingerprint(), generation, end),
+                () -> runRound(now, generation, lineage, end));
   }
 
   private void runRound(Situation now, long generation, Lineage lineage, Lsn end)

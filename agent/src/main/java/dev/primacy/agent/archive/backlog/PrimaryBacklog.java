@@ -53,6 +53,7 @@ final class PrimaryBacklog {
   // Late segments that this primary has had. Others may have been removed before its promotion.
   private final Set<Long> seenWaiting = new HashSet<>();
   private long seenIn;
+  private boolean isAllArchived;
 
   PrimaryBacklog(LocalInstance instance, BacklogStore store, WalArchive archive) {
     this.instance = instance;
@@ -64,9 +65,15 @@ final class PrimaryBacklog {
     this.comparison = new ArchiveComparison(instance, store, archive);
   }
 
+  /** Whether the last round has found nothing that waits for the archive. */
+  boolean isAllArchived() {
+    return isAllArchived;
+  }
+
   /** Returns the oldest segment that the slot must keep; empty if that is not known. */
   OptionalLong advance(View view, ArchiveState state, Collection<String> nodes)
       throws IOException, SQLException {
+    isAllArchived = false;
     SegmentChain chain = view.chain();
     if (instance
         .gate()
@@ -107,6 +114,8 @@ final class PrimaryBacklog {
       }
     }
     long next = chain.findFirstNotBefore(backlog.next());
+    isAllArchived =
+        next >= view.end() && backlog.late().isEmpty() && status.read().ready().isEmpty();
     return OptionalLong.of(
         backlog.late().stream()
             .filter(segment -> segment < next && Collections.binarySearch(hole, segment) < 0)

@@ -40,6 +40,7 @@ final class StandbyBacklog implements AutoCloseable {
   private final BackgroundTask copies = BackgroundTask.create("backlog-copy");
   private volatile Optional<PeerWal> primary = Optional.empty();
   private volatile String progress = FETCHING;
+  private volatile boolean isAllArchived;
   private int lackingRounds;
 
   StandbyBacklog(LocalInstance instance, BacklogStore store) {
@@ -48,6 +49,11 @@ final class StandbyBacklog implements AutoCloseable {
     this.editor = new BacklogEditor(instance, store);
     this.wal = instance.directory().walDirectory();
     this.kept = new KeptSegments(wal);
+  }
+
+  /** Whether the last poll has ended, and has found nothing that waits for the archive. */
+  boolean isAllArchived() {
+    return isAllArchived;
   }
 
   /** Returns at once, so that a silent primary holds up nothing after a promotion. */
@@ -66,6 +72,7 @@ final class StandbyBacklog implements AutoCloseable {
 
   private void pollPrimary(View view, ArchiveState state, Address upstream)
       throws IOException, SQLException {
+    isAllArchived = false;
     PeerWal peer = connect(upstream);
     Optional<Backlog> ofPrimary = peer.readBacklog(view.chain());
     if (ofPrimary.isEmpty()) {
@@ -94,6 +101,10 @@ final class StandbyBacklog implements AutoCloseable {
     reportMissingSegments(
         view,
         toKeep.stream().filter(n -> !files.inWal().contains(view.chain().toFileName(n))).toList());
+    isAllArchived =
+        toKeep.isEmpty()
+            && backlog.late().isEmpty()
+            && view.chain().findFirstNotBefore(backlog.next()) >= view.end();
   }
 
   /** Copies must not take the space that was freed when the archive's slot was given up. */

@@ -6,6 +6,7 @@ import dev.primacy.core.upkeep.UpkeepRunner;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.TaskSupervisor;
 import dev.primacy.os.WallClock;
+import dev.primacy.postgres.IdleBackoff;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.datadir.DrillNote;
 import dev.primacy.postgres.gate.TaskWorker;
@@ -34,6 +35,8 @@ public final class ArchiverWatch implements AutoCloseable {
   private final KeptSession session;
   private ArchiverReview review = new ArchiverReview();
   private long incarnation;
+  private final IdleBackoff backoff = new IdleBackoff();
+  private Optional<ArchiverStatistics> statistics = Optional.empty();
 
   public ArchiverWatch(LocalInstance instance) {
     this.instance = instance;
@@ -81,9 +84,15 @@ public final class ArchiverWatch implements AutoCloseable {
       }
       // Only a restart changes archive_mode, so a server without an archive is asked once.
       if (running != 0 && !isOff()) {
-        publish(
-            ArchiverStatistics.read(
-                session.getOrOpen(running, instance.config().times().patience())));
+        backoff.run(
+            figures.filter(last -> last.getWaitingFiles() == 0).isPresent(),
+            instance.readWalFingerprint(),
+            () ->
+                statistics =
+                    Optional.of(
+                        ArchiverStatistics.read(
+                            session.getOrOpen(running, instance.config().times().patience()))));
+        publish(statistics.orElseThrow());
       }
       if (running == 0) {
         instance.findings().publish(SUBJECT, List.of());

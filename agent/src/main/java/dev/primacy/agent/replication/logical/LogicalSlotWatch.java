@@ -11,10 +11,12 @@ import dev.primacy.core.id.Address;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer.Upstream;
 import dev.primacy.core.upkeep.Schedule;
+import dev.primacy.core.upkeep.Turn;
 import dev.primacy.core.upkeep.UpkeepRunner;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.IdleBackoff;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.config.HostOwnedFiles;
 import dev.primacy.postgres.datadir.AutoConf;
@@ -40,8 +42,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks at the logical slots about once a second, in a thread of its own, so no failover waits for
- * it. It switches PostgreSQL's synchronization on while there is something to copy.
+ * Looks at the logical slots about once a second while anything changes, in a thread of its own, so
+ * no failover waits for it. It switches PostgreSQL's synchronization on while there is something to
+ * copy.
  */
 public final class LogicalSlotWatch implements AutoCloseable {
 
@@ -67,6 +70,7 @@ public final class LogicalSlotWatch implements AutoCloseable {
 
   // Only the thread of a round uses these.
   private final KeptSession local;
+  private final IdleBackoff backoff = new IdleBackoff();
   private final Map<String, Deadline> lost = new TreeMap<>();
   private final Map<String, Deadline> hidden = new TreeMap<>();
   private @Nullable SlotSynchronization synchronization;
@@ -102,7 +106,11 @@ public final class LogicalSlotWatch implements AutoCloseable {
         turn ->
             Schedule.every(INTERVAL)
                 .onlyIf(turn.answers() && turn.facts().incarnation() != incarnationWithoutSlots),
-        turn -> runRound(turn.facts().incarnation()),
+        turn ->
+            backoff.run(
+                isSettled(turn),
+                instance.readWalFingerprint(),
+                () -> runRound(turn.facts().incarnation())),
         new TaskWorker(rounds));
   }
 
@@ -126,6 +134,13 @@ public final class LogicalSlotWatch implements AutoCloseable {
   private List<LogicalSlot> getLastSeenSlots(long incarnation) {
     Seen last = seen;
     return last.incarnation() == incarnation ? last.slots() : List.of();
+  }
+
+  private boolean isSettled(Turn turn) {
+    List<LogicalSlot> copies = seen.slots().stream().filter(LogicalSlot::synced).toList();
+    return hidden.isEmpty()
+        && !instance.findings().has(SUBJECT)
+        && (turn.primary().isPresent() || LogicalSlot.listReady(copies).equals(ofPrimary));
   }
 
   private void runRound(long incarnation) throws SQLException, IOException {

@@ -25,6 +25,7 @@ import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.FailureText;
 import dev.primacy.os.TaskSupervisor;
+import dev.primacy.postgres.IdleBackoff;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.config.SlotLimit;
 import dev.primacy.postgres.gate.TaskWorker;
@@ -43,8 +44,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks after the replication slots of this node, in a round about once a second. The rounds run in
- * the background, so no failover waits for them (decision 0030).
+ * Looks after the replication slots of this node, in a round about once a second while anything
+ * changes. The rounds run in the background, so no failover waits for them (decision 0030).
  */
 public final class SlotKeeper implements AutoCloseable {
 
@@ -65,7 +66,7 @@ public final class SlotKeeper implements AutoCloseable {
   private final StreamingSlot streaming;
   private final ReplacedSlots replaced;
   private Deadline nextMeasurement = Deadline.after(Duration.ZERO);
-  private long freeBytes;
+  private volatile long freeBytes;
   private long walBytes;
   private volatile Optional<String> self = Optional.empty();
   private volatile Optional<List<String>> others = Optional.empty();
@@ -173,6 +174,8 @@ public final class SlotKeeper implements AutoCloseable {
     private volatile boolean streams;
     private SlotTimers timers = SlotTimers.NONE;
     private int failures;
+    private final IdleBackoff backoff = new IdleBackoff();
+    private boolean hasChangesPlanned;
 
     Rounds(SlotSituation situation) {
       this.situation = situation;
@@ -287,6 +290,25 @@ public final class SlotKeeper implements AutoCloseable {
       }
       boolean waits = SlotSituation.waitsForWal(turn);
       waitIsKnown = waits;
+      // A cascade or another site can change without a sign on this node or its primary.
+      Optional<String> ofUpstream =
+          situation.primary()
+              ? Optional.of("")
+              : primary
+                  .filter(_ -> cascade.isEmpty() && streams && !waits)
+                  .flatMap(UpstreamSlots::readFingerprint);
+      instance.recordUpstreamSlots(ofUpstream.isPresent() ? ofUpstream : turn.now());
+      backoff.run(
+          !hasChangesPlanned
+              && !timers.isRunning(turn.now())
+              && !instance.findings().has(SUBJECT)
+              && isNearLastMeasurement(
+                  instance.directory().walDirectory().toFile().getUsableSpace()),
+          List.of(instance.readWalFingerprint(), self, others, replaced.read()),
+          () -> updateAll(turn, waits));
+    }
+
+    private void updateAll(Turn turn, boolean waits) throws SQLException, IOException {
       Optional<OriginalSlots> originals = Optional.empty();
       try {
         originals =
@@ -338,6 +360,7 @@ public final class SlotKeeper implements AutoCloseable {
         }
         timers = timers.withReading(facts, now);
         SlotPlan plan = new SlotPlan(facts, originals, readGoal(open), now, Safeguards.ALL);
+        hasChangesPlanned = !plan.changes().isEmpty();
         SlotEditor editor = SlotEditor.ofLocalServer(instance, open, facts.server().database());
         boolean changed = false;
         try {
@@ -419,10 +442,14 @@ public final class SlotKeeper implements AutoCloseable {
     return wal.build();
   }
 
+  private boolean isNearLastMeasurement(long free) {
+    return Math.abs(free - freeBytes) <= freeBytes / 10;
+  }
+
   /** Listing a large {@code pg_wal} is slow, so it is done early only if the disk fills quickly. */
   private boolean measureDisk(SuperuserSession open) throws SQLException, IOException {
     long free = Files.getFileStore(instance.directory().walDirectory()).getUsableSpace();
-    if (!nextMeasurement.hasPassed() && Math.abs(free - freeBytes) <= freeBytes / 10) {
+    if (!nextMeasurement.hasPassed() && isNearLastMeasurement(free)) {
       return false;
     }
     walBytes = open.queryOne(WAL_BYTES, row -> row.getLong(1));

@@ -6,9 +6,11 @@ import dev.primacy.core.upkeep.slots.OriginalSlots;
 import dev.primacy.core.upkeep.slots.Slot;
 import dev.primacy.core.upkeep.slots.SlotChange;
 import dev.primacy.core.wal.Lsn;
+import dev.primacy.os.Deadline;
 import dev.primacy.os.TaskSupervisor;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.session.OwnDatabase;
+import dev.primacy.postgres.session.Queries;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -16,6 +18,7 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -30,6 +33,8 @@ final class UpstreamSlots implements AutoCloseable {
 
   private static final int ANSWER_MILLIS = 3000;
 
+  private static final Duration FINGERPRINT_INTERVAL = Duration.ofSeconds(5);
+  private static final String FINGERPRINT = "array(select s from pg_replication_slots s)::text";
   private static final String NOTES =
       "pg_read_binary_file('%s', 0, 1000000, true)".formatted(ForeignSlotsFile.PATH);
 
@@ -39,6 +44,8 @@ final class UpstreamSlots implements AutoCloseable {
   private @Nullable Connection connection;
   private List<Slot> last = List.of();
   private boolean closed;
+  private String fingerprint = "";
+  private Deadline fingerprintDue = Deadline.after(Duration.ZERO);
 
   UpstreamSlots(LocalInstance instance, Address address, boolean isStandby) {
     this.isStandby = isStandby;
@@ -71,8 +78,8 @@ final class UpstreamSlots implements AutoCloseable {
   private Optional<OriginalSlots> read(Connection open) throws SQLException {
     try (PreparedStatement server =
             open.prepareStatement(
-                "select redo_lsn, %s, current_setting('archive_mode') <> 'off' from pg_control_checkpoint() where pg_is_in_recovery() = ?"
-                    .formatted(OwnDatabase.isDatabaseOf(open) ? NOTES : "null"));
+                "select redo_lsn, %s, current_setting('archive_mode') <> 'off', %s from pg_control_checkpoint() where pg_is_in_recovery() = ?"
+                    .formatted(OwnDatabase.isDatabaseOf(open) ? NOTES : "null", FINGERPRINT));
         PreparedStatement slots = open.prepareStatement(SlotReader.ALL)) {
       open.setNetworkTimeout(Runnable::run, ANSWER_MILLIS);
       server.setBoolean(1, isStandby);
@@ -93,9 +100,32 @@ final class UpstreamSlots implements AutoCloseable {
       // Its agent may not have noted them yet.
       last.stream().filter(Slot::isForeign).map(Slot::name).forEach(known::add);
       last = found;
+      recordFingerprint(row.getString(4));
       return Optional.of(
           new OriginalSlots(found, Lsn.parse(row.getString(1)), row.getBoolean(3), known));
     }
+  }
+
+  /**
+   * Returns a text that changes with the slots, and is a few seconds old at most; empty without a
+   * connection.
+   */
+  synchronized Optional<String> readFingerprint() {
+    try {
+      if (connection != null && fingerprintDue.hasPassed()) {
+        recordFingerprint(
+            Queries.queryAll(connection, "select " + FINGERPRINT, row -> row.getString(1))
+                .getFirst());
+      }
+    } catch (SQLException e) {
+      disconnect(); // the next reading reports the cause
+    }
+    return connection == null ? Optional.empty() : Optional.of(fingerprint);
+  }
+
+  private void recordFingerprint(String found) {
+    fingerprint = found;
+    fingerprintDue = Deadline.after(FINGERPRINT_INTERVAL);
   }
 
   /** Does nothing while the server has no connection to spare. */
@@ -116,7 +146,10 @@ final class UpstreamSlots implements AutoCloseable {
   private SlotEditor createEditor(Connection open) {
     CopySource source = new CopySource(instance.config(), address);
     return new SlotEditor(
-        instance, isStandby ? "the upstream" : "the primary", () -> open, source::connectForReplication);
+        instance,
+        isStandby ? "the upstream" : "the primary",
+        () -> open,
+        source::connectForReplication);
   }
 
   private void disconnect() {

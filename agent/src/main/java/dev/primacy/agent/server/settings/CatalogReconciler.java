@@ -9,6 +9,7 @@ import dev.primacy.core.upkeep.Turn;
 import dev.primacy.core.upkeep.UpkeepRunner;
 import dev.primacy.postgres.EpochMarkerTable;
 import dev.primacy.postgres.Findings;
+import dev.primacy.postgres.IdleBackoff;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.gate.ChangeGate;
@@ -23,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -76,6 +78,8 @@ public final class CatalogReconciler implements AutoCloseable {
   private final ReplicationLoginCheck role;
   private final Findings findings;
   private final ChangeGate gate;
+  private final LongSupplier writes;
+  private final IdleBackoff backoff = new IdleBackoff();
   private final AtomicInteger promotions = new AtomicInteger();
   private volatile @Nullable SuperuserSession session;
   private volatile Optional<String> trouble = Optional.empty();
@@ -83,7 +87,11 @@ public final class CatalogReconciler implements AutoCloseable {
   private volatile Optional<Boolean> remoteApply = Optional.empty();
   private int failures; // one check at a time uses it
 
-  public CatalogReconciler(LocalInstance instance, EpochMarkerTable marker) {
+  /**
+   * @param writes changes when a transaction may have changed the catalog
+   */
+  public CatalogReconciler(LocalInstance instance, EpochMarkerTable marker, LongSupplier writes) {
+    this.writes = writes;
     this.gate = instance.gate();
     this.findings = instance.findings();
     this.config = instance.config();
@@ -99,7 +107,7 @@ public final class CatalogReconciler implements AutoCloseable {
             Schedule.every(INTERVAL)
                 .anewWhen(promotions.get(), promotions.get() == 0 ? Duration.ZERO : INTERVAL)
                 .onlyIf(turn.primary().isPresent()),
-        turn -> check(turn.facts().incarnation()),
+        this::checkOnChange,
         new TaskWorker("catalog-watch"));
   }
 
@@ -132,6 +140,21 @@ public final class CatalogReconciler implements AutoCloseable {
   /** Leaves the processor to the first commits of a new primary. */
   public void postpone() {
     promotions.incrementAndGet();
+  }
+
+  private void checkOnChange(Turn turn) throws IOException, SQLException {
+    long running = turn.facts().incarnation();
+    backoff.run(
+        failures == 0 && trouble.isEmpty() && !findings.has(WRITERS_CHECK),
+        List.of(
+            running,
+            writes.getAsLong(),
+            gate.mode(),
+            remoteApply,
+            turn.primary().map(ObservedServer.Primary::standbyNames),
+            config.replication().passwordFile().toFile().lastModified(),
+            config.passFile().toFile().lastModified()),
+        () -> check(running));
   }
 
   private void check(long forIncarnation) {
@@ -174,10 +197,15 @@ public final class CatalogReconciler implements AutoCloseable {
       }
       findings.publish(WRITERS_CHECK, List.of(UnprotectedWriters.describeFailure(e)));
     }
-    setStatementTimeout(open, Duration.ZERO); }
+    setStatementTimeout(open, Duration.ZERO);
+  }
 
-private static void setStatementTimeout(SuperuserSession open, Duration timeout) throws SQLException {
-var _ = open.query("select set_config('statement_timeout', '" + timeout.toMillis() + "', false)", _ -> true);
+  private static void setStatementTimeout(SuperuserSession open, Duration timeout)
+      throws SQLException {
+    var _ =
+        open.query(
+            "select set_config('statement_timeout', '" + timeout.toMillis() + "', false)",
+            _ -> true);
   }
 
   private void restore(SuperuserSession open, long forIncarnation)
@@ -204,7 +232,8 @@ var _ = open.query("select set_config('statement_timeout', '" + timeout.toMillis
       return kept;
     }
     SuperuserSession opened = EpochMarkerTable.openSession(config, config.times().patience());
-    opened.disableTimeout(); opened.hideQueries();
+    opened.disableTimeout();
+    opened.hideQueries();
     session = opened;
     return opened;
   }
@@ -259,7 +288,8 @@ var _ = open.query("select set_config('statement_timeout', '" + timeout.toMillis
       closeSession();
       inside = SuperuserSession.open(config, name, config.times().effect());
       session = inside;
-      inside.disableTimeout(); inside.hideQueries();
+      inside.disableTimeout();
+      inside.hideQueries();
     }
     Optional<String> distrust = OwnDatabase.explainIfUntrusted(inside.connectionForQueries());
     if (distrust.isPresent()) {

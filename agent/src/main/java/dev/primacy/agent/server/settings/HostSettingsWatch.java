@@ -10,6 +10,7 @@ import dev.primacy.core.upkeep.ChangeKind;
 import dev.primacy.core.upkeep.Schedule;
 import dev.primacy.core.upkeep.Turn;
 import dev.primacy.core.upkeep.UpkeepRunner;
+import dev.primacy.postgres.IdleBackoff;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.SettingsWriter;
 import dev.primacy.postgres.config.ClientRulesFile;
@@ -20,6 +21,7 @@ import dev.primacy.postgres.config.SettingsReview;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.disk.LostAndFound;
 import dev.primacy.postgres.session.SuperuserSession;
+import java.io.File;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -57,11 +59,19 @@ public final class HostSettingsWatch {
       where used >= ordinary
       """;
 
+  private static final String FINGERPRINT =
+      "select current_setting('ident_file'), concat(pg_conf_load_time(), array(select f from pg_file_settings f), array(select t from ("
+          + TAKEN_CONNECTIONS
+          + ") t))";
+
   private final LocalInstance instance;
   private final RevertedSettings reverted;
   private final ClientRulesFile rules = new ClientRulesFile();
   private SortedMap<String, Long> limits = new TreeMap<>();
   private List<ServerFinding> reviewed = List.of();
+  private final IdleBackoff backoff = new IdleBackoff();
+  private List<ServerFinding> ofSettings = List.of();
+  private List<ServerFinding> ofConnections = List.of();
   private long reviewedIncarnation;
   private long loadedVersion;
   private boolean mustReload;
@@ -126,13 +136,23 @@ public final class HostSettingsWatch {
       reloading.add(request);
       mustReload = true;
     }
-    boolean reloads = writeAndReload(wanted);
+    mustReload |=
+        new HostOwnedFiles(wanted).refresh(); // remembered, because the next steps may fail
+    int reloadsBefore = reloadCount;
+    boolean isSettled = isReviewed(facts) && !isOutdated() && rules.errors().isEmpty();
+    backoff.run(
+        isSettled,
+        isSettled ? readFingerprint(wanted) : List.of(),
+        () -> {
+          writeAndReload(wanted);
+          queryServer(wanted);
+        });
     LostAndFound.makeReadable(wanted.directory());
     review(wanted);
     loaded = wanted;
     loadedTlsChange = tlsChange;
     reviewedIncarnation = facts.incarnation();
-    if (!reloads) {
+    if (reloadCount == reloadsBefore) {
       loadedVersion = wanted.cluster().version();
       reloading.forEach(request -> request.complete(listFindings(facts)));
       reloading.clear();
@@ -166,15 +186,36 @@ public final class HostSettingsWatch {
   private void reviewPaused(LocalFacts facts) throws SQLException, IOException {
     // Later versions wait for the end of the pause.
     loadedVersion = loadedVersion > 0 ? loadedVersion : instance.config().cluster().version();
+    queryServer(instance.config());
     review(instance.config());
     reviewedIncarnation = facts.incarnation();
   }
 
-  private void review(LocalServerSettings wanted) throws SQLException, IOException {
+  /** Needs one statement, where a review needs six. */
+  private List<?> readFingerprint(LocalServerSettings wanted) throws SQLException, IOException {
+    List<String> ownRules = new HostOwnedFiles(wanted).buildClientRules();
+    return instance
+        .session()
+        .queryOne(
+            FINGERPRINT,
+            row ->
+                List.of(
+                    ownRules,
+                    wanted.hbaFile().toFile().lastModified(),
+                    new File(row.getString(1)).lastModified(),
+                    row.getString(2)));
+  }
+
+  private void queryServer(LocalServerSettings wanted) throws SQLException, IOException {
     SuperuserSession session = instance.session();
     SettingsReview settings = SettingsReview.read(session, new HostOwnedFiles(wanted));
     limits = settings.limits();
-    List<ServerFinding> findings = new ArrayList<>(settings.findings());
+    ofSettings = settings.findings();
+    ofConnections = checkFreeConnections(session);
+  }
+
+  private void review(LocalServerSettings wanted) throws IOException {
+    List<ServerFinding> findings = new ArrayList<>(ofSettings);
     List<ServerFinding> obstacles = ConfigurationFiles.findObstacles(wanted);
     for (ServerFinding obstacle : obstacles) {
       // Another finding about that setting may advise a restart.
@@ -183,7 +224,7 @@ public final class HostSettingsWatch {
     findings.addAll(obstacles);
     findings.addAll(rules.errors());
     reviewed = findings; // also if one of the checks below fails
-    findings.addAll(checkFreeConnections(session));
+    findings.addAll(ofConnections);
     findings.addAll(LostAndFound.review(wanted.directory()));
     findings.addAll(DebianCluster.review(wanted.dataDir()));
     findings.addAll(new FormerUnits(wanted).review());
@@ -228,19 +269,15 @@ public final class HostSettingsWatch {
     return findings;
   }
 
-  /** Writes the host's files, and loads them if one has changed. Returns whether one has. */
-  private boolean writeAndReload(LocalServerSettings wanted) throws SQLException, IOException {
+  /** Writes the client rules, and reloads the server if any file has changed. */
+  private void writeAndReload(LocalServerSettings wanted) throws SQLException, IOException {
     SuperuserSession session = instance.session();
-    HostOwnedFiles files = new HostOwnedFiles(wanted);
-    mustReload |= files.refresh(); // remembered, because the next steps may fail
     mustReload |= rules.refresh(session, wanted);
     mustReload |= ClientRulesFile.refreshUserMaps(session, wanted);
-    boolean changed = mustReload;
-    mustReload = false;
-    if (changed) {
+    if (mustReload) {
+      mustReload = false;
       new SettingsWriter(instance).reload();
       reloadCount++;
     }
-    return changed;
   }
 }

@@ -38,6 +38,12 @@ public record SlotTimers(Map<String, MonoTime> givenUpAt, Map<String, MonoTime> 
     return new SlotTimers(all, unreadSince);
   }
 
+  /** Whether time alone may change the next plan. */
+  public boolean isRunning(MonoTime now) {
+    return !unreadSince.isEmpty()
+        || givenUpAt.keySet().stream().anyMatch(slot -> isPostponed(slot, now));
+  }
+
   boolean isPostponed(String slot, MonoTime now) {
     return givenUpAt.containsKey(slot) && now.isBefore(givenUpAt.get(slot).plus(AFTER_GIVING_UP));
   }
