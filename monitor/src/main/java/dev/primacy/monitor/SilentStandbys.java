@@ -73,9 +73,18 @@ final class SilentStandbys {
     return all.stream()
         .map(Silence::sender)
         .filter(s ->
-            (!s.synchronous() && !connected.contains(s.row())) || isFarBehind(s.row(), connected))
+            (!s.synchronous() && !connected.contains(s.row()))
+                || (isFarBehind(s.row(), connected) && !keepsPace(s, connected)))
         .map(Sender::pid)
         .toList();
+  }
+
+  /** Under heavy writes, even the target of a switchover lacks many megabytes. */
+  private static boolean keepsPace(Sender sender, List<Walsender> connected) {
+    return connected.contains(sender.row())
+        && sender.row().streaming()
+        && sender.lag().hasFlushMillis()
+        && sender.lag().getFlushMillis() < SILENT.toMillis();
   }
 
   private static boolean isFarBehind(Walsender standby, List<Walsender> others) {

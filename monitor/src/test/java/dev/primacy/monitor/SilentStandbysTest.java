@@ -47,6 +47,19 @@ class SilentStandbysTest {
     assertThat(standbys.listLostWalsenderPids()).containsExactly(3);
   }
 
+  @Test
+  void underHeavyWritesItWaitsForOneThatIsOnlyAMomentBehind() {
+    Sender target =
+        new Sender(
+            2,
+            "",
+            true,
+            sender(2, 0, 50 << 20).row(),
+            LagTimes.newBuilder().setFlushMillis(500).build());
+    standbys.observe(List.of(sender(1, 0, 100 << 20), target), 0);
+    assertThat(standbys.listLostWalsenderPids()).isEmpty();
+  }
+
   private static Sender sender(int pid, int reply, long flushed) {
     Lsn end = new Lsn(flushed);
     return new Sender(
