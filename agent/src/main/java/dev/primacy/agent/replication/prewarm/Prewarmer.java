@@ -204,7 +204,8 @@ public final class Prewarmer implements AutoCloseable {
           Files.walk(
               instance.config().dataDir().resolve(directory), FileVisitOption.FOLLOW_LINKS)) {
         for (Iterator<Path> each = files.iterator(); left > 0 && each.hasNext(); ) {
-          left -= each.next().toFile().length();
+          // Otherwise a million empty files would all be counted.
+          left -= Math.max(1024, each.next().toFile().length());
         }
       } catch (UncheckedIOException e) {
         return false; // a file was deleted meanwhile, or a tablespace has a lost+found
