@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Tests standbys that are slow to flush or to replay (decision 0065). */
+/** Tests standbys that are slow to flush or to replay (decision 0064). */
 @Tag("nightly")
 class SlowStandbyIT {
 

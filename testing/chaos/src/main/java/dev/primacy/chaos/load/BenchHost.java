@@ -1,6 +1,7 @@
 package dev.primacy.chaos.load;
 
 import dev.primacy.chaos.ClusterUnderTest.Repair;
+import dev.primacy.chaos.SetupCommand;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.operatorclient.CommandFailure;
@@ -72,6 +73,18 @@ record BenchHost(PooledCluster cluster, Path binDir, int number) {
     } catch (IOException | SQLException e) {
       throw new CommandFailure(Exit.FAILED, "cannot read %s: %s".formatted(file, e.getMessage()));
     }
+  }
+
+  /** Freezes the walsenders, and flushes WAL. Otherwise chance decides whether a rewind follows. */
+  void writeUnsentWal() {
+    SetupCommand.require(
+        List.of(
+            "sh",
+            "-c",
+            execute(
+                "select 'kill -STOP ' || string_agg(pid::text, ' ') from pg_stat_replication where replay_lsn is not null")),
+        "");
+    execute("set synchronous_commit = local; select pg_logical_emit_message(true, 'unsent', '')");
   }
 
   Repair slowDown() {

@@ -30,7 +30,7 @@ public enum LoadScenario {
   POWER_LOST(Kind.MOVE, "The primary's host loses power"),
   BUSY_SWITCHOVER(Kind.MOVE, "A switchover among many small updates"),
   BATCH_SWITCHOVER(Kind.MOVE, "A switchover during a batch job"),
-  /** The job ends with the power loss. */
+  /** The job ends with the power loss, and the old primary has diverged. */
   BATCH_POWER_LOST(Kind.MOVE, "A power loss during a batch job"),
   /** One standby has received, but not replayed, an update of two fifths of all rows. */
   REPLAY_BACKLOG(Kind.MOVE, "A power loss while a standby is behind");
@@ -124,7 +124,11 @@ public enum LoadScenario {
         hosts.getLast().execute("select pg_wal_replay_resume()");
         yield cluster.cutPower(primary.number());
       }
-      case POWER_LOST, BATCH_POWER_LOST -> cluster.cutPower(primary.number());
+      case BATCH_POWER_LOST -> {
+        primary.writeUnsentWal();
+        yield cluster.cutPower(primary.number());
+      }
+      case POWER_LOST -> cluster.cutPower(primary.number());
     };
   }
 
