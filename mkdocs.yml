@@ -126,6 +126,7 @@ nav:
           - reference/performance.md
           - reference/benchmarks.md
           - reference/lost-seconds.md
+          - reference/sizes.md
           - reference/soak.md
   - Design:
       - architecture.md

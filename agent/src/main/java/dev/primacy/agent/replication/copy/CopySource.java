@@ -100,7 +100,7 @@ public final class CopySource {
   /** Returns the statements that grant these rights, for the database {@link OwnDatabase#NAME}. */
   public static List<String> buildGrantStatements(String role) {
     return List.of(
-        "grant execute on function primacy.checkpoint(integer) to " + role,
+        "grant execute on function primacy.checkpoint() to " + role,
         "grant usage on schema primacy to " + role,
         "grant execute on function primacy.cached_pages() to " + role,
         // For the verification of backups.
@@ -166,9 +166,7 @@ public final class CopySource {
                 .formatted(address));
       }
       return awaitCheckpoint(
-          connection,
-          isOwn ? "select primacy.checkpoint(%d)".formatted(timeline) : "checkpoint",
-          deadline);
+          connection, isOwn ? "select primacy.checkpoint()" : "checkpoint", deadline);
     }
   }
 

@@ -62,8 +62,8 @@ public record CatalogObjects(SuperuserSession session) {
     statements.add(PrimaryPages.FUNCTION);
     statements.add("revoke execute on function primacy.cached_pages() from public");
     statements.add(
-        "create or replace function primacy.checkpoint(timeline integer default null) returns void language sql security definer set search_path = pg_catalog, pg_temp as 'checkpoint'");
-    statements.add("revoke execute on function primacy.checkpoint(integer) from public");
+        "create or replace function primacy.checkpoint() returns void language sql security definer set search_path = pg_catalog, pg_temp as 'checkpoint'");
+    statements.add("revoke execute on function primacy.checkpoint() from public");
     copier
         .map(SqlText::quoteIdentifier)
         .map(CopySource::buildGrantStatements)

@@ -49,7 +49,7 @@ public final class CatalogReconciler implements AutoCloseable {
       """
       select to_regclass('primacy.epoch') is not null
         and to_regprocedure('primacy.cached_pages()') is not null
-        and to_regprocedure('primacy.checkpoint(integer)') is not null
+        and to_regprocedure('primacy.checkpoint()') is not null
       """;
   private static final String MAY_COPY =
       """
@@ -58,7 +58,7 @@ public final class CatalogReconciler implements AutoCloseable {
         and has_function_privilege(r.oid, 'pg_stat_file(text, boolean)', 'execute')
         and has_function_privilege(r.oid, 'pg_read_binary_file(text)', 'execute')
         and has_schema_privilege(r.oid, to_regnamespace('primacy'), 'usage')
-        and has_function_privilege(r.oid, to_regprocedure('primacy.checkpoint(integer)'), 'execute')
+        and has_function_privilege(r.oid, to_regprocedure('primacy.checkpoint()'), 'execute')
         and has_function_privilege(r.oid,
           'pg_read_binary_file(text, bigint, bigint, boolean)', 'execute')), false)
       from pg_roles r where rolname =\
