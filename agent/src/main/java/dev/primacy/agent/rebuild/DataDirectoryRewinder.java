@@ -47,7 +47,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -284,26 +283,7 @@ final class DataDirectoryRewinder {
               return left.isEmpty();
             });
     return EffectOutcome.doneIf(alone, "the last pg_rewind still runs")
-        .then(() -> instance.replacementPaths().journal().restore(draftDirectory(), deadline))
-        .then(() -> fetchShortSegments(deadline));
-  }
-
-  /** A segment that the source lacks is deleted, so that it is looked for in the archive. */
-  private EffectOutcome fetchShortSegments(Deadline deadline) throws IOException, SQLException {
-    long bytes = ControlData.of(config, draftDirectory(), deadline).segmentBytes();
-    Path wal = draftDirectory().walDirectory();
-    for (String name :
-        DurableFiles.listNames(
-            wal,
-            file -> WalFileNames.isSegment(file) && wal.resolve(file).toFile().length() < bytes)) {
-      if (deadline.hasPassed()) {
-        return EffectOutcome.failed("the rewind was cancelled");
-      }
-      if (!new CopySource(config, source).copySegment(name, bytes, bytes, wal.resolve(name))) {
-        Files.delete(wal.resolve(name));
-      }
-    }
-    return EffectOutcome.DONE;
+        .then(() -> instance.replacementPaths().journal().restore(draftDirectory(), deadline));
   }
 
   private boolean hasArchive() {
@@ -472,37 +452,20 @@ final class DataDirectoryRewinder {
 
   /** No rewind begins without a journal: if it filled the disk, only a clone could follow. */
   private EffectOutcome writeJournal(Lsn checkpoint, long segmentBytes, Deadline deadline)
-      throws IOException, SQLException {
+      throws IOException {
     List<Path> files =
         new ArrayList<>(
             targetDirectory().segments().listFilesFrom(new Fork(1, redo), segmentBytes));
+    // The rewind needs room for the source's WAL as well.
     boolean isOneDisk =
         Files.getFileStore(targetDirectory().path())
             .equals(Files.getFileStore(targetDirectory().walDirectory()));
-    Predicate<Path> mayLink = isOneDisk ? findReplaceableSegments(segmentBytes) : _ -> false;
-    long copies = files.stream().filter(mayLink.negate()).count();
-    // The rewind needs room for the source's WAL as well.
-    CopySpace.require(
-        targetDirectory().path(), segmentBytes * (copies + (isOneDisk ? files.size() : 0)));
+    CopySpace.require(targetDirectory().path(), (isOneDisk ? 2 : 1) * segmentBytes * files.size());
     files.addAll(targetDirectory().historyFiles().listFiles());
     return instance
         .replacementPaths()
         .journal()
-        .write(targetDirectory(), files, mayLink, draftDirectory(), checkpoint, deadline);
-  }
-
-  /** Selects the segments before the fork that the archive or the source's slot keeps. */
-  private Predicate<Path> findReplaceableSegments(long segmentBytes)
-      throws IOException, SQLException {
-    Lsn keptFrom = hasArchive() ? Lsn.ZERO : slots.findRestartLsn(source).orElse(fork);
-    return file -> {
-      String name = String.valueOf(file.getFileName());
-      if (!WalFileNames.isSegment(name)) {
-        return false;
-      }
-      long number = WalFileNames.parseSegmentNumber(name, segmentBytes);
-      return number >= keptFrom.value() / segmentBytes && number < fork.value() / segmentBytes;
-    };
+        .write(targetDirectory(), files, draftDirectory(), checkpoint, deadline);
   }
 
   static Optional<Fork> parseDivergence(String line) {
@@ -576,10 +539,7 @@ final class DataDirectoryRewinder {
   private EffectOutcome complete(ControlData control, Deadline deadline)
       throws IOException, SQLException {
     beginPhase("writing the data to disk");
-    instance
-        .replacementPaths()
-        .journal()
-        .restoreWalBefore(fork, control.segmentBytes(), draftDirectory());
+    instance.replacementPaths().journal().restoreWalBefore(fork, draftDirectory());
     Lsn oldest =
         draftDirectory()
             .segments()

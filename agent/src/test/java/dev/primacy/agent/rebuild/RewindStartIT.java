@@ -8,7 +8,6 @@ import dev.primacy.agent.local.TestCluster;
 import dev.primacy.agent.local.TestServer;
 import dev.primacy.core.TestPostgres;
 import dev.primacy.core.node.LocalEffect.Rewind;
-import dev.primacy.postgres.datadir.ReplacementPaths;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -39,8 +38,7 @@ class RewindStartIT {
             // The checkpoint after the promotion spreads these pages over minutes.
             "create table public.big with (fillfactor = 10) as select generate_series(1, 20000)",
             "select pg_switch_wal()",
-            "checkpoint",
-            "select pg_switch_wal()");
+            "checkpoint");
     a = parted.a;
     b = parted.b;
     b.execute("alter system set wal_keep_size = 0", "select pg_reload_conf()");
@@ -70,21 +68,6 @@ class RewindStartIT {
         .isFalse();
 
     assertThat(a.facts().rewindPending()).isTrue();
-    a.does(new Rewind(b.address(), 41));
-    parted.follows();
-  }
-
-  @Test
-  void sharedWalIsNotCopiedIntoTheJournalAndIsFetchedAgainAfterAnInterruption() throws Exception {
-    // Leaves the linked segments as a pg_rewind does that is killed while it copies them.
-    a.restartAgent(
-        parted.withRewind(
-            "\"$REAL\" \"$@\" && find \"${1#*=}/pg_wal\" -type f -links +1 -exec truncate -s 0 {} +; kill -9 $$"));
-    a.refuses(new Rewind(b.address(), 41));
-    assertThat(ReplacementPaths.of(a.config).journal().path().resolve("wal"))
-        .isDirectoryContaining(file -> file.toFile().length() == 0);
-
-    a.restartAgent();
     a.does(new Rewind(b.address(), 41));
     parted.follows();
   }

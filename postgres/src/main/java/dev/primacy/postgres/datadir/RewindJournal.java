@@ -21,7 +21,6 @@ import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -33,10 +32,6 @@ import java.util.stream.Stream;
  * also extends, shortens, creates and deletes such files. It copies all other files completely. So
  * once the additions are removed, each block is unchanged, or missing, or named by this WAL. The
  * next rewind from the same checkpoint copies the last two kinds, also from another source.
- *
- * <p>Segments from before the fork may be hard links. {@code pg_rewind} empties such a file and
- * writes the same WAL into it again, so an interruption can leave it short. It must then be fetched
- * again. {@code pg_rewind} fails at any record that is missing or damaged.
  */
 public record RewindJournal(Path path) {
 
@@ -80,32 +75,18 @@ public record RewindJournal(Path path) {
    * Writes the journal of intact data whose server is down.
    *
    * @param files the WAL segments and history files to keep
-   * @param mayLink which of them can be fetched again, and so need no copy
    * @param draft where the data will be while they are rewound
    */
   public EffectOutcome write(
-      DataDirectory data,
-      List<Path> files,
-      Predicate<Path> mayLink,
-      DataDirectory draft,
-      Lsn checkpoint,
-      Deadline deadline)
+      DataDirectory data, List<Path> files, DataDirectory draft, Lsn checkpoint, Deadline deadline)
       throws IOException {
     Files.createDirectories(
         walDirectory(),
         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     Files.copy(data.controlFile(), controlFile());
     Files.copy(data.path().resolve(VERSION), path.resolve(VERSION));
-    for (Path file : files) {
-      if (deadline.hasPassed()) {
-        return EffectOutcome.failed("the rewind was cancelled before it began");
-      }
-      Path kept = walDirectory().resolve(file.getFileName());
-      if (mayLink.test(file)) {
-        linkOrCopy(file, kept);
-      } else {
-        Files.copy(file, kept);
-      }
+    if (!copy(files, walDirectory(), deadline)) {
+      return EffectOutcome.failed("the rewind was cancelled before it began");
     }
     writeSizes(data);
     DurableFiles.write(noteFile(), draft.path().getFileName() + "\n" + checkpoint + "\n");
@@ -123,46 +104,36 @@ public record RewindJournal(Path path) {
     DurableFiles.forEachName(
         draft.walDirectory(),
         name -> {
-          Path file = draft.walDirectory().resolve(name);
-          Path kept = walDirectory().resolve(name);
-          if (name.matches("[0-9A-F]{8}.*")
-              && !(Files.exists(kept) && Files.isSameFile(file, kept))) {
-            Files.delete(file);
+          if (name.matches("[0-9A-F]{8}.*")) {
+            Files.delete(draft.walDirectory().resolve(name));
           }
         });
-    DurableFiles.forEachName(
-        walDirectory(),
-        name -> {
-          Path file = draft.walDirectory().resolve(name);
-          if (!deadline.hasPassed() && Files.notExists(file)) {
-            Files.copy(walDirectory().resolve(name), file);
-          }
-        });
-    return EffectOutcome.doneIf(!deadline.hasPassed(), "the rewind was cancelled");
+    return EffectOutcome.doneIf(
+        copy(
+            DurableFiles.listNames(walDirectory()).stream().map(walDirectory()::resolve).toList(),
+            draft.walDirectory(),
+            deadline),
+        "the rewind was cancelled");
   }
 
   /**
    * Gives rewound data back their WAL from before the fork. Recovery begins there, but {@code
    * pg_rewind} deletes the segments that the source no longer has.
    */
-  public void restoreWalBefore(Lsn fork, long segmentBytes, DataDirectory draft)
-      throws IOException {
+  public void restoreWalBefore(Lsn fork, DataDirectory draft) throws IOException {
     if (Files.notExists(noteFile())) {
       return;
     }
-    DurableFiles.forEachName(
-        walDirectory(),
-        name -> {
-          Path kept = walDirectory().resolve(name);
-          if (!name.endsWith(".history")
-              && Files.size(kept) == segmentBytes
-              && !new Segments(walDirectory()).computeEndLsn(kept).isAfter(fork)
-              && Files.notExists(draft.walDirectory().resolve(name))) {
-            Files.writeString(
-                draft.walDirectory().resolve("archive_status").resolve(name + ".done"), "");
-            linkOrCopy(kept, draft.walDirectory().resolve(name));
-          }
-        });
+    for (String name : DurableFiles.listNames(walDirectory())) {
+      Path kept = walDirectory().resolve(name);
+      if (!name.endsWith(".history")
+          && !new Segments(walDirectory()).computeEndLsn(kept).isAfter(fork)
+          && Files.notExists(draft.walDirectory().resolve(name))) {
+        Files.writeString(
+            draft.walDirectory().resolve("archive_status").resolve(name + ".done"), "");
+        Files.copy(kept, draft.walDirectory().resolve(name));
+      }
+    }
   }
 
   public void delete() throws IOException {
@@ -170,12 +141,15 @@ public record RewindJournal(Path path) {
     DurableFiles.deleteTree(path);
   }
 
-  private static void linkOrCopy(Path file, Path target) throws IOException {
-    try {
-      Files.createLink(target, file);
-    } catch (IOException | UnsupportedOperationException e) {
-      Files.copy(file, target); // pg_wal is on another file system
+  private static boolean copy(List<Path> files, Path directory, Deadline deadline)
+      throws IOException {
+    for (Path file : files) {
+      if (deadline.hasPassed()) {
+        return false;
+      }
+      Files.copy(file, directory.resolve(file.getFileName()));
     }
+    return true;
   }
 
   private void writeSizes(DataDirectory data) throws IOException {

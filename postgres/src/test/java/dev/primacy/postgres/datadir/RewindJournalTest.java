@@ -32,7 +32,7 @@ final class RewindJournalTest {
     }
     Path segment = write("pg_wal/" + SEGMENT, 1);
     RewindJournal journal = new RewindJournal(root.resolve("journal"));
-    assertThat(journal.write(data, List.of(segment), _ -> true, data, Lsn.ZERO, inTime))
+    assertThat(journal.write(data, List.of(segment), data, Lsn.ZERO, inTime))
         .isEqualTo(EffectOutcome.DONE);
 
     Path extended = write("base/1", 3);
@@ -46,14 +46,10 @@ final class RewindJournalTest {
     assertThat(created).doesNotExist();
 
     Files.delete(segment);
-    journal.restoreWalBefore(new Lsn(3L * PIECE - 8), PIECE, data);
+    journal.restoreWalBefore(new Lsn(3L * PIECE - 8), data);
     assertThat(segment).as("it has WAL behind the fork").doesNotExist();
-    journal.restoreWalBefore(new Lsn(3L * PIECE), PIECE, data);
+    journal.restoreWalBefore(new Lsn(3L * PIECE), data);
     assertThat(segment).exists();
-
-    Files.delete(write("pg_wal/" + SEGMENT, 0));
-    journal.restoreWalBefore(new Lsn(3L * PIECE), PIECE, data);
-    assertThat(segment).as("pg_rewind has emptied it").doesNotExist();
   }
 
   private Path write(String name, int pieces) throws IOException {

@@ -104,19 +104,6 @@ public final class CloneSlots implements Subject<SortedMap<String, Lsn>, CloneSl
     }
   }
 
-  /** Returns from where the slot on this source keeps WAL; empty if it keeps none. */
-  public Optional<Lsn> findRestartLsn(Address source) throws IOException, SQLException {
-    try (Connection session = new CopySource(config.get(), source).connect()) {
-      return Queries.queryAll(
-              session,
-              "select restart_lsn from pg_replication_slots where slot_name = ? and wal_status in ('reserved', 'extended')",
-              row -> Lsn.parse(row.getString(1)),
-              findSlotName(source).orElse(""))
-          .stream()
-          .findFirst();
-    }
-  }
-
   private Optional<String> findSlotName(Address source) throws IOException {
     return listSlots().stream()
         .filter(slot -> slot.startsWith(source + " "))
