@@ -53,7 +53,8 @@ class ManySessionsIT {
 
         // These rows are as large as those of 10,000 sessions.
         own.execute("set temp_file_limit = 0");
-        own.execute("select count(*) from unnest(array_fill(repeat('x', 1300), '{10000}'))");
+        own.hideQueries();
+        var _ = list(own, "select count(*) from unnest(array_fill(repeat('x', 1300), '{10000}'))");
       }
     }
   }

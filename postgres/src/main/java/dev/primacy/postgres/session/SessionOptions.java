@@ -45,18 +45,18 @@ public final class SessionOptions {
           "extra_float_digits=3",
           "default_tablespace=",
           "default_table_access_method=heap",
-          // A list of thousands of sessions or files would otherwise go to a temporary file.
-          "work_mem=128MB",
           // Compiling a small statement, or starting workers for it, may take a second.
           "jit=off",
           "max_parallel_workers_per_gather=0");
 
   // Only a superuser may set these. A statement that fails is still logged.
-  static final String DISABLE_LOGGING =
-      "set log_statement=none; set pg_stat_statements.track=none; set pgaudit.log=none; set log_duration=off; set log_min_duration_statement=-1";
-  static final String RESET_LOGGING =
-      "set log_duration=default; set log_min_duration_statement=default; set pgaudit.log=default; set pg_stat_statements.track=default; set log_statement=default";
-  static final String FOR_POLLS = DISABLE_LOGGING.replace("set ", "-c ").replace(";", "");
+  // With little work_mem, a list of thousands of sessions would go to a temporary file.
+  static final String BEGIN_POLLS =
+      "set log_statement=none; set pg_stat_statements.track=none; set pgaudit.log=none; set log_duration=off; set log_min_duration_statement=-1; set work_mem=131072";
+  static final String END_POLLS =
+      "set work_mem=default; set log_duration=default; set log_min_duration_statement=default; set pgaudit.log=default; set pg_stat_statements.track=default; set log_statement=default";
+
+  static final String FOR_POLLS = BEGIN_POLLS.replace("set ", "-c ").replace(";", "");
 
   private SessionOptions() {}
 

@@ -207,7 +207,7 @@ public final class SuperuserSession implements AutoCloseable {
   public Connection connection() throws SQLException {
     if (isLoggingDisabled) {
       try (Statement statement = connection.createStatement()) {
-        statement.execute(SessionOptions.RESET_LOGGING);
+        statement.execute(SessionOptions.END_POLLS);
       }
       isLoggingDisabled = false;
     }
@@ -222,7 +222,7 @@ public final class SuperuserSession implements AutoCloseable {
         && connection.getAutoCommit()
         && connection.unwrap(BaseConnection.class).getTransactionState() == TransactionState.IDLE) {
       try (Statement statement = connection.createStatement()) {
-        statement.execute(SessionOptions.DISABLE_LOGGING);
+        statement.execute(SessionOptions.BEGIN_POLLS);
       }
       isLoggingDisabled = true;
     }
