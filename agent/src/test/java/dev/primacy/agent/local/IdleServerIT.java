@@ -32,7 +32,10 @@ class IdleServerIT {
 
       await(both, () -> a.sql(BUSY_SESSIONS).equals("1"));
 
+      String nextXid = "select pg_snapshot_xmax(pg_current_snapshot())";
+      String before = a.sql(nextXid);
       a.execute("select pg_create_physical_replication_slot('without_wal')");
+      await(both, () -> !a.sql(nextXid).equals(before)); // this commit wakes the standby's agent
       await(both, () -> hasSlot(b, "without_wal"));
       a.execute("alter role primacy_replication nologin");
       await(both, () -> a.facts().trouble().orElse("").contains("is locked"));

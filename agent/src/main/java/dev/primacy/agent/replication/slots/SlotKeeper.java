@@ -176,6 +176,7 @@ public final class SlotKeeper implements AutoCloseable {
     private int failures;
     private final IdleBackoff backoff = new IdleBackoff();
     private boolean hasChangesPlanned;
+    private List<String> foreignSlots = List.of();
 
     Rounds(SlotSituation situation) {
       this.situation = situation;
@@ -380,9 +381,25 @@ public final class SlotKeeper implements AutoCloseable {
           }
         }
         if (!changed) {
+          announceNewSlots(facts, open);
           return;
         }
       }
+    }
+
+    /**
+     * A new physical slot leaves no WAL. Idle standbys look for it as soon as a commit reaches
+     * them.
+     */
+    private void announceNewSlots(SlotFacts facts, SuperuserSession open)
+        throws SQLException, IOException {
+      List<String> found = facts.slots().stream().filter(Slot::isForeign).map(Slot::name).toList();
+      if (situation.primary() && !foreignSlots.containsAll(found)) {
+        instance
+            .gate()
+            .run(ChangeKind.TEST_COMMITS, () -> open.execute("select pg_current_xact_id()"));
+      }
+      foreignSlots = found;
     }
 
     private SlotGoal readGoal(SuperuserSession open) throws IOException, SQLException {
