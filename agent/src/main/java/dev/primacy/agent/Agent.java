@@ -741,6 +741,7 @@ public final class Agent implements AutoCloseable {
             .build();
     if (made.memory().goal().managesServer()) {
       report = report.with(condition.addCondition(report.facts(), details, speeds.speed()));
+      server.setDegraded(report.facts().condition().speed().isSick());
     }
     return new DiagnosticsGuard.Diagnosed(report, details);
   }

@@ -248,6 +248,11 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     hostShutsDown = true;
   }
 
+  /** Takes whether this host's volumes or links are degraded. */
+  public void setDegraded(boolean degraded) {
+    managed.checkpoints().setDegraded(degraded);
+  }
+
   /** Leaves the checkpoints of a handover only the time that the shutdown of the host allows. */
   public void hurryHandover() {
     managed.checkpoints().recordHostShutdown();

@@ -19,7 +19,7 @@ public final class Checkpoints implements AutoCloseable {
 
   private static final Duration SHORT = Duration.ofSeconds(1);
   private static final Duration PROGRESS_TIMEOUT = Duration.ofSeconds(5);
-  private static final Duration HOST_SHUTDOWN_BUDGET = Duration.ofSeconds(30);
+  private static final Duration URGENT_BUDGET = Duration.ofSeconds(30);
 
   private final LocalServerSettings config;
   private final Runnable onCompleted;
@@ -27,6 +27,7 @@ public final class Checkpoints implements AutoCloseable {
   private volatile Done done = new Done(0, 0);
   private Done begun = new Done(0, 0);
   private volatile boolean isHostShuttingDown;
+  private volatile boolean isDegraded;
   private volatile Optional<Writing> writing = Optional.empty();
   private String ioProgress = "";
   private Deadline nextProgress = Deadline.after(Duration.ZERO);
@@ -101,24 +102,28 @@ public final class Checkpoints implements AutoCloseable {
       long began = System.nanoTime();
       opened.execute("checkpoint");
       rounds.add(Duration.ofNanos(System.nanoTime() - began));
-    } while (isRepeated(rounds, isHostShuttingDown));
+    } while (isRepeated(rounds, isHostShuttingDown || isDegraded));
     writing = Optional.empty();
   }
 
   /** Rounds go on only while they halve, so all later ones together take about twice the second. */
-  static boolean isRepeated(List<Duration> rounds, boolean isHostShuttingDown) {
+  static boolean isRepeated(List<Duration> rounds, boolean isUrgent) {
     Duration last = rounds.getLast();
     boolean hasGained =
         rounds.size() == 1 || last.multipliedBy(2).compareTo(rounds.get(rounds.size() - 2)) <= 0;
     boolean hasTime =
-        !isHostShuttingDown
-            || rounds.stream().reduce(last, Duration::plus).compareTo(HOST_SHUTDOWN_BUDGET) <= 0;
+        !isUrgent || rounds.stream().reduce(last, Duration::plus).compareTo(URGENT_BUDGET) <= 0;
     return last.compareTo(SHORT) > 0 && hasGained && hasTime;
   }
 
   /** Limits the rounds, because systemd waits for the handover only so long. */
   public void recordHostShutdown() {
     isHostShuttingDown = true;
+  }
+
+  /** Limits the rounds too, because the managers wait for a degraded primary only so long. */
+  public void setDegraded(boolean degraded) {
+    isDegraded = degraded;
   }
 
   /** Whether a long checkpoint runs, and the checkpointer has recently written or synced. */

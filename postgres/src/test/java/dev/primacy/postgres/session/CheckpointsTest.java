@@ -21,9 +21,9 @@ class CheckpointsTest {
     "earlier rounds count against that time, 18 7,   true,  false"
   })
   void repeatsALongCheckpointWhileThatGains(
-      String why, String seconds, boolean isHostShuttingDown, boolean repeated) {
+      String why, String seconds, boolean isUrgent, boolean repeated) {
     List<Duration> rounds =
         Stream.of(seconds.split(" ")).map(Long::valueOf).map(Duration::ofSeconds).toList();
-    assertThat(Checkpoints.isRepeated(rounds, isHostShuttingDown)).as(why).isEqualTo(repeated);
+    assertThat(Checkpoints.isRepeated(rounds, isUrgent)).as(why).isEqualTo(repeated);
   }
 }
