@@ -70,7 +70,7 @@ public final class FailoverCommand extends FormattedCommand {
       converter = Seconds.class,
       defaultValue = "120s",
       description =
-          "How long to wait for the result. The failover continues anyway. Default:"
+          "How long to wait for the result, not counting the promotion. The failover continues anyway. Default:"
               + " ${DEFAULT-VALUE}.")
   private int wait;
 

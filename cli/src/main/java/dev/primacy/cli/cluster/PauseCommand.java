@@ -20,6 +20,7 @@ import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +39,9 @@ import picocli.CommandLine.Option;
       "Repeat the command to change the end of the pause."
     })
 public final class PauseCommand extends FormattedCommand {
+
+  private static final Duration MIN_SWITCHOVER_BUDGET = Duration.ofMinutes(2);
+
   private static final int SECONDS_FOR_SWITCHOVER = 120;
 
   @Mixin private final ClusterParameter cluster = new ClusterParameter();
@@ -145,7 +149,10 @@ public final class PauseCommand extends FormattedCommand {
         new SwitchoverRequests(status.managers(), status.cluster(), primary, "");
     requests.showCostsAndStopAtNewOnes(context::printMessage);
     SwitchoverResponse begun =
-        requests.prewarmAndSend(status.limit(), status.limit(), context::printMessage);
+        requests.prewarmAndSend(
+            Collections.max(List.of(status.limit(), MIN_SWITCHOVER_BUDGET)),
+            status.limit(),
+            context::printMessage);
     if (begun.getOperation() != 0) {
       var _ =
           requests.awaitOutcome(

@@ -5,7 +5,6 @@ import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.SwitchoverResponse;
 import dev.primacy.cli.command.Poller;
 import dev.primacy.cli.output.StatusText;
-import dev.primacy.core.upkeep.PrewarmPass;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.ManagerClient;
 import dev.primacy.os.Deadline;
@@ -43,20 +42,15 @@ final class PrewarmFollower {
   /** Returns when the pass has ended in any way, makes no progress, or has used up its time. */
   void await(Deadline deadline) {
     boolean hasEnded =
-        new Poller(
-                managers.progress(),
-                begun.getTo() + " to prewarm",
-                PrewarmPass.TIME_LIMIT.plus(PATIENCE))
-            .pollUntil(() ->
-                Optional.of(poll())
-                    .filter(ended -> ended || patience.hasPassed() || deadline.hasPassed()))
+        new Poller(managers.progress(), begun.getTo() + " to prewarm", deadline.remaining())
+            .pollUntil(() -> Optional.of(poll()).filter(ended -> ended || patience.hasPassed()))
             .orElse(false);
     if (!hasEnded) {
       progress.accept(
           begun.getTo()
               + (patience.hasPassed()
                   ? " makes no progress with prewarming"
-                  : " has used up its time for prewarming")
+                  : " has used up its time for prewarming (see --wait)")
               + ", so the switchover no longer waits for it");
     }
   }

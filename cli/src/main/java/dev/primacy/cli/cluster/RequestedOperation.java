@@ -94,7 +94,7 @@ record RequestedOperation(ManagerClient managers, String cluster, long operation
         .map(node -> Math.ceilDiv(node.getDetails().getLastCheckpointMillis(), 1000))
         .filter(seconds -> seconds > 0)
         .findFirst()
-        .map("; expect the shutdown checkpoint to add up to %d s to the pause"::formatted)
+        .map("; expect the shutdown checkpoint to add up to %d s to the write gap"::formatted)
         .orElse("");
   }
 

@@ -66,7 +66,8 @@ public final class RestartCommand extends RemoteCommand {
       paramLabel = "TIME",
       converter = Seconds.class,
       defaultValue = "120s",
-      description = "How long to wait for each node. Default: ${DEFAULT-VALUE}.")
+      description =
+          "How long to wait for each node. It is also the time budget of a switchover. Default: ${DEFAULT-VALUE}.")
   private int wait;
 
   RestartCommand(CommandContext context) {

@@ -146,7 +146,7 @@ public final class SwitchoverCommand extends FormattedCommand {
   private void confirm(SwitchoverResponse plan) {
     plan.getWarningsList()
         .forEach(w -> context.printMessage("warning: " + Diagnostics.describe(w)));
-    if (yes && plan.hasWriteGap()) {
+    if (plan.hasWriteGap()) {
       context.printMessage(
           "writes will stop for %s, plus the time of the shutdown checkpoint"
               .formatted(WriteGapDiagnostics.formatDuration(plan.getWriteGap())));
@@ -154,14 +154,9 @@ public final class SwitchoverCommand extends FormattedCommand {
     ConfirmationPrompt.ask(
         context,
         yes,
-        "Move the primary from %s to %s? Writes stop for %s, and open transactions are"
-                .formatted(
-                    plan.getFrom(),
-                    plan.getTo(),
-                    plan.hasWriteGap()
-                        ? WriteGapDiagnostics.formatDuration(plan.getWriteGap())
-                        : "an unknown time")
-            + " cancelled.");
+        "Move the primary from %s to %s? Writes stop%s, and open transactions are cancelled."
+            .formatted(
+                plan.getFrom(), plan.getTo(), plan.hasWriteGap() ? "" : " for an unknown time"));
   }
 
   /** Returns what a switchover would do, once any other change of the primary has ended. */

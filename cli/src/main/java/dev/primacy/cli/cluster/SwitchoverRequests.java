@@ -100,9 +100,11 @@ public final class SwitchoverRequests {
    *
    * @param budget for the whole preparation. Its last minute, or its second half, is kept for the
    *     checkpoints
+   * @param limit for each wait for obstacles
    */
   public SwitchoverResponse prewarmAndSend(
       Duration budget, Duration limit, Consumer<String> progress) {
+    Deadline end = Deadline.after(budget);
     Deadline prewarming =
         Deadline.after(
             Collections.max(List.of(budget.minus(CHECKPOINT_RESERVE), budget.dividedBy(2))));
@@ -115,7 +117,8 @@ public final class SwitchoverRequests {
         .await(warm.contains(first.getTo()) ? prewarming.limitTo(REFRESH_TIMEOUT) : prewarming);
     requireNoNewCost(first.getTo());
     // Without a name, the managers might now choose another standby.
-    SwitchoverResponse answer = send(request.toBuilder().setTo(first.getTo()).build(), limit);
+    SwitchoverResponse answer =
+        send(request.toBuilder().setTo(first.getTo()).build(), end.limitTo(limit).remaining());
     if (!request.getTo().isEmpty() || listObstacles(answer).isEmpty()) {
       return answer;
     }
@@ -123,7 +126,7 @@ public final class SwitchoverRequests {
         "%s cannot take over now (%s); trying any standby, without prewarming"
             .formatted(first.getTo(), listObstacles(answer).getFirst().getFound()));
     requireNoNewCost("");
-    return send(limit);
+    return send(end.limitTo(limit).remaining());
   }
 
   private Set<String> listWarmStandbys() {

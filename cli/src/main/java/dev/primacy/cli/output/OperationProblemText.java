@@ -56,7 +56,7 @@ public final class OperationProblemText {
           "a pooler was not ready; run primacy check, and if it finds no problem with a pooler, terminate the long transactions on %s"
               .formatted(primary);
       case OPERATION_PROBLEM_KIND_CHECKPOINT_TOO_SLOW ->
-          "the checkpoint on %s took too long".formatted(primary);
+          "the checkpoint on %s stood still or took too long".formatted(primary);
       case OPERATION_PROBLEM_KIND_PRIMARY_AGENT_SILENT -> describeSilentAgent(primary);
       case OPERATION_PROBLEM_KIND_TARGET_AGENT_SILENT -> describeSilentAgent(target);
       case OPERATION_PROBLEM_KIND_PRIMARY_NOT_STOPPED -> primary + " did not stop in time";

@@ -173,8 +173,6 @@ public final class CopySource {
   private EffectOutcome awaitCheckpoint(Connection connection, String sql, Deadline deadline)
       throws SQLException, IOException {
     Statement statement = connection.createStatement(); // ends with the connection
-    // Otherwise an abandoned request would still end in an immediate checkpoint.
-    statement.execute("set client_connection_check_interval = 500");
     connection.setNetworkTimeout(Runnable::run, 0);
     if (LongStatement.run(() -> statement.execute(sql), deadline)) {
       return EffectOutcome.DONE;
