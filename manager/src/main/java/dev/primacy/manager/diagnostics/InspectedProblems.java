@@ -23,16 +23,29 @@ public final class InspectedProblems {
   private static final Logger LOGGER = LoggerFactory.getLogger(InspectedProblems.class);
   private static final int ROUNDS_WHILE_WELL = 10;
 
-  private final Map<ClusterId, List<Diagnostic>> byCluster = new ConcurrentHashMap<>();
+  /**
+   * What one inspection has found.
+   *
+   * @param isComplete false if the test of a fence command had not ended yet
+   */
+  public record Inspection(List<Diagnostic> found, boolean isComplete) {
+    public static final Inspection NONE = new Inspection(List.of(), false);
+
+    private List<Diagnostic> listProblems() {
+      return found.stream().filter(Diagnostics::isProblem).toList();
+    }
+  }
+
+  private final Map<ClusterId, Inspection> byCluster = new ConcurrentHashMap<>();
   private long round;
 
   /** Replaces what an earlier inspection has found. May be called from any thread. */
-  public void put(ClusterId cluster, List<Diagnostic> found) {
-    byCluster.put(cluster, found.stream().filter(Diagnostics::isProblem).toList());
+  public void put(ClusterId cluster, Inspection inspection) {
+    byCluster.put(cluster, new Inspection(inspection.listProblems(), inspection.isComplete()));
   }
 
   public List<Diagnostic> get(ClusterId cluster) {
-    return byCluster.getOrDefault(cluster, List.of());
+    return byCluster.getOrDefault(cluster, Inspection.NONE).found();
   }
 
   /**
@@ -44,14 +57,14 @@ public final class InspectedProblems {
   public BackgroundTask startInspecting(
       Duration interval,
       Supplier<Collection<ClusterId>> led,
-      Function<ClusterId, List<Diagnostic>> inspection) {
+      Function<ClusterId, Inspection> inspection) {
     BackgroundTask task = BackgroundTask.create("inspections");
     task.repeat(
         interval, interval, () -> beginRound(led.get()).forEach(id -> inspect(id, inspection)));
     return task;
   }
 
-  private void inspect(ClusterId cluster, Function<ClusterId, List<Diagnostic>> inspection) {
+  private void inspect(ClusterId cluster, Function<ClusterId, Inspection> inspection) {
     try {
       put(cluster, inspection.apply(cluster));
     } catch (RuntimeException bug) {
@@ -69,6 +82,14 @@ public final class InspectedProblems {
   List<ClusterId> beginRound(Collection<ClusterId> led) {
     byCluster.keySet().retainAll(led);
     round++;
-    return led.stream().filter(id -> round % ROUNDS_WHILE_WELL == 0 || !get(id).isEmpty()).toList();
+    return led.stream()
+        .filter(id -> round % ROUNDS_WHILE_WELL == 0 || !isKnownHealthy(id))
+        .toList();
+  }
+
+  /** A new leader knows nothing of the problems that the old one has reported. */
+  private boolean isKnownHealthy(ClusterId cluster) {
+    Inspection last = byCluster.getOrDefault(cluster, Inspection.NONE);
+    return last.isComplete() && last.found().isEmpty();
   }
 }

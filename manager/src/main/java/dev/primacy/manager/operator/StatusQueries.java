@@ -4,6 +4,7 @@ import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.ExplainRequest;
 import dev.primacy.api.v1.ExplainResponse;
+import dev.primacy.api.v1.FenceTest;
 import dev.primacy.api.v1.HistoryResponse;
 import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.StatusResponse;
@@ -13,6 +14,7 @@ import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.Entry;
 import dev.primacy.core.decision.DisplayedNode;
 import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.Names;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.OperationRecord;
@@ -27,6 +29,7 @@ import dev.primacy.manager.diagnostics.ClientDiagnostics;
 import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.diagnostics.FitnessDiagnostics;
 import dev.primacy.manager.diagnostics.InspectedProblems;
+import dev.primacy.manager.diagnostics.InspectedProblems.Inspection;
 import dev.primacy.manager.diagnostics.SiteDiagnostics;
 import dev.primacy.manager.diagnostics.SpeedDiagnostics;
 import dev.primacy.manager.fences.FenceFindings;
@@ -100,16 +103,21 @@ public record StatusQueries(
         this::inspectCluster);
   }
 
-  private List<Diagnostic> inspectCluster(ClusterId id) {
+  private Inspection inspectCluster(ClusterId id) {
     Snapshot snapshot = clusters.snapshots().get(id);
     if (snapshot == null) {
-      return List.of();
+      return Inspection.NONE;
     }
     var tests = fenceTests.runOnAllManagers(id.name(), CertificateLimits.NONE);
-    return Stream.concat(
-            collectWarnings(snapshot.view()).stream(),
-            FenceFindings.deriveFromTests(snapshot.view(), tests).stream())
-        .toList();
+    return buildInspection(snapshot.view(), collectWarnings(snapshot.view()), tests);
+  }
+
+  private static Inspection buildInspection(
+      ClusterView view, List<Diagnostic> warnings, SortedMap<ManagerId, List<FenceTest>> tests) {
+    return new Inspection(
+        Stream.concat(warnings.stream(), FenceFindings.deriveFromTests(view, tests).stream())
+            .toList(),
+        tests.values().stream().flatMap(List::stream).allMatch(FenceTest::hasAgeSeconds));
   }
 
   private StatusResponse.Builder collectFacts(String cluster, CertificateLimits limits) {
@@ -176,13 +184,10 @@ public record StatusQueries(
       response = collectFacts(cluster, limits); // now with the defects that were just found
       for (ClusterStatus.Builder each : response.getClustersBuilderList()) {
         ClusterView view = clusters.snapshot(each.getName()).view();
-        List<Diagnostic> all =
-            Stream.concat(
-                    found.getOrDefault(each.getName(), List.of()).stream(),
-                    FenceFindings.deriveFromTests(view, tests).stream())
-                .toList();
-        inspected.put(view.state().id(), all);
-        each.addAllDiagnostics(all)
+        Inspection inspection =
+            buildInspection(view, found.getOrDefault(each.getName(), List.of()), tests);
+        inspected.put(view.state().id(), inspection);
+        each.addAllDiagnostics(inspection.found())
             .addAllZoneLosses(ZoneLosses.assess(view, response.getManagersList()));
       }
     }

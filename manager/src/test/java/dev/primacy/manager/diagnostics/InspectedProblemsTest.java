@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.Severity;
 import dev.primacy.core.id.ClusterId;
+import dev.primacy.manager.diagnostics.InspectedProblems.Inspection;
 import dev.primacy.os.BackgroundTask;
 import java.time.Duration;
 import java.util.List;
@@ -23,17 +24,28 @@ final class InspectedProblemsTest {
 
   @Test
   void aClusterIsInspectedOftenOnlyWhileItHasAProblem() {
-    problems.put(ORDERS, List.of(PROBLEM));
+    problems.put(ORDERS, new Inspection(List.of(PROBLEM), true));
     assertThat(countInspectionsInTenRounds()).isEqualTo(10);
 
-    problems.put(
-        ORDERS, List.of(PROBLEM.toBuilder().setSeverity(Severity.SEVERITY_WARNING).build()));
+    Diagnostic warning = PROBLEM.toBuilder().setSeverity(Severity.SEVERITY_WARNING).build();
+    problems.put(ORDERS, new Inspection(List.of(warning), true));
     assertThat(countInspectionsInTenRounds()).isEqualTo(1);
   }
 
   @Test
+  void aNewLeaderInspectsInItsFirstRound() {
+    assertThat(problems.beginRound(List.of(ORDERS))).containsExactly(ORDERS);
+  }
+
+  @Test
+  void anInspectionThatEndedBeforeAFenceTestIsRepeatedInTheNextRound() {
+    problems.put(ORDERS, new Inspection(List.of(), false));
+    assertThat(problems.beginRound(List.of(ORDERS))).containsExactly(ORDERS);
+  }
+
+  @Test
   void aFormerLeaderForgetsWhatItNoLongerInspects() {
-    problems.put(ORDERS, List.of(PROBLEM));
+    problems.put(ORDERS, new Inspection(List.of(PROBLEM), true));
     assertThat(problems.beginRound(List.of())).isEmpty();
     assertThat(problems.get(ORDERS)).isEmpty();
   }
@@ -49,7 +61,7 @@ final class InspectedProblemsTest {
               if (!id.equals(ORDERS)) {
                 throw new IllegalStateException("a bug");
               }
-              return present;
+              return new Inspection(present, true);
             });
     try {
       await().atMost(LIMIT).until(() -> problems.get(ORDERS).contains(PROBLEM));

@@ -146,15 +146,17 @@ class FencesIT {
   @Test
   void aStandbyIsPromotedOnlyWhenTheFenceCommandHasStoppedTheContainer() throws IOException {
     ContainerHost container = HARDWARE.container.orElseThrow();
-    // While a host returns from another test, a follower may answer check, and keep the result to
-    // itself.
     cluster.awaitManagers(RealCluster.RECOVERY_TIMEOUT);
     var _ = CLUSTER.awaitSteady();
     succeed("config", "set", name(), "failover.fence=command", "--yes");
     awaitOutput("check", "fails its test"); // the container does not exist yet
-    assertThat(String.join("\n", Run.of(cluster, "status", "--output", "json").out()))
-        .as("without an inspection of its own")
-        .contains("fails its test");
+    // A follower answers check if the leader is slow. Then the leader finds it in its next round.
+    await("a status without an inspection of its own to show the failure")
+        .pollInSameThread()
+        .atMost(RealCluster.RECOVERY_TIMEOUT)
+        .until(
+            () -> String.join("\n", Run.of(cluster, "status", "--output", "json").out()),
+            json -> json.contains("fails its test"));
 
     makePrimaryIn(container);
     awaitOutput("check", "the fence command of n3 works on m1, m2 and m3");
