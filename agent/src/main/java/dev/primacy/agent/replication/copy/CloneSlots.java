@@ -31,7 +31,7 @@ import java.util.function.Supplier;
  * beside the agent's state names the slots, so that they are deleted even if the agent starts again
  * meanwhile.
  */
-public final class CloneSlots implements Subject<SortedMap<String, Lsn>, CloneSlotPlan.Release> {
+public final class CloneSlots implements Subject<CloneSlotPlan.Facts, CloneSlotPlan.Release> {
 
   private static final long CAUGHT_UP_BYTES = 16L << 20;
   private static final String UNDEFINED_OBJECT = "42704";
@@ -42,6 +42,7 @@ public final class CloneSlots implements Subject<SortedMap<String, Lsn>, CloneSl
   private final Supplier<LocalServerSettings> config;
   private final Path slotsFile;
   private volatile List<String> releasable = List.of();
+  private volatile CloneSlotPlan.Facts last = CloneSlotPlan.Facts.NONE;
 
   public CloneSlots(Supplier<LocalServerSettings> config) {
     this.config = config;
@@ -150,7 +151,7 @@ public final class CloneSlots implements Subject<SortedMap<String, Lsn>, CloneSl
   }
 
   @Override
-  public SortedMap<String, Lsn> read(Turn turn) throws IOException {
+  public CloneSlotPlan.Facts read(Turn turn) throws IOException {
     SortedMap<String, Lsn> ends = new TreeMap<>();
     for (String slot : releasable) {
       try (Connection connection = connectToSourceOf(slot)) {
@@ -159,7 +160,8 @@ public final class CloneSlots implements Subject<SortedMap<String, Lsn>, CloneSl
         // The next round asks that source again.
       }
     }
-    return ends;
+    last = last.withRound(turn.facts().incarnation(), ends);
+    return last;
   }
 
   @Override

@@ -4,6 +4,7 @@ import dev.primacy.core.upkeep.Subject;
 import dev.primacy.core.upkeep.Turn;
 import dev.primacy.core.upkeep.slots.StreamingSlotPlan.Facts;
 import dev.primacy.core.upkeep.slots.StreamingSlotPlan.UseSlot;
+import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
@@ -22,11 +23,12 @@ final class StreamingSlot implements Subject<Facts, UseSlot> {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(StreamingSlot.class);
 
-  private static final Facts NO_NEWS = new Facts("", Optional.empty(), false);
+  private static final Facts NO_NEWS = new Facts("", Optional.empty(), false, 0);
 
   private final LocalInstance instance;
   private final AtomicReference<Facts> news = new AtomicReference<>(NO_NEWS);
   private boolean isStandby;
+  private Optional<Lsn> lastEnd = Optional.empty();
 
   StreamingSlot(LocalInstance instance) {
     this.instance = instance;
@@ -34,7 +36,7 @@ final class StreamingSlot implements Subject<Facts, UseSlot> {
 
   /** Takes what a round has seen on the upstream. May be called from any thread. */
   void recordState(String slot, boolean usable) {
-    news.set(new Facts("", Optional.of(slot).filter(_ -> usable), !usable));
+    news.set(new Facts("", Optional.of(slot).filter(_ -> usable), !usable, 0));
   }
 
   void forgetState() {
@@ -45,11 +47,14 @@ final class StreamingSlot implements Subject<Facts, UseSlot> {
   public Facts read(Turn turn) throws IOException, SQLException {
     Facts seen = news.getAndSet(NO_NEWS);
     isStandby = turn.standby().isPresent();
+    long inFlightBytes = lastEnd.map(turn.walEnd()::bytesSince).orElse(0L);
+    lastEnd = turn.standby().map(standby -> standby.end().lsn());
     String used = isStandby && seen.equals(NO_NEWS) ? "" : readName();
     return new Facts(
         used,
         seen.usable(),
-        seen.refused() && !used.isEmpty() && !instance.readState().isStreaming());
+        seen.refused() && !used.isEmpty() && !instance.readState().isStreaming(),
+        inFlightBytes);
   }
 
   @Override

@@ -283,7 +283,7 @@ class SlotKeeperIT {
     CloneSlots slots = new CloneSlots(() -> b.config);
     Turn earlier = new Turn(a.local.observe(), new Goal.Detached(), new MonoTime(0), false);
     List<String> options = slots.create(a.config.listen());
-    assertThat(slots.read(earlier))
+    assertThat(slots.read(earlier).ends())
         .as("what a late round of an earlier turn may release")
         .isEmpty();
     assertThat(slot(a, options.getLast().replace("--slot=", ""), "restart_lsn")).isNotEmpty();

@@ -25,8 +25,10 @@ public final class StreamingSlotPlan
    * @param used the present setting
    * @param usable its slot, if that was just seen usable
    * @param refused whether that was just seen unusable, and the standby still does not stream
+   * @param inFlightBytes how much WAL it has received since the last turn. Under heavy writes, its
+   *     backlog is hardly ever smaller
    */
-  public record Facts(String used, Optional<String> usable, boolean refused) {}
+  public record Facts(String used, Optional<String> usable, boolean refused, long inFlightBytes) {}
 
   /** Sets {@code primary_slot_name}. An empty name means no slot. */
   public record UseSlot(String name) implements Change {
@@ -46,8 +48,9 @@ public final class StreamingSlotPlan
 
   @Override
   public List<UseSlot> decide(Facts facts, Turn turn) {
+    long maxBacklog = Math.max(SMALL_BACKLOG, facts.inFlightBytes());
     boolean mayReconnect =
-        turn.standby().filter(s -> s.unreplayedBytes() < SMALL_BACKLOG).isPresent();
+        turn.standby().filter(s -> s.unreplayedBytes() <= maxBacklog).isPresent();
     // A standby that is made from a primary's backup would inherit the name.
     String wanted =
         turn.primary().isPresent() || facts.refused()

@@ -48,7 +48,7 @@ class SlotTurnsTest {
       String name, String server, String used, String seen, @Nullable String next) {
     var facts =
         new StreamingSlotPlan.Facts(
-            used, Optional.of("own").filter(_ -> seen.equals("usable")), seen.equals("refused"));
+            used, Optional.of("own").filter(_ -> seen.equals("usable")), seen.equals("refused"), 0);
     assertThat(new StreamingSlotPlan().decide(facts, turn(server)))
         .map(StreamingSlotPlan.UseSlot::name)
         .isEqualTo(Stream.ofNullable(next).toList());
@@ -82,12 +82,35 @@ class SlotTurnsTest {
     assertThat(before.withTurn(turn("down"))).isEqualTo(SlotSituation.NONE);
   }
 
+  @ParameterizedTest
+  @CsvSource({"1999999, 0", "2000000, 1"})
+  void aBacklogThatHasJustArrivedDoesNotKeepAStandbyFromItsSlot(long inFlightBytes, int changes) {
+    var facts = new StreamingSlotPlan.Facts("", Optional.of("own"), false, inFlightBytes);
+    assertThat(new StreamingSlotPlan().decide(facts, turn("behind"))).hasSize(changes);
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @CsvSource({
+    "it has what the source had a round ago, 2000000, 1, 1",
+    "it is further behind,                   3000000, 1, 0",
+    "its data may have been replaced since,  2000000, 2, 0"
+  })
+  void aCloneOfABusySourceCatchesUpToo(String name, long earlier, long incarnation, int released) {
+    CloneSlotPlan.Facts facts =
+        CloneSlotPlan.Facts.NONE
+            .withRound(1, new TreeMap<>(Map.of("slot", new Lsn(earlier))))
+            .withRound(incarnation, new TreeMap<>(Map.of("slot", new Lsn(1_000_000_000))));
+    assertThat(new CloneSlotPlan(16).decide(facts, turn("standby"))).hasSize(released);
+  }
+
   @Test
   void aCloneKeepsItsSlotUntilItHasCaughtUp() {
     var sourceEnds =
         new TreeMap<>(
             Map.of("behind", Lsn.ZERO, "near", new Lsn(2_000_016), "far", new Lsn(2_000_017)));
-    assertThat(new CloneSlotPlan(16).decide(sourceEnds, turn("standby")))
+    assertThat(
+            new CloneSlotPlan(16)
+                .decide(CloneSlotPlan.Facts.NONE.withRound(1, sourceEnds), turn("standby")))
         .map(CloneSlotPlan.Release::slot)
         .containsExactly("behind", "near");
   }

@@ -11,8 +11,14 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** The slots that a simulated host's clones and rewinds have on their sources. */
-record SimulatedCloneSlots(SimulatedHost host)
-    implements Subject<SortedMap<String, Lsn>, CloneSlotPlan.Release> {
+final class SimulatedCloneSlots implements Subject<CloneSlotPlan.Facts, CloneSlotPlan.Release> {
+
+  private final SimulatedHost host;
+  private CloneSlotPlan.Facts last = CloneSlotPlan.Facts.NONE;
+
+  SimulatedCloneSlots(SimulatedHost host) {
+    this.host = host;
+  }
 
   /** Replaces the slots of earlier attempts by one on this source. */
   void reserve(String source) {
@@ -24,11 +30,12 @@ record SimulatedCloneSlots(SimulatedHost host)
   }
 
   @Override
-  public SortedMap<String, Lsn> read(Turn turn) {
+  public CloneSlotPlan.Facts read(Turn turn) {
     SortedMap<String, Lsn> ends = new TreeMap<>();
     host.cloneSlots.forEach((name, source) ->
         host.connectTo(source).ifPresent(server -> ends.put(name, server.sendable().lsn())));
-    return ends;
+    last = last.withRound(turn.facts().incarnation(), ends);
+    return last;
   }
 
   @Override

@@ -191,7 +191,8 @@ final class SimulatedSlotKeeper
     return new StreamingSlotPlan.Facts(
         host.running().orElseThrow().disk().slotName,
         seen.filter(usable -> usable).map(_ -> own),
-        !seen.orElse(true) && SlotSituation.waitsForWal(turn));
+        !seen.orElse(true) && SlotSituation.waitsForWal(turn),
+        0);
   }
 
   @Override
