@@ -31,7 +31,8 @@ public record StreamProgress(
     Lsn primaryEnd,
     MonoTime reportedAt,
     int fallbacks,
-    CatchUpProgress catchUp) {
+    CatchUpProgress catchUp,
+    ReceiveRate rate) {
 
   public static StreamProgress unknown(MonoTime now) {
     return new StreamProgress(
@@ -43,7 +44,8 @@ public record StreamProgress(
         Lsn.ZERO,
         now,
         0,
-        CatchUpProgress.NONE);
+        CatchUpProgress.NONE,
+        ReceiveRate.UNKNOWN);
   }
 
   public StreamProgress withReport(AgentReport report, Lsn primaryAt, Policy policy, MonoTime now) {
@@ -69,7 +71,10 @@ public record StreamProgress(
         primaryAt,
         now,
         countFallbacks(goal, policy, now),
-        catchUp.withReport(report, now.since(reportedAt)));
+        catchUp.withReport(report, now.since(reportedAt)),
+        report.server() instanceof Standby standby
+            ? rate.withEnd(standby.end().lsn(), now)
+            : ReceiveRate.UNKNOWN);
   }
 
   private Optional<MonoTime> computeStalledSince(

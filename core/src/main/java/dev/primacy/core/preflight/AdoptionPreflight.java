@@ -32,11 +32,9 @@ import java.util.stream.Stream;
  * @param discarded the nodes whose data the operator gives up
  */
 public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
-  /** A standby connects under its new name only when it has replayed all its WAL. */
-  private static final long MOST_BACKLOG = 16L << 20;
-
-  /** More than the backlog, because the reports of two nodes are not of the same moment. */
-  private static final long MOST_LAG = 128L << 20;
+  // The larger one counts. Both exceed the usual lag, because two nodes' reports differ in age.
+  private static final long MAX_LAG_BYTES = 128L << 20;
+  private static final long MAX_LAG_SECONDS = 2;
 
   /** Above every grant and log index, which are tokens too. */
   private static final long FIRST_TOKEN = 1L << 60;
@@ -305,9 +303,14 @@ public record AdoptionPreflight(ClusterView view, List<NodeId> discarded) {
     if (followsAnotherStandby(standby, primary)) {
       return isTagged(report.node()) ? Finding.STANDBY : Finding.CASCADING;
     }
+    long lag = primary.flushed().bytesSince(standby.end().lsn());
+    // A standby connects under its new name only when it has replayed all its WAL.
     boolean isBehind =
-        standby.unreplayedBytes() > MOST_BACKLOG
-            || primary.flushed().bytesSince(standby.end().lsn()) > MOST_LAG;
+        !view.isUsualLagOf(report.node(), standby.unreplayedBytes())
+            || lag
+                > Math.max(
+                    MAX_LAG_BYTES,
+                    MAX_LAG_SECONDS * view.progress(report.node()).rate().bytesPerSecond());
     return isBehind && report.settings().acknowledge() ? Finding.FAR_BEHIND : Finding.STANDBY;
   }
 

@@ -289,6 +289,14 @@ public record ClusterView(
     return bytesBehind <= Math.max(USUAL_LAG_BYTES, inFlightBytes);
   }
 
+  /**
+   * Like {@link #isUsualLag}, by the WAL that this standby receives in a second. So it needs no
+   * managed primary, which an observed cluster and a standby cluster lack.
+   */
+  public boolean isUsualLagOf(NodeId standby, long bytesBehind) {
+    return bytesBehind <= Math.max(USUAL_LAG_BYTES, progress(standby).rate().bytesPerSecond());
+  }
+
   /** Whether an operator restarts this standby, or shuts its host down. */
   public boolean isStopPlanned(NodeId node) {
     return findFreshReport(node).filter(r -> r.facts().isStopPlanned()).isPresent();

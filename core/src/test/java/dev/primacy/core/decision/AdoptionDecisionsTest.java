@@ -15,8 +15,10 @@ import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.StandbyBuilder;
 import dev.primacy.core.given.Texts;
+import dev.primacy.core.given.ViewBuilder;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.observation.StreamProgress;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.preflight.AdoptionPreflight;
 import dev.primacy.core.preflight.AdoptionPreflight.Finding;
@@ -25,6 +27,7 @@ import dev.primacy.core.preflight.ReleasePreflight;
 import dev.primacy.core.recovery.ClusterRecoverySource;
 import dev.primacy.core.recovery.RecoveryPlan;
 import dev.primacy.core.view.NoActionReason;
+import dev.primacy.core.wal.Lsn;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -104,6 +107,39 @@ final class AdoptionDecisionsTest {
     assertThat(adopting("").checkNode(node("b"))).isEqualTo(Finding.AGENT_SILENT);
     assertThat(adopting("b").passes()).isTrue();
     assertThat(adopting("b x").passes()).isFalse();
+  }
+
+  /** The standby has received 100 MB in the time between its last two reports. */
+  @ParameterizedTest(name = "{0}")
+  @CsvSource({
+    "a second of WAL to replay,     1000, 100,   0, STANDBY",
+    "more than that,                2000, 100,   0, FAR_BEHIND",
+    "reports in a burst prove none,   10, 100,   0, FAR_BEHIND",
+    "its report is the older one,   1000,   0, 200, STANDBY",
+    "it lacks more than that,       1000,   0, 201, FAR_BEHIND"
+  })
+  void underHeavyWritesItsLagIsJudgedByTime(
+      String name, long millis, long backlogMegabytes, long lagMegabytes, Finding finding) {
+    release();
+    long end = 200_000_000;
+    cluster.sees(
+        "a", aPrimary().at("1:" + (end + lagMegabytes * 1_000_000)).walsender("b", end).build());
+    cluster.sees("b", streaming().at("1:" + end / 2).build());
+    StreamProgress first = addReport(StreamProgress.unknown(ViewBuilder.NOW), millis);
+    cluster.sees(
+        "b", streaming().at("1:" + end).replayed(end - backlogMegabytes * 1_000_000).build());
+    StreamProgress second = addReport(first, 0);
+    cluster.given(view -> view.progress("b", second));
+
+    assertThat(adopting("").checkNode(node("b"))).isEqualTo(finding);
+  }
+
+  private StreamProgress addReport(StreamProgress before, long millisAgo) {
+    return before.withReport(
+        cluster.observationsByNode().report("b"),
+        Lsn.ZERO,
+        cluster.state().policy(),
+        ViewBuilder.NOW.minusMillis(millisAgo));
   }
 
   @Test

@@ -139,7 +139,7 @@ record SiteMoveHandler(
     Predicate<NodeId> keepsUp =
         id ->
             DisplayedNode.of(view, id).state() == DisplayedNode.State.STREAMING
-                && lags.findReplayLag(id).filter(view::isUsualLag).isPresent();
+                && lags.findReplayLag(id).filter(bytes -> view.isUsualLagOf(id, bytes)).isPresent();
     return view.state().standbyLeader().filter(keepsUp).isPresent()
             && preflight.findNextPrimary().filter(keepsUp).isPresent()
             && preflight.hasStandbysToCommit(keepsUp)
