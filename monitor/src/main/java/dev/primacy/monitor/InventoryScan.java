@@ -12,6 +12,7 @@ import dev.primacy.postgres.session.SuperuserSession;
 import java.io.File;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.SQLTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -38,7 +39,8 @@ import java.util.stream.Stream;
 public final class InventoryScan {
 
   private static final Duration ANSWER = Duration.ofSeconds(2);
-  private static final Duration VISIT = Duration.ofSeconds(1);
+  // For all statements in one database together. A large catalog may need most of it.
+  private static final Duration VISIT = Duration.ofSeconds(4);
   private static final int MOST_UNLOGGED = 10;
   private static final int MAX_ROWS = 2000; // of one query in one database
   private static final int MAX_SETTINGS = 50;
@@ -202,8 +204,10 @@ public final class InventoryScan {
   /** Returns empty if the database does not answer. */
   private Optional<List<HostDefect>> scanDatabase(
       String database, String locale, Software software) {
-    try (SuperuserSession session = SuperuserSession.openForPolls(config, database, ANSWER)) {
-      return read(session, database, software);
+    Deadline end = Deadline.after(VISIT);
+    try (SuperuserSession session =
+        SuperuserSession.openForPolls(config, database, VISIT.plus(ANSWER))) {
+      return read(session, database, software, end);
     } catch (SQLException e) {
       if (isNotLoaded(e)) {
         HostDefect defect =
@@ -221,26 +225,23 @@ public final class InventoryScan {
   }
 
   private Optional<List<HostDefect>> read(
-      SuperuserSession session, String database, Software software) {
-    Deadline end = Deadline.after(VISIT.multipliedBy(2));
+      SuperuserSession session, String database, Software software, Deadline end) {
     try {
-      session.execute("set statement_timeout = " + VISIT.toMillis());
       // Otherwise each scan would copy the whole version of a collation into the server's log.
       session.execute("set log_min_messages = log");
       List<HostDefect> found = new ArrayList<>();
-      queryFirst(session, "select extname from pg_extension order by 1", row -> row.getString(1))
+      queryFirst(
+              session, end, "select extname from pg_extension order by 1", row -> row.getString(1))
           .stream()
           .filter(name -> !software.extensions().contains(name))
           .forEach(name -> found.add(describeMissing("the extension " + name)));
-      queryFirst(session, LIBRARIES, row -> row.getString(1)).stream()
+      queryFirst(session, end, LIBRARIES, row -> row.getString(1)).stream()
           .filter(name -> !isInstalled(name, software.libdir(), software.searchPath()))
           .forEach(name -> found.add(describeMissing("the library " + name)));
+      limitNextStatement(session, end);
       readUnlogged(session, database);
-      for (Pair collation : queryFirst(session, COLLATIONS, Pair::read)) {
-        if (end.hasPassed()) {
-          complete = false;
-          return Optional.empty();
-        }
+      for (Pair collation : queryFirst(session, end, COLLATIONS, Pair::read)) {
+        limitNextStatement(session, end);
         tryCollation(session, database, collation).ifPresent(found::add);
       }
       return Optional.of(found);
@@ -250,8 +251,19 @@ public final class InventoryScan {
     }
   }
 
+  private static void limitNextStatement(SuperuserSession session, Deadline end)
+      throws SQLException {
+    long millis = end.remaining().toMillis();
+    if (millis == 0) {
+      throw new SQLTimeoutException("the time for this database is over");
+    }
+    session.execute("set statement_timeout = " + millis);
+  }
+
   private <T> List<T> queryFirst(
-      SuperuserSession session, String sql, SuperuserSession.Reader<T> reader) throws SQLException {
+      SuperuserSession session, Deadline end, String sql, SuperuserSession.Reader<T> reader)
+      throws SQLException {
+    limitNextStatement(session, end);
     List<T> rows = session.query(sql + " limit " + MAX_ROWS, reader);
     complete &= rows.size() < MAX_ROWS;
     return rows;

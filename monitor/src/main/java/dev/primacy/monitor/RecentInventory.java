@@ -20,7 +20,7 @@ public final class RecentInventory {
   // A switchover waits for the first result, but must not wait for ever.
   private static final int ATTEMPTS = 3;
   // With very many databases, the regular scans become rarer.
-  private static final int REST_FACTOR = 50;
+  private static final int REST_FACTOR = 200;
   private static final Duration LONGEST_REST = Duration.ofMinutes(10);
 
   /**
@@ -79,12 +79,7 @@ public final class RecentInventory {
     try {
       found = scanner.get();
     } finally {
-      Duration rest =
-          Duration.ofNanos(
-              Math.clamp(
-                  (System.nanoTime() - began) * REST_FACTOR,
-                  RECENT.toNanos(),
-                  LONGEST_REST.toNanos()));
+      Duration rest = computeRest(Duration.ofNanos(System.nanoTime() - began));
       last =
           new Scanned(
               found.orElse(last.found().toBuilder().setIncomplete(true).build()),
@@ -93,5 +88,10 @@ public final class RecentInventory {
       attempted = scanned;
     }
     onScanned.run();
+  }
+
+  static Duration computeRest(Duration scan) {
+    return Duration.ofNanos(
+        Math.clamp(scan.toNanos() * REST_FACTOR, RECENT.toNanos(), LONGEST_REST.toNanos()));
   }
 }

@@ -13,6 +13,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class RecentInventoryTest {
   @Test
@@ -23,6 +25,12 @@ final class RecentInventoryTest {
     scan.complete(ServerInventory.getDefaultInstance());
     assertThat(inventory.awaitOrGetLast(Deadline.after(Duration.ofMinutes(1))).getIncomplete())
         .isFalse();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"50, 1", "1500, 5", "4000, 10"})
+  void theLongerAScanTakesTheRarerItIs(long millis, long minutes) {
+    assertThat(RecentInventory.computeRest(Duration.ofMillis(millis))).hasMinutes(minutes);
   }
 
   @Test

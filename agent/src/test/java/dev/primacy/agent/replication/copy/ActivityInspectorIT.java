@@ -22,6 +22,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -231,6 +232,25 @@ class ActivityInspectorIT {
     assertThat(before.getSerializedSize()).isLessThan(20_000);
     assertThat(before.getDefectsList().getLast().getSubject()).startsWith("10 more");
     assertThat(before.getUnloggedList()).endsWith("50 more");
+  }
+
+  /** The lock stands for a large catalog. An overloaded machine may need several attempts. */
+  @Test
+  void oneSlowStatementMayUseTheTimeOfTheWholeVisit() throws Exception {
+    String hasWaited =
+        "select exists (select from pg_stat_activity where wait_event = 'relation' and query_start < now() - interval '1.2 s')";
+    try (SuperuserSession session =
+        SuperuserSession.open(a.config, "template1", TestServer.PATIENCE)) {
+      TestCluster.await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> {
+            session.execute("begin; lock pg_extension");
+            var scan = CompletableFuture.supplyAsync(InventoryScan.createScanner(a.config));
+            TestCluster.await().until(() -> scan.isDone() || a.sql(hasWaited).equals("t"));
+            session.execute("commit");
+            return scan.join().filter(found -> !found.getIncomplete()).isPresent();
+          });
+    }
   }
 
   @Test
