@@ -4,14 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.agent.server.settings.DurabilityRuleLoader;
 import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.id.Epoch;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalFacts;
+import dev.primacy.core.order.Goal;
 import dev.primacy.core.wal.Timeline;
+import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.process.Libc;
 import dev.primacy.postgres.session.BackgroundSession;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -68,6 +73,61 @@ class CheckpointIT {
       b.signalAll(Libc.SIGCONT);
     }
     TestCluster.await().until(() -> b.primary().checkpointed() == 7);
+  }
+
+  @Test
+  void aCancelledSwitchoverBeginsNoFurtherCheckpoint() throws Exception {
+    var stay =
+        new Goal.BePrimary(
+            new Epoch(1),
+            PrimaryEpoch.Origin.PROMOTED,
+            b.primary().lineage().current(),
+            b.primary().walEnd(),
+            1,
+            DurabilityRule.NONE_REQUIRED,
+            1,
+            false);
+    b.local.setGoal(new Goal.PrepareSwitchover(stay, 7));
+
+    assertThat(countRoundsOfSlowCheckpoint(7, () -> b.local.setGoal(stay))).isOne();
+    assertThat(b.primary().checkpointed()).isZero();
+  }
+
+  @Test
+  void onlyADegradedPrimaryRepeatsNoCheckpointBeyondItsBudget() throws Exception {
+    LocalServerSettings c = b.config;
+    LocalServerSettings.Times t = c.times();
+    Duration budget = Duration.ofSeconds(2);
+    var times =
+        new LocalServerSettings.Times(
+            t.observation(), t.effect(), t.immediate(), budget, t.bootstrap(), t.copy());
+    b.restartAgent(
+        TestServer.changed(c, c.binDir(), c.walDir(), c.alsoListen(), c.cluster(), times));
+
+    assertThat(countRoundsOfSlowCheckpoint(7, () -> b.local.setDegraded(true))).isOne();
+    assertThat(countRoundsOfSlowCheckpoint(8, () -> b.local.setDegraded(false))).isGreaterThan(1);
+  }
+
+  /** Holds the first round up until it counts as long, and waits for the end of its session. */
+  private long countRoundsOfSlowCheckpoint(long number, Runnable duringFirstRound)
+      throws Exception {
+    String sessions = "select count(*) from pg_stat_activity where query = 'checkpoint'";
+    b.execute("checkpoint");
+    TestCluster.await().until(() -> b.isPrimary() && b.sql(sessions).equals("0"));
+    int logged = b.log().length();
+    freezeProcessIn("CheckpointerMain");
+    try {
+      TestCluster.await()
+          .until(() ->
+              b.local.perform(new LocalEffect.Checkpoint(number))
+                  && b.sql(sessions).equals("1")
+                  && b.facts().checkpoint() == LocalFacts.CheckpointStage.WRITING);
+      duringFirstRound.run();
+    } finally {
+      b.signalAll(Libc.SIGCONT);
+    }
+    TestCluster.await().until(() -> b.sql(sessions).equals("0"));
+    return b.log().substring(logged).lines().filter(l -> l.contains("checkpoint starting")).count();
   }
 
   @Test

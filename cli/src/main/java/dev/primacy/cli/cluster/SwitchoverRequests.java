@@ -1,8 +1,8 @@
 package dev.primacy.cli.cluster;
 
 import dev.primacy.api.v1.CacheStatus;
+import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Diagnostic;
-import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.SwitchoverCheck;
 import dev.primacy.api.v1.SwitchoverFinding;
@@ -21,7 +21,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 
 /**
  * Requests a switchover, and waits while its obstacles may end by themselves. Soon after another
@@ -108,13 +107,13 @@ public final class SwitchoverRequests {
     Deadline prewarming =
         Deadline.after(
             Collections.max(List.of(budget.minus(CHECKPOINT_RESERVE), budget.dividedBy(2))));
-    Set<String> warm = listWarmStandbys();
+    ClusterStatus before = managers.fetchStatus(request.getCluster()).getClusters(0);
     SwitchoverResponse first = send(request.toBuilder().setPrewarm(true).build(), limit);
     if (first.getPrewarmRequest() == 0) {
       return first;
     }
     new PrewarmFollower(managers, request.getCluster(), first, progress)
-        .await(warm.contains(first.getTo()) ? prewarming.limitTo(REFRESH_TIMEOUT) : prewarming);
+        .await(limitIfWarm(prewarming, before, first.getTo()));
     requireNoNewCost(first.getTo());
     // Without a name, the managers might now choose another standby.
     SwitchoverResponse answer =
@@ -129,11 +128,11 @@ public final class SwitchoverRequests {
     return send(end.limitTo(limit).remaining());
   }
 
-  private Set<String> listWarmStandbys() {
-    return managers.fetchStatus(request.getCluster()).getClusters(0).getNodesList().stream()
-        .filter(node -> isWarm(node.getDetails().getCache()))
-        .map(NodeStatus::getName)
-        .collect(Collectors.toSet());
+  static Deadline limitIfWarm(Deadline prewarming, ClusterStatus before, String target) {
+    return before.getNodesList().stream()
+            .anyMatch(node -> node.getName().equals(target) && isWarm(node.getDetails().getCache()))
+        ? prewarming.limitTo(REFRESH_TIMEOUT)
+        : prewarming;
   }
 
   private static boolean isWarm(CacheStatus cache) {

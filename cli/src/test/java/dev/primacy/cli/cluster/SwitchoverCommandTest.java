@@ -5,9 +5,11 @@ import static org.awaitility.Awaitility.await;
 
 import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.CacheStatus;
+import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.NoActionReason;
 import dev.primacy.api.v1.Outcome;
 import dev.primacy.cli.command.CommandFixture;
+import dev.primacy.os.Deadline;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -166,6 +168,32 @@ final class SwitchoverCommandTest extends CommandFixture {
     manager.reportCache(CacheStatus.newBuilder().setWarming(true).setTotalBytes(1L << 30));
     assertThat(run("switchover", "--yes", "--wait", "1")).isZero();
     assertThat(err()).contains("n1 has used up its time for prewarming");
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @CsvSource({
+    "a pass has ended,         n1, false, '',        1, true",
+    "another standby is warm,  n3, false, '',        1, false",
+    "its pass still runs,      n1, true,  '',        1, false",
+    "its pass has failed,      n1, false, no answer, 1, false",
+    "it has had no pass,       n1, false, '',        0, false"
+  })
+  void onlyAWarmTargetPrewarmsForAtMostTenSeconds(
+      String name, String node, boolean warming, String problem, long bytes, boolean isLimited) {
+    ClusterStatus.Builder status = ClusterStatus.newBuilder();
+    status
+        .addNodesBuilder()
+        .setName(node)
+        .getDetailsBuilder()
+        .getCacheBuilder()
+        .setWarming(warming)
+        .setProblem(problem)
+        .setTotalBytes(bytes);
+
+    Deadline end =
+        SwitchoverRequests.limitIfWarm(Deadline.after(Duration.ofHours(1)), status.build(), "n1");
+
+    assertThat(end.remaining().toSeconds() <= 10).isEqualTo(isLimited);
   }
 
   @Test

@@ -19,7 +19,6 @@ public final class Checkpoints implements AutoCloseable {
 
   private static final Duration SHORT = Duration.ofSeconds(1);
   private static final Duration PROGRESS_TIMEOUT = Duration.ofSeconds(5);
-  private static final Duration URGENT_BUDGET = Duration.ofSeconds(30);
 
   private final LocalServerSettings config;
   private final Runnable onCompleted;
@@ -102,17 +101,17 @@ public final class Checkpoints implements AutoCloseable {
       long began = System.nanoTime();
       opened.execute("checkpoint");
       rounds.add(Duration.ofNanos(System.nanoTime() - began));
-    } while (isRepeated(rounds, isHostShuttingDown || isDegraded));
+    } while (isRepeated(rounds, isHostShuttingDown || isDegraded, config.times().patience()));
     writing = Optional.empty();
   }
 
   /** Rounds go on only while they halve, so all later ones together take about twice the second. */
-  static boolean isRepeated(List<Duration> rounds, boolean isUrgent) {
+  static boolean isRepeated(List<Duration> rounds, boolean isUrgent, Duration urgentBudget) {
     Duration last = rounds.getLast();
     boolean hasGained =
         rounds.size() == 1 || last.multipliedBy(2).compareTo(rounds.get(rounds.size() - 2)) <= 0;
     boolean hasTime =
-        !isUrgent || rounds.stream().reduce(last, Duration::plus).compareTo(URGENT_BUDGET) <= 0;
+        !isUrgent || rounds.stream().reduce(last, Duration::plus).compareTo(urgentBudget) <= 0;
     return last.compareTo(SHORT) > 0 && hasGained && hasTime;
   }
 

@@ -2,6 +2,7 @@ package dev.primacy.postgres.session;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.postgres.datadir.LocalServerSettings;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
@@ -24,6 +25,9 @@ class CheckpointsTest {
       String why, String seconds, boolean isUrgent, boolean repeated) {
     List<Duration> rounds =
         Stream.of(seconds.split(" ")).map(Long::valueOf).map(Duration::ofSeconds).toList();
-    assertThat(Checkpoints.isRepeated(rounds, isUrgent)).as(why).isEqualTo(repeated);
+    assertThat(
+            Checkpoints.isRepeated(rounds, isUrgent, LocalServerSettings.Times.DEFAULT.patience()))
+        .as(why)
+        .isEqualTo(repeated);
   }
 }
