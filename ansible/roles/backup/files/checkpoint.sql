@@ -1,4 +1,4 @@
--- A backup begins with a spread checkpoint, which spares clients. An immediate one comes first if it has little to write,
+-- Without start-fast, a backup begins with a spread checkpoint, which spares clients. An immediate one comes first if it has little to write,
 -- or if pgBackRest would refuse a new primary whose first checkpoint has not ended.
 \set ON_ERROR_STOP on
 select 'checkpoint' from pg_control_checkpoint()

@@ -3,7 +3,6 @@ primacy_pgbackrest_defaults:
   repo1-retention-full: 2
   repo1-bundle: true
   compress-type: lz4
-  start-fast: true
   # In /tmp, another user could take the directory first, and archiving would stop.
   lock-path: /run/postgresql/pgbackrest
 primacy_pgbackrest_command: pgbackrest --stanza={{ primacy_cluster }}
@@ -41,7 +40,7 @@ primacy_backup_command: >-
   {{ primacy_pgbackrest['repo1-host-cmd'] | default('pgbackrest') }} --stanza={{ primacy_cluster }}
   {{ '--config=%s' % primacy_pgbackrest['repo1-host-config'] if 'repo1-host-config' in primacy_pgbackrest else '' }}
   {% else %}{{ primacy_pgbackrest_command }}{% endif %}
-  --log-level-console=info --no-start-fast backup
+  --log-level-console=info backup
 primacy_backup_jobs:
   - name: full
     description: Full backup

@@ -174,6 +174,15 @@ class AnsibleCollectionIT {
             cases);
   }
 
+  /** An option on the command line would overrule pgBackRest's configuration. */
+  @Test
+  void theOperatorDecidesOnStartFast() {
+    assertThat(COLLECTION.resolve("roles/backup/vars/main.yml"))
+        .content()
+        .contains("primacy_backup_command")
+        .doesNotContain("start-fast");
+  }
+
   @Test
   void aStandInsRefusalSkipsNoBackup(@TempDir Path directory)
       throws IOException, InterruptedException {
