@@ -20,7 +20,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -139,8 +138,9 @@ class ClientProbeIT {
     Path pipe = cluster.root().resolve("pipe");
     run("mkfifo", pipe.toString());
     try (StorageWaits waits = new StorageWaits(a.config);
-        SuperuserSession client = SuperuserSession.open(a.config, Duration.ofSeconds(2))) {
+        SuperuserSession client = a.session()) {
       client.execute("set application_name = shop");
+      client.connection().setNetworkTimeout(Runnable::run, 100);
       assertThatThrownBy(() -> client.execute("select pg_read_file('" + pipe + "')"))
           .isInstanceOf(SQLException.class);
       await().until(() -> waits.observe(true).toSeconds() >= 1);

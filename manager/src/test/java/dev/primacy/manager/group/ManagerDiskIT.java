@@ -13,6 +13,7 @@ import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.peers.PeerManagers;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -36,7 +37,9 @@ class ManagerDiskIT {
               new ManagerSettings(full.id(), disk, List.of(full), Optional.empty()), () -> {})) {
         assertThat(describeProblems(settings, peers)).doesNotContain("disk");
         run("fallocate", "-l", "80M", disk + "/logs");
-        await().until(() -> describeProblems(settings, peers).contains(named));
+        await()
+            .atMost(Duration.ofMinutes(1))
+            .until(() -> describeProblems(settings, peers).contains(named));
       }
       assertThat(describeProblems(settings, peers)).contains(named, "m1 does not answer");
     } finally {

@@ -150,12 +150,15 @@ class FencesIT {
     var _ = CLUSTER.awaitSteady();
     succeed("config", "set", name(), "failover.fence=command", "--yes");
     awaitOutput("check", "fails its test"); // the container does not exist yet
-    // A follower answers check if the leader is slow. Then the leader finds it in its next round.
+    // A follower answers check if the leader is slow. Then the check is repeated.
     await("a status without an inspection of its own to show the failure")
         .pollInSameThread()
         .atMost(RealCluster.RECOVERY_TIMEOUT)
         .until(
-            () -> String.join("\n", Run.of(cluster, "status", "--output", "json").out()),
+            () -> {
+              var _ = output("check");
+              return String.join("\n", Run.of(cluster, "status", "--output", "json").out());
+            },
             json -> json.contains("fails its test"));
 
     makePrimaryIn(container);

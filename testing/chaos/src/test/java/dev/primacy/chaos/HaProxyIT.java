@@ -21,7 +21,6 @@ import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
@@ -121,7 +120,7 @@ final class HaProxyIT {
 
   private static void awaitProblem(HaProxy adapter, Predicate<String> expected) {
     await()
-        .atMost(Duration.ofSeconds(15))
+        .atMost(RealCluster.SOON)
         .ignoreExceptions()
         .until(() -> adapter.applyInstruction(buildInstruction(true, true)).getProblem(), expected);
   }

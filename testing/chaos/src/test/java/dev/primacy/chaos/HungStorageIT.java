@@ -112,7 +112,11 @@ class HungStorageIT {
                           == NoActionReason.NO_ACTION_REASON_NOBODY_COULD_REPLACE_IT);
       nodes.forEach(node -> awaitInCheck(node.id(), "data", "hangs"));
       List.of(first, second).forEach(LoopDisks.Hung::close);
-      await().during(Duration.ofSeconds(7)).until(() -> CLUSTER.epoch() == epoch);
+      // Half of the time after which recovered standbys do replace the primary.
+      await()
+          .during(Duration.ofSeconds(5))
+          .atMost(RealCluster.SOON)
+          .until(() -> CLUSTER.epoch() == epoch);
     }
     assertThat(writer.awaitMore(10, RealCluster.SOON)).isTrue();
     assertThat(CLUSTER.awaitSteady().getEpoch()).isEqualTo(epoch);

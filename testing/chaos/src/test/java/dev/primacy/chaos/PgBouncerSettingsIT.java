@@ -248,7 +248,7 @@ final class PgBouncerSettingsIT {
   }
 
   private static ConditionFactory await() {
-    return Awaitility.await().pollInSameThread().atMost(Duration.ofSeconds(15));
+    return Awaitility.await().pollInSameThread().atMost(RealCluster.SOON);
   }
 
   private PoolerReport follow(String primary) throws IOException {
