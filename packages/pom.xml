@@ -172,7 +172,6 @@
               </entries>
               <afterInstallation><script>sh /usr/share/primacy/lib/after-install</script></afterInstallation>
               <beforeRemoval><script>[ "$1" != 0 ] || systemctl disable --now primacy-agent primacy-manager || true
-[ "$1" != 0 ] || pkill --ns 1 --nslist pid -f 'dev[.]primacy[.]agent[.]clients[.]health[.]StandIn' 2>/dev/null || true
 [ "$1" != 0 ] || systemctl stop 'primacy-pooler@*' 'primacy-virtual-ip@*' || true</script></beforeRemoval>
               <afterRemoval><script>[ "$1" != 0 ] || rm -rf /usr/share/primacy /usr/share/doc/primacy
 [ ! -d /run/systemd/system ] || systemctl daemon-reload</script></afterRemoval>

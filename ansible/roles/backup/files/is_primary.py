@@ -13,10 +13,7 @@ while True:
     try:
         agent = http.client.HTTPConnection("localhost", 8008, timeout=30)
         agent.request("GET", "/primary")
-        response = agent.getresponse()
-        answer = response.status
-        if answer == 503 and b'"agent":"not running"' in response.read():
-            answer = "only its stand-in runs"
+        answer = agent.getresponse().status
     except (OSError, http.client.HTTPException) as error:
         answer = error
     if answer == 200:

@@ -6,7 +6,6 @@ import sys
 import threading
 import unittest
 
-STAND_IN = b'{"agent":"not running"}\n'
 AGENT = b'{"state":"running"}\n'
 answers = []
 
@@ -28,8 +27,8 @@ class BackupCondition(unittest.TestCase):
     def test_the_agents_refusal_skips_the_backup(self):
         self.assertEqual(exit_code_after((503, AGENT)), 1)
 
-    def test_it_asks_again_after_a_stand_ins_refusal(self):
-        self.assertEqual(exit_code_after((503, STAND_IN), (200, AGENT)), 0)
+    def test_the_primary_runs_the_backup(self):
+        self.assertEqual(exit_code_after((200, AGENT)), 0)
 
 
 subprocess.run(["ip", "link", "set", "lo", "up"], check=True)

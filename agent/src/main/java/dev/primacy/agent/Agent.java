@@ -6,7 +6,6 @@ import dev.primacy.agent.clients.health.AgentPorts;
 import dev.primacy.agent.clients.health.HealthChecks;
 import dev.primacy.agent.clients.health.PatroniApi;
 import dev.primacy.agent.clients.health.PatroniNode;
-import dev.primacy.agent.clients.health.StandInProcess;
 import dev.primacy.agent.clients.role.RoleWatch;
 import dev.primacy.agent.clients.virtualip.VirtualIpNotes;
 import dev.primacy.agent.config.AgentSettings;
@@ -131,7 +130,6 @@ public final class Agent implements AutoCloseable {
   private final DiagnosticsGuard diagnostics = new DiagnosticsGuard();
   private final HealthChecks checks = new HealthChecks(this::requestCommit);
   private final AcknowledgedCommitProbe commits;
-  private final StandInProcess standIn;
   private final AgentPorts ports;
   private final OtherToolsWatch otherTools;
   private final RefusalsByManagers refusals;
@@ -171,6 +169,19 @@ public final class Agent implements AutoCloseable {
     condition = new ConditionWatch(settings.node(), inventory, new HandoverCosts(inspector));
     activityResponder = new ActivityResponder(() -> inspectAndProbe(inspector), this::sendActivity);
     stateFile = AgentStateFile.open(postgres.stateDir(), settings.cluster(), settings.node());
+    AgentMemory memory = stateFile.load();
+    checks.onStart(memory);
+    // As early as possible: a check that waits for the first report has not failed yet.
+    ports =
+        new AgentPorts(
+            settings.http(),
+            settings.tls(),
+            settings.cluster(),
+            settings.health(),
+            postgres.dataDir(),
+            checks,
+            createPatroniApi(),
+            metrics);
     server =
         new LocalPostgres(
             postgres,
@@ -209,9 +220,9 @@ public final class Agent implements AutoCloseable {
     long instance = new SecureRandom().nextLong();
     LeaseFile file = new LeaseFile(postgres.stateDir());
     Optional<Lease> lease = file.inherit();
+    prepareServer(memory, postgres.stateDir());
     NodeController controller =
-        new NodeController(
-            settings.node(), settings.settings(), loadMemory(postgres.stateDir()), lease, instance);
+        new NodeController(settings.node(), settings.settings(), memory, lease, instance);
     verifier =
         new BackupVerifier(
             new BackupVerifier.Host(
@@ -264,18 +275,6 @@ public final class Agent implements AutoCloseable {
         new AgentGauges(() -> lastReport, measured::running, loop::hasGivenUpClone, links::all)
             .andThen(this::setCertificateGauge)
             .andThen(taskReport::setGauges));
-    standIn = new StandInProcess(settings.cluster(), postgres);
-    ports =
-        new AgentPorts(
-            settings.http(),
-            settings.tls(),
-            settings.cluster(),
-            settings.health(),
-            postgres.dataDir(),
-            standIn,
-            checks,
-            createPatroniApi(),
-            metrics);
     control =
         Thread.ofPlatform()
             .name("control")
@@ -328,7 +327,8 @@ public final class Agent implements AutoCloseable {
                     .map(AgentGauges.TimedReport::details)
                     .orElse(ServerDetails.getDefaultInstance())),
         () -> PatroniNode.queryServer(server.settings()),
-        () -> ManagerLink.requestStatus(links.all(), settings.cluster()));
+        // The ports are open before the links exist.
+        () -> lastReport.flatMap(_ -> ManagerLink.requestStatus(links.all(), settings.cluster())));
   }
 
   /** Repeats the report, because a renewed certificate does not show on an open connection. */
@@ -349,11 +349,10 @@ public final class Agent implements AutoCloseable {
   }
 
   /**
-   * Loads the saved state. A new agent fails at once if PostgreSQL could not run here or its data
-   * directory is unusable, because it has no promises to keep yet.
+   * Gives the saved state to the server. A new agent fails at once if PostgreSQL could not run here
+   * or its data directory is unusable, because it has no promises to keep yet.
    */
-  private AgentMemory loadMemory(Path directory) throws IOException {
-    AgentMemory memory = stateFile.load();
+  private void prepareServer(AgentMemory memory, Path directory) throws IOException {
     server.configuration().load(memory);
     if (!memory.enrolled()) {
       LOGGER.info(
@@ -371,7 +370,6 @@ public final class Agent implements AutoCloseable {
           reason
               + "; name an empty or missing directory for a new node, or the server's data_directory for an adoption (agent.postgres.data_dir)");
     }
-    return memory;
   }
 
   /** Refuses the state of a newer version. Call it before {@link #start}, which writes files. */
@@ -416,7 +414,6 @@ public final class Agent implements AutoCloseable {
     Agent agent = new Agent(settings, onIteration, readHostFile);
     agent.control.start();
     agent.links.open();
-    agent.ports.start();
     agent.otherTools.start();
     agent.volumes.start(agent.volumeReporter::onSamples);
     agent.speeds.start(agent.volumes::sample);
@@ -470,10 +467,9 @@ public final class Agent implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    standIn.awaitReady();
     disarmWatchdog(FOR_RESTARTING_MANAGERS);
-    ports.close(); // may wait for the stand-in, so the lease must still be renewed
     awaitRenewal();
+    ports.close();
     loop.stop();
     links.close();
     commits.close();
@@ -599,7 +595,6 @@ public final class Agent implements AutoCloseable {
 
   private void onReportsReceived(ReportsReceived confirmation) {
     loop.post(new AgentEvent.ManagerHeard());
-    standIn.onConfirmation(confirmation);
     checks.onConfirmation(confirmation.getStanding());
     volumeReporter.onConfirmation(confirmation.getStanding());
     role.onConfirmation(confirmation.getStanding());
@@ -693,10 +688,7 @@ public final class Agent implements AutoCloseable {
             refusal.reason() == Refusal.Reason.FOREIGN_DATA
                 ? reason + DebianCluster.describeHowToDelete(settings.postgres().dataDir())
                 : reason)
-        .ifPresent(reason -> {
-          standIn.dismiss();
-          ended.complete(new End(reason, false));
-        });
+        .ifPresent(reason -> ended.complete(new End(reason, false)));
   }
 
   private void publish(AgentReport made) {
@@ -714,8 +706,8 @@ public final class Agent implements AutoCloseable {
     AgentReport report = clientProbe.addResult(diagnosed.report());
     ServerDetails details = diagnosed.details();
     speeds.onReport(report, details);
-    standIn.onReport(report);
     checks.onReport(report);
+    ports.onReport();
     promiseResponder.onReport(report, primary);
     lastReport = Optional.of(new AgentGauges.TimedReport(report, details, System.nanoTime()));
     var message = MessageLimits.truncate(ReportMapper.write(report, details));

@@ -123,11 +123,6 @@ public final class TlsFiles {
     return revoked;
   }
 
-  /** Returns the file with the own key and certificate. */
-  public Path file() {
-    return own;
-  }
-
   /** Presents the newest certificate at each connection. */
   public KeyManager createKeyManager() {
     return new PresentedCertificate(() -> reloadIfChanged().credential());

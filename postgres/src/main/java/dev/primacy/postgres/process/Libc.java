@@ -6,7 +6,6 @@ import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 
-import java.io.File;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
@@ -14,14 +13,13 @@ import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 
 /**
  * Calls the few system functions that the JDK does not offer: signals, process descriptors, the
- * sync and the inodes of a file system, datagrams to a Unix socket, shared ports, reads into the
- * page cache, and requests to a device.
+ * sync and the inodes of a file system, datagrams to a Unix socket, reads into the page cache, and
+ * requests to a device.
  */
 @SuppressWarnings("restricted") // only this class needs --enable-native-access
 public final class Libc {
@@ -113,17 +111,6 @@ public final class Libc {
     static final int AVAILABLE = 7;
     static final MethodHandle STATVFS =
         lookUpFunction("statvfs", FunctionDescriptor.of(JAVA_INT, ADDRESS, ADDRESS));
-  }
-
-  /** Linked at first use, because only a restart shares a port. */
-  private static final class SharedPorts {
-    static final int SOL_SOCKET = 1;
-    static final int SO_ATTACH_REUSEPORT_CBPF = 51;
-    static final short BPF_RETURN_CONSTANT = 6;
-    static final MethodHandle SETSOCKOPT =
-        lookUpFunction(
-            "setsockopt",
-            FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT));
   }
 
   private Libc() {}
@@ -270,32 +257,6 @@ public final class Libc {
           == length;
     } finally {
       close(descriptor);
-    }
-  }
-
-  /**
-   * On each port that this process shares with another, sends all new connections to the listener
-   * that came second. Once a listener is alone, it gets them all. See socket(7).
-   */
-  public static void preferSecondListeners() {
-    try (Arena arena = Arena.ofConfined()) {
-      MemorySegment instruction = arena.allocate(8, 8); // struct sock_filter
-      instruction.set(JAVA_SHORT, 0, SharedPorts.BPF_RETURN_CONSTANT);
-      instruction.set(JAVA_INT, 4, 1);
-      MemorySegment program = arena.allocate(16, 8); // struct sock_fprog
-      program.set(JAVA_SHORT, 0, (short) 1);
-      program.set(ADDRESS, 8, instruction);
-      // Java hides a socket's descriptor. The kernel refuses all that are no shared port.
-      for (String descriptor :
-          Objects.requireNonNullElse(new File("/proc/self/fd").list(), new String[0])) {
-        call(
-            SharedPorts.SETSOCKOPT,
-            Integer.parseInt(descriptor),
-            SharedPorts.SOL_SOCKET,
-            SharedPorts.SO_ATTACH_REUSEPORT_CBPF,
-            program,
-            (int) program.byteSize());
-      }
     }
   }
 

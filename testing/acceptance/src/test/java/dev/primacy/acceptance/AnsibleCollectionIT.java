@@ -184,7 +184,7 @@ class AnsibleCollectionIT {
   }
 
   @Test
-  void aStandInsRefusalSkipsNoBackup(@TempDir Path directory)
+  void onlyThePrimaryRunsTheBackup(@TempDir Path directory)
       throws IOException, InterruptedException {
     String cases = Path.of("src/test/resources/backup_condition.py").toRealPath().toString();
     String _ = run(directory, "unshare", "--net", "/usr/bin/python3", "-B", cases);

@@ -8,6 +8,9 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.FrozenProcesses;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import java.io.IOException;
+import java.net.ConnectException;
+import java.net.HttpURLConnection;
+import java.net.Proxy;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -18,8 +21,9 @@ import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -193,9 +197,7 @@ class ApplicationsIT {
       awaitSwitch(adapter);
       awaitProxyLeadsTo(primary.id());
       try (Connection client = connect(PROXY)) {
-        ProcessHandle standIn = awaitStandIn(primary);
         cluster.killAgent(primary.id());
-        standIn.destroyForcibly();
         proxy.awaitOutput("no-adapter/agent is DOWN");
         assertThat(client.isValid(0)).as(proxy.output()).isTrue();
 
@@ -212,48 +214,45 @@ class ApplicationsIT {
     }
   }
 
+  /** Prints the time that docs/guides/applications.md gives. */
   @Test
   void checksAloneKeepClientsWhileAnAgentRestarts() throws Exception {
     PlannedNode primary = cluster.plan().node(cluster.findPrimary());
-    // Only the agent passes this check, and it fails for longer than the other may.
-    String witness =
-        """
-        backend witness
-          option httpchk GET /liveness
-          server agent %s check inter 1s fall 4 rise 2
-        """
-            .formatted(primary.http());
-    try (OtherProgram proxy = haProxy("1s", witness)) {
+    try (OtherProgram proxy = haProxy("3s")) {
       awaitProxyLeadsTo(primary.id());
-      var _ = awaitStandIn(primary);
       try (Connection client = connect(PROXY)) {
-        cluster.killAgent(primary.id());
-        try {
-          proxy.awaitOutput("witness/agent is DOWN");
-        } finally {
-          cluster.startAgent(primary.id());
-        }
-        proxy.awaitOutput("witness/agent is UP");
+        ProcessHandle agent = cluster.agent(primary.id()).orElseThrow();
+        long signalled = System.nanoTime();
+        agent.destroy();
+        var _ = agent.onExit().get(RealCluster.SOON.toSeconds(), TimeUnit.SECONDS);
+        long ended = System.nanoTime();
+        cluster.killAgent(primary.id()); // tells the cluster that this end was intended
+        cluster.startAgent(primary.id());
+        int firstAnswer =
+            await()
+                .atMost(RealCluster.SOON)
+                .pollInterval(Duration.ofMillis(50))
+                .ignoreExceptionsInstanceOf(ConnectException.class)
+                .until(() -> checkPrimary(primary), _ -> true);
+        System.out.printf(
+            "the agent ended %d ms after SIGTERM; /primary answered %d after another %d ms%n",
+            (ended - signalled) / 1_000_000, firstAnswer, (System.nanoTime() - ended) / 1_000_000);
+        assertThat(firstAnswer).isEqualTo(200);
         assertThat(client.isValid(0)).as(proxy.output()).isTrue();
       }
     }
   }
 
-  private ProcessHandle awaitStandIn(PlannedNode node) {
-    return await()
-        .atMost(RealCluster.SOON)
-        .until(
-            () -> {
-              String log = Files.readString(node.directory().resolve("log"));
-              return cluster
-                  .agent(node.id())
-                  .orElseThrow()
-                  .children()
-                  .filter(child -> log.contains("a stand-in (process %d)".formatted(child.pid())))
-                  .findAny();
-            },
-            Optional::isPresent)
-        .orElseThrow();
+  /** Is cheap enough for polling while an agent starts, unlike a new HttpClient. */
+  private static int checkPrimary(PlannedNode node) throws IOException {
+    var check =
+        (HttpURLConnection)
+            URI.create("http://" + node.http() + "/primary").toURL().openConnection(Proxy.NO_PROXY);
+    try {
+      return check.getResponseCode();
+    } finally {
+      check.disconnect();
+    }
   }
 
   private Run.Started startAdapter() {

@@ -125,7 +125,6 @@ final class ArchitectureTest {
             // They signal only their own children.
             "ProgramRunner",
             "ShellCommand",
-            "StandInProcess",
             // The agent's own state, and scratch copies. The server reads none of them.
             "AgentStateFile",
             "LeaseFile",

@@ -47,7 +47,7 @@ class LostSecondsIT {
     assertThat(home.resolve("page.svg")).content().contains("link drops 20% of packets");
     assertThat(rows)
         .filteredOn(row -> row.matches("[|][^|]+[|] [13] [|] [1-9][0-9]+ [|] [0-9.]+ [|]"))
-        .as("manager, agent, adapter and stand-in at rest")
-        .hasSize(4);
+        .as("manager, agent and adapter at rest")
+        .hasSize(3);
   }
 }

@@ -15,13 +15,11 @@ import dev.primacy.ports.HttpListener;
 import dev.primacy.ports.HttpListener.Binding;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.datadir.PostgresTls;
-import dev.primacy.postgres.process.Libc;
 import dev.primacy.tls.CredentialFiles;
 import dev.primacy.tls.TlsFiles;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
-import java.net.URI;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -30,6 +28,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import javax.net.ssl.SSLContext;
 import org.slf4j.Logger;
@@ -42,43 +41,38 @@ import org.slf4j.LoggerFactory;
  * <p>Patroni ends at its start if its port is taken. So while the node is only observed, the agent
  * takes that port only from a paused Patroni, and closes it as soon as a new Patroni process
  * appears. Python needs some hundred milliseconds before it listens. A managed node keeps the port.
- *
- * <p>Between two agents, a {@link StandIn} has the ports. It keeps them until this agent can
- * answer. At each change both listen for a moment, so that no check is refused.
  */
 public final class AgentPorts implements AutoCloseable {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(AgentPorts.class);
-  private static final int INTERVAL_MILLIS = 25;
+  private static final Duration PATRONI_POLL_INTERVAL = Duration.ofMillis(25);
   private static final int USUAL_PORT = 8008;
   private static final Duration POLL = Duration.ofMillis(2);
   private static final Duration FOR_FIRST_REPORT = Duration.ofSeconds(30);
-  private static final Duration PATIENCE = Duration.ofSeconds(2);
-  private static final Duration PATIENCE_WITH_STAND_IN = Duration.ofSeconds(15);
 
   private interface Opener {
-    HttpListener open(Binding binding) throws IOException;
+    HttpListener open() throws IOException;
   }
 
-  private record Port(Address address, boolean isRequired, StandInState.Tls tls, Opener opener) {}
+  private record Port(Address address, boolean isRequired, Opener opener) {}
 
   private final BackgroundTask task = BackgroundTask.create("health-port");
   private final Findings findings = new Findings();
   private final HealthChecks checks;
   private final HttpHandler api;
-  private final StandInProcess standIn;
   private final LocalPatroni patroni;
   private final HealthAddress forChecks;
   private final int sharedPort; // 0 without a Patroni
+  private final AtomicBoolean isPollScheduled = new AtomicBoolean();
+  // The control thread reads these two, and must not wait for the lock.
+  private volatile boolean sharesPorts;
+  private volatile boolean ownsSharedPorts;
 
   // Guarded by this.
   private final Map<Port, HttpListener> open = new LinkedHashMap<>();
   private final List<Port> shared = new ArrayList<>();
-  private final List<Port> deferred = new ArrayList<>();
-  private boolean waitsForTakeOver;
   private boolean expectsPatroni;
   private int roundsFree;
-  private Deadline optionalUntil = Deadline.after(Duration.ZERO);
 
   /** Opens the ports that Patroni does not need. */
   public AgentPorts(
@@ -87,15 +81,12 @@ public final class AgentPorts implements AutoCloseable {
       ClusterId cluster,
       Optional<HealthAddress> health,
       Path dataDir,
-      StandInProcess standIn,
       HealthChecks checks,
       HttpHandler api,
       Metrics metrics)
       throws IOException {
     this.checks = checks;
     this.api = api;
-    this.standIn = standIn;
-    waitsForTakeOver = standIn.isPreviousRunning();
     forChecks = health.orElse(new HealthAddress(http, Optional.empty()));
     patroni = new LocalPatroni(dataDir);
     expectsPatroni = patroni.isRunning() || patroni.startsAtBoot();
@@ -107,8 +98,7 @@ public final class AgentPorts implements AutoCloseable {
         new Port(
             http,
             true,
-            tls.map(StandInState.Tls::mutual).orElse(StandInState.Tls.OFF),
-            binding -> AgentPages.serve(http, binding, tls, cluster, this::answer, metrics)));
+            () -> AgentPages.serve(http, Binding.ALONE, tls, cluster, this::answer, metrics)));
     if (health.isPresent()) {
       add(createHealthPort(forChecks.address(), true));
     }
@@ -119,18 +109,35 @@ public final class AgentPorts implements AutoCloseable {
     }
   }
 
-  public synchronized void start() {
-    standIn.start(this::listOpenPorts);
-    if (waitsForTakeOver || !shared.isEmpty()) {
-      task.repeat(Duration.ZERO, Duration.ofMillis(INTERVAL_MILLIS), this::update);
+  /** Call it after each report to the checks, which may say that the node is no longer managed. */
+  public void onReport() {
+    schedulePoll(Duration.ZERO);
+  }
+
+  /** A managed node that has its ports need not watch for Patroni. */
+  boolean needsPolling() {
+    return sharesPorts && !(checks.isManaged() && ownsSharedPorts);
+  }
+
+  private void schedulePoll(Duration delay) {
+    if (needsPolling() && !task.isShutDown() && isPollScheduled.compareAndSet(false, true)) {
+      task.schedule(delay, this::poll);
+    }
+  }
+
+  private void poll() {
+    try {
+      updateSharedPorts();
+    } finally {
+      isPollScheduled.set(false);
+      schedulePoll(PATRONI_POLL_INTERVAL);
     }
   }
 
   /** A check waits for a new agent, because a 503 would say that the server has lost its role. */
   private void answer(HttpExchange exchange) throws IOException {
     if (PatroniChecks.isRoleCheck(exchange.getRequestURI())) {
-      standIn.onRoleCheck();
-      await(FOR_FIRST_REPORT, () -> checks.isInformed(PATIENCE));
+      await(FOR_FIRST_REPORT, checks::isInformed);
     }
     api.handle(exchange);
   }
@@ -143,49 +150,6 @@ public final class AgentPorts implements AutoCloseable {
     }
   }
 
-  private synchronized void update() {
-    if (task.isShutDown() || (waitsForTakeOver && !tryToTakeOver())) {
-      return;
-    }
-    deferred.removeIf(port ->
-        tryToOpen(port, Binding.ALONE) || (!port.isRequired() && optionalUntil.hasPassed()));
-    if (!shared.isEmpty()) {
-      updateSharedPorts();
-    } else if (deferred.isEmpty()) {
-      task.shutDown();
-    }
-  }
-
-  private boolean tryToTakeOver() {
-    if (standIn.isPreviousRunning()) {
-      if (!checks.isInformed(PATIENCE_WITH_STAND_IN)) {
-        return false;
-      }
-      // The first commit is slow, so it comes while the stand-in still answers.
-      boolean _ = checks.passes(URI.create("/primary"));
-      deferred.removeIf(this::tryToJoin);
-      if (checks.isManaged()) {
-        shared.forEach(this::tryToJoin);
-      }
-      Libc.preferSecondListeners();
-      standIn.terminatePrevious();
-    }
-    waitsForTakeOver = false;
-    optionalUntil = Deadline.after(PATIENCE);
-    return true;
-  }
-
-  /** Joins only this node's stand-in, because another agent's port may be shared too. */
-  private boolean tryToJoin(Port port) {
-    return standIn.isPreviousListening(port.address()) && tryToOpen(port, Binding.JOIN);
-  }
-
-  private synchronized List<StandInState.Port> listOpenPorts() {
-    return open.keySet().stream()
-        .map(port -> new StandInState.Port(port.address(), port.tls()))
-        .toList();
-  }
-
   /** Reads the certificate now, so that a bad one is noticed long before Patroni stops. */
   private Port createHealthPort(Address address, boolean isRequired) throws IOException {
     Optional<PostgresTls.KeyFiles> files = forChecks.tls();
@@ -194,8 +158,7 @@ public final class AgentPorts implements AutoCloseable {
     return new Port(
         address,
         isRequired,
-        files.map(StandInState.Tls::serverOnly).orElse(StandInState.Tls.OFF),
-        binding -> AgentPages.serveHealth(address, binding, tls, this::answer));
+        () -> AgentPages.serveHealth(address, Binding.ALONE, tls, this::answer));
   }
 
   private static SSLContext createSslContext(PostgresTls.KeyFiles files) throws IOException {
@@ -221,10 +184,13 @@ public final class AgentPorts implements AutoCloseable {
   private synchronized void add(Port port) throws IOException {
     if (sharedPort != 0 && port.address().port() == sharedPort) {
       shared.add(port);
-    } else if (waitsForTakeOver) {
-      deferred.add(port);
+      sharesPorts = true;
+      ownsSharedPorts = false;
+      if (checks.isManaged()) {
+        openSharedPorts();
+      }
     } else {
-      open.put(port, port.opener().open(Binding.ALONE));
+      open.put(port, port.opener().open());
     }
   }
 
@@ -234,7 +200,6 @@ public final class AgentPorts implements AutoCloseable {
       return;
     }
     if (checks.isManaged()) {
-      expectsPatroni = false;
       openSharedPorts();
     } else if (patroni.isRunning()) {
       expectsPatroni = true;
@@ -273,17 +238,19 @@ public final class AgentPorts implements AutoCloseable {
   }
 
   private void openSharedPorts() {
+    expectsPatroni &= !checks.isManaged();
     for (Port port : shared) {
-      if (!open.containsKey(port) && !tryToOpen(port, Binding.ALONE)) {
+      if (!open.containsKey(port) && !tryToOpen(port)) {
         return;
       }
     }
+    ownsSharedPorts = true;
   }
 
-  private boolean tryToOpen(Port port, Binding binding) {
+  private boolean tryToOpen(Port port) {
     Address address = port.address();
     try {
-      open.put(port, port.opener().open(binding));
+      open.put(port, port.opener().open());
       LOGGER.info("this agent now answers the health checks on {}", address);
       publishFindings(List.of());
       return true;
@@ -306,6 +273,7 @@ public final class AgentPorts implements AutoCloseable {
   }
 
   private void closeSharedPorts() {
+    ownsSharedPorts = false;
     publishFindings(List.of());
     for (Port port : shared) {
       HttpListener server = open.remove(port);
@@ -327,22 +295,8 @@ public final class AgentPorts implements AutoCloseable {
   @Override
   public void close() {
     task.cancel();
-    List<HttpListener> listeners;
     synchronized (this) {
-      listeners = List.copyOf(open.values());
-    }
-    try {
-      for (HttpListener listener : listeners) {
-        listener.share();
-      }
-    } catch (IOException e) {
-      LOGGER.debug("the stand-in gets the ports only once they are closed", e);
-    }
-    if (standIn.handOver()) {
-      Libc.preferSecondListeners();
-      HttpListener.drainAndClose(listeners);
-    } else {
-      listeners.forEach(HttpListener::close);
+      open.values().forEach(HttpListener::close);
     }
   }
 }

@@ -20,6 +20,8 @@ public final class HealthChecks {
   // The default of Patroni's ttl, after which its liveness check fails.
   private static final Duration REPORT_IS_OLD = Duration.ofSeconds(30);
   private static final Duration HANDOVER = Duration.ofSeconds(5);
+  // How long after the first report a silent server or manager is waited for.
+  private static final Duration START_GRACE_PERIOD = Duration.ofSeconds(2);
 
   private record Timed<T>(T value, long at) {}
 
@@ -30,6 +32,7 @@ public final class HealthChecks {
   private volatile Optional<AgentReport> lastAnswering = Optional.empty();
   private volatile Optional<Timed<PatroniChecks>> lastStreaming = Optional.empty();
   private volatile NodeStanding lastHeard = NodeStanding.getDefaultInstance();
+  private volatile boolean isManaged;
   private volatile boolean hadStandbys;
   private volatile long handoverAt;
   private volatile long volumeStalledAt;
@@ -50,6 +53,11 @@ public final class HealthChecks {
     volumeStalledAt = handoverAt;
   }
 
+  /** Takes the saved state. It passes no check, but says whether the server is managed. */
+  public void onStart(AgentMemory saved) {
+    isManaged = isManaged(saved);
+  }
+
   public void onReport(AgentReport report) {
     long now = nanoTime.getAsLong();
     boolean isObserved = report.memory().goal().isObserving();
@@ -66,6 +74,7 @@ public final class HealthChecks {
       firstReportAt = now;
     }
     latest = Optional.of(new Timed<>(report, now));
+    isManaged = isManaged(report.memory());
     Optional.of(buildChecks(report))
         .filter(PatroniChecks::isStreaming)
         .ifPresent(checks -> lastStreaming = Optional.of(new Timed<>(checks, now)));
@@ -93,22 +102,18 @@ public final class HealthChecks {
 
   /** Whether Primacy controls the server, or is taking it over. */
   public boolean isManaged() {
-    return latest
-        .map(last -> last.value().memory())
-        .filter(AgentMemory::enrolled)
-        .map(AgentMemory::goal)
-        .filter(goal -> !(goal instanceof Goal.Observe || goal instanceof Goal.Enrol))
-        .isPresent();
+    return isManaged;
   }
 
-  /**
-   * Whether a new agent knows enough for its answers. A standby needs its lag from a manager.
-   *
-   * @param patience how long after the first report a silent server or manager is waited for
-   */
-  boolean isInformed(Duration patience) {
+  private static boolean isManaged(AgentMemory memory) {
+    return memory.enrolled()
+        && !(memory.goal() instanceof Goal.Observe || memory.goal() instanceof Goal.Enrol);
+  }
+
+  /** Whether a new agent knows enough for its answers. A standby needs its lag from a manager. */
+  boolean isInformed() {
     return latest.isPresent()
-        && (!isWithin(patience, firstReportAt)
+        && (!isWithin(START_GRACE_PERIOD, firstReportAt)
             || lastStreaming.isPresent()
             || lastAnswering
                 .filter(last -> !(last.server() instanceof ObservedServer.Standby))

@@ -24,7 +24,7 @@ import java.util.function.Supplier;
  */
 public final class PatroniApi implements HttpHandler {
   private static final int NO_BODY = -1;
-  static final List<String> METHODS = List.of("GET", "HEAD", "OPTIONS");
+  private static final List<String> METHODS = List.of("GET", "HEAD", "OPTIONS");
 
   private record Answer(int status, String type, String body) {
     Answer(int status, JsonObject body) {

@@ -13,6 +13,7 @@ import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.metrics.Metrics;
+import dev.primacy.os.Deadline;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
@@ -22,7 +23,7 @@ import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
+import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -32,6 +33,7 @@ final class AgentPortsTest {
 
   // No other test listens here, and no connection begins here.
   private static final String HOST = "127.0.80.8";
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   @TempDir private Path data;
   private HealthChecks checks = new HealthChecks(() -> {});
@@ -85,18 +87,38 @@ final class AgentPortsTest {
         assertThat(listens(ports)).isTrue();
         assertThat(ports.findings()).isEmpty();
       }
+      assertThat(ports.needsPolling()).isFalse();
       checks.onReport(report(OBSERVE, ALONE));
+      assertThat(ports.needsPolling()).as("after a release").isTrue();
       assertThat(listens(ports)).as("after a release").isTrue();
     }
   }
 
   @Test
-  void aCheckWaitsForTheFirstReport() throws IOException {
-    Files.delete(data.resolve("patroni.dynamic.json"));
+  void aReleasedNodeWatchesForPatroniAgain() throws Exception {
+    pause(true);
+    checks.onReport(report(ADOPT, ALONE));
+    try (AgentPorts ports = ports()) {
+      ports.onReport();
+      assertThat(isListening()).isTrue();
+      checks.onReport(report(OBSERVE, ALONE));
+      ports.onReport();
+      try (var _ = patroni()) {
+        assertThat(Deadline.after(TIMEOUT).await(Duration.ofMillis(5), () -> !isListening()))
+            .isTrue();
+      }
+    }
+  }
+
+  @Test
+  void aRestartedAgentTakesPatronisPortAtOnceAndACheckWaitsForTheFirstReport() throws IOException {
     checks = new HealthChecks(() -> {});
+    checks.onStart(report(ADOPT, ALONE).memory());
     try (var _ = ports();
         Socket caller = new Socket(InetAddress.ofLiteral(HOST), port)) {
-      caller.getOutputStream().write("GET /primary HTTP/1.0\n\n".getBytes(StandardCharsets.UTF_8));
+      caller
+          .getOutputStream()
+          .write("GET /primary HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.UTF_8));
       caller.setSoTimeout(500);
       assertThatThrownBy(caller.getInputStream()::read).isInstanceOf(SocketTimeoutException.class);
       caller.setSoTimeout(0);
@@ -121,11 +143,6 @@ final class AgentPortsTest {
         new ClusterId("c"),
         Optional.of(new HealthAddress(new Address(HOST, port), Optional.empty())),
         data,
-        new StandInProcess(
-            new ClusterId("c"),
-            new StandInState.Host(
-                    new ClusterId("c"), List.of(), "", "", new Address(HOST, 1), "", "", "")
-                .toSessionSettings()),
         checks,
         exchange ->
             exchange.sendResponseHeaders(checks.passes(exchange.getRequestURI()) ? 200 : 503, -1),
@@ -147,6 +164,10 @@ final class AgentPortsTest {
 
   private boolean listens(AgentPorts ports) throws IOException {
     ports.updateSharedPorts();
+    return isListening();
+  }
+
+  private boolean isListening() throws IOException {
     try (var _ = new Socket(InetAddress.ofLiteral(HOST), port)) {
       return true;
     } catch (ConnectException e) {

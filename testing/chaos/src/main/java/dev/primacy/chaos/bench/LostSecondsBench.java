@@ -260,7 +260,6 @@ final class LostSecondsBench implements Callable<Integer> {
       new LoadTrials(tool.title, cluster, profile, spec.binDir(), limit).run(left, report);
       if (restSeconds != null) {
         out.println("measuring the cost at rest");
-        cluster.startStandIns();
         report.addCost(tool.title, CostAtRest.measure(Duration.ofSeconds(restSeconds)));
       }
     }

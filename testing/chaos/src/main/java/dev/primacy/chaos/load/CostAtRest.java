@@ -24,7 +24,6 @@ public final class CostAtRest {
     MANAGER("manager", ".*\\.cli\\.Main manager .*"),
     AGENT("agent", ".*\\.cli\\.Main agent .*"),
     ADAPTER("PgBouncer's adapter", ".*\\.cli\\.Main pooler .*"),
-    STAND_IN("stand-in for health checks", ".*\\.StandIn .*"),
     PATRONI("Patroni", "\\S*python.*/patroni\\.yaml"),
     TRACKER("Python's resource tracker", ".*multiprocessing\\.resource_tracker.*"),
     ETCD("etcd", ".*/etcd\\.yaml");

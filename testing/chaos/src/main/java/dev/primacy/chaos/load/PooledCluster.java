@@ -53,9 +53,6 @@ public interface PooledCluster extends AutoCloseable {
    */
   void prepareTrial(Duration limit);
 
-  /** Lets the tool start the processes that it runs only behind a load balancer. */
-  default void startStandIns() throws IOException {}
-
   /** Returns the tool's present problems and warnings. */
   default List<Diagnostic> listDiagnostics() {
     return List.of();

@@ -19,9 +19,6 @@ import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
 import java.io.IOException;
-import java.net.HttpURLConnection;
-import java.net.Proxy;
-import java.net.URI;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
@@ -118,24 +115,6 @@ public final class PooledPrimacy implements PooledCluster {
             status ->
                 status.getClustersList().stream().anyMatch(each -> each.getPoolersCount() > 0));
     var _ = cluster.resumeFailovers();
-  }
-
-  /** An agent takes a repeated check of its role for a load balancer. */
-  @Override
-  public void startStandIns() throws IOException {
-    for (PlannedNode node : cluster.plan().nodes()) {
-      checkRole(node);
-      checkRole(node);
-    }
-  }
-
-  private static void checkRole(PlannedNode node) throws IOException {
-    var check =
-        (HttpURLConnection)
-            URI.create("http://" + node.http() + "/primary").toURL().openConnection(Proxy.NO_PROXY);
-    check.setReadTimeout((int) LoadTrials.LIMIT.toMillis());
-    int _ = check.getResponseCode();
-    check.disconnect();
   }
 
   @Override
