@@ -23,7 +23,6 @@ import dev.primacy.core.time.MonoTime;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.Page;
 import dev.primacy.ports.HttpListener;
-import dev.primacy.ports.HttpListener.Binding;
 import io.grpc.InsecureChannelCredentials;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -153,7 +152,6 @@ final class AgentGaugesTest {
     HttpListener http =
         AgentPages.serve(
             new Address("127.0.0.1", 0),
-            Binding.ALONE,
             Optional.empty(),
             new ClusterId("orders"),
             HttpExchange::close,

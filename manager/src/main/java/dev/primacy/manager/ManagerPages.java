@@ -12,7 +12,6 @@ import dev.primacy.manager.rpc.PortOpener;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.MetricsPage;
 import dev.primacy.ports.HttpListener;
-import dev.primacy.ports.HttpListener.Binding;
 import dev.primacy.ports.HttpPort;
 import dev.primacy.tls.CertificateLimits;
 import dev.primacy.tls.TlsFiles;
@@ -63,9 +62,7 @@ final class ManagerPages {
         () ->
             HttpPort.open(
                 new InetSocketAddress(address.host(), address.port()),
-                Binding.ALONE,
                 tls,
-                Thread::startVirtualThread,
                 HttpPort.guardAgainstRevoked(tls, pages)));
   }
 

@@ -2,8 +2,9 @@ package dev.primacy.ports;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
+import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsExchange;
-import dev.primacy.ports.HttpListener.Binding;
+import com.sun.net.httpserver.HttpsParameters;
 import dev.primacy.tls.CertificateLimits;
 import dev.primacy.tls.CertificateRole;
 import dev.primacy.tls.RevokedCertificates;
@@ -14,8 +15,8 @@ import java.nio.charset.StandardCharsets;
 import java.security.cert.CertificateException;
 import java.util.EnumSet;
 import java.util.Optional;
-import java.util.concurrent.Executor;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
 
 /** Opens a port for health and metrics: HTTPS for callers with a certificate, or plain HTTP. */
 public final class HttpPort {
@@ -74,25 +75,25 @@ public final class HttpPort {
 
   /** Serves pages on a port. With TLS, it asks each caller for a certificate. */
   public static HttpListener open(
-      InetSocketAddress address,
-      Binding binding,
-      Optional<TlsFiles> tls,
-      Executor threads,
-      HttpHandler pages)
-      throws IOException {
-    Optional<SSLContext> context =
-        tls.map(own -> own.createSslContext(EnumSet.allOf(CertificateRole.class)));
-    return new HttpListener(address, binding, context, true, threads, pages);
+      InetSocketAddress address, Optional<TlsFiles> tls, HttpHandler pages) throws IOException {
+    return new HttpListener(address, tls.map(HttpPort::configureMutualTls), pages);
+  }
+
+  private static HttpsConfigurator configureMutualTls(TlsFiles tls) {
+    SSLContext context = tls.createSslContext(EnumSet.allOf(CertificateRole.class));
+    return new HttpsConfigurator(context) {
+      @Override
+      public void configure(HttpsParameters connection) {
+        SSLParameters parameters = context.getDefaultSSLParameters();
+        parameters.setNeedClientAuth(true);
+        connection.setSSLParameters(parameters);
+      }
+    };
   }
 
   /** Serves pages on a port that asks no caller for a certificate. */
   public static HttpListener openToAll(
-      InetSocketAddress address,
-      Binding binding,
-      Optional<SSLContext> tls,
-      Executor threads,
-      HttpHandler pages)
-      throws IOException {
-    return new HttpListener(address, binding, tls, false, threads, pages);
+      InetSocketAddress address, Optional<SSLContext> tls, HttpHandler pages) throws IOException {
+    return new HttpListener(address, tls.map(HttpsConfigurator::new), pages);
   }
 }

@@ -1,8 +1,11 @@
 package dev.primacy.ports;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.primacy.ports.HttpListener.Binding;
+import com.sun.management.UnixOperatingSystemMXBean;
+import com.sun.net.httpserver.HttpHandler;
 import dev.primacy.tls.CertificateHolder;
 import dev.primacy.tls.CertificateRole;
 import dev.primacy.tls.CredentialFiles;
@@ -11,18 +14,23 @@ import dev.primacy.tls.TlsFiles;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.lang.management.ManagementFactory;
+import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,26 +39,24 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class HttpPortTest {
   private static final InetSocketAddress ANY_PORT =
       new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+  private static final HttpHandler OK = exchange -> exchange.sendResponseHeaders(200, -1);
+  // Far less than slow callers would need to time out.
+  private static final int TIMEOUT_MILLIS = 10_000;
 
   @TempDir private Path directory;
+  private final List<Socket> strangers = new ArrayList<>();
 
   @Test
-  void servesOnlyCallersWithACertificateAndTellsPlainOnesSo() throws Exception {
+  void servesOnlyCallersWithACertificate() throws Exception {
     Path file =
         TestCa.create(directory).issue(new CertificateHolder(CertificateRole.MANAGER, "m1"), 1);
     TlsFiles tls = TlsFiles.open(file, System.out::println);
     Set<CertificateRole> managers = Set.of(CertificateRole.MANAGER);
     SSLContext anonymous = SSLContext.getInstance("TLS");
     anonymous.init(null, new TrustManager[] {tls.createTrustManager(managers)}, null);
-    HttpListener server =
-        HttpPort.open(
-            new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-            Binding.ALONE,
-            Optional.of(tls),
-            Thread::startVirtualThread,
-            exchange -> exchange.sendResponseHeaders(200, -1));
+    HttpListener server = HttpPort.open(ANY_PORT, Optional.of(tls), OK);
     try {
-      assertThat(firstLine(server, new Socket())).isEqualTo("HTTP/1.1 400 This port needs HTTPS");
+      assertThat(firstLine(server, new Socket())).doesNotContain("HTTP/");
       assertThat(firstLine(server, anonymous.getSocketFactory().createSocket()))
           .doesNotContain("HTTP/");
       assertThat(
@@ -75,12 +81,7 @@ final class HttpPortTest {
         },
         null);
     HttpListener server =
-        HttpPort.openToAll(
-            new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-            Binding.ALONE,
-            Optional.of(CredentialFiles.createSslContext(file, file)),
-            Thread::startVirtualThread,
-            exchange -> exchange.sendResponseHeaders(200, -1));
+        HttpPort.openToAll(ANY_PORT, Optional.of(CredentialFiles.createSslContext(file, file)), OK);
     try {
       assertThat(firstLine(server, anonymous.getSocketFactory().createSocket()))
           .doesNotContain("HTTP/");
@@ -92,67 +93,130 @@ final class HttpPortTest {
     }
   }
 
-  /** The strangers have the caller's address, as behind a NAT. */
   @ParameterizedTest
-  @ValueSource(strings = {"", "GET / HTTP/1.1\r\nHost: ", "GET / HTTP/1.1\r\n\r\n"})
-  void idleConnectionsKeepNoCallerOut(String said) throws IOException {
-    HttpListener server =
-        HttpPort.openToAll(
-            ANY_PORT,
-            Binding.ALONE,
-            Optional.empty(),
-            Thread::startVirtualThread,
-            exchange -> exchange.sendResponseHeaders(200, -1));
-    List<Socket> idle = new ArrayList<>();
-    try {
-      for (int i = 0; i < 500; i++) {
-        idle.add(new Socket(ANY_PORT.getAddress(), server.address().getPort()));
-        idle.getLast().getOutputStream().write(said.getBytes(StandardCharsets.UTF_8));
-      }
-      Socket check = new Socket();
-      check.setSoTimeout(10_000); // far less than the idle ones would need to expire
-      assertThat(firstLine(server, check)).startsWith("HTTP/");
-    } finally {
-      for (Socket socket : idle) {
-        socket.close();
-      }
-      server.close();
+  @ValueSource(
+      strings = {
+        "",
+        "GET / HTTP/1.1\r\nHost: ",
+        "POST / HTTP/1.1\r\nContent-Length: 9\r\n\r\n",
+        "GET / HTTP/1.1\r\n\r\n"
+      })
+  void slowCallersKeepNoCheckOut(String said) throws IOException {
+    try (HttpListener server = HttpPort.openToAll(ANY_PORT, Optional.empty(), OK)) {
+      connectStrangers(server, said);
+      assertThat(firstLine(server, new Socket())).isEqualTo("HTTP/1.1 200 OK");
     }
   }
 
   @Test
-  void aFloodClosesOnlyItsOwnConnections() throws IOException {
-    List<Socket> flood = new ArrayList<>();
-    try (HttpListener server =
-            HttpPort.openToAll(
-                ANY_PORT,
-                Binding.ALONE,
-                Optional.empty(),
-                Thread::startVirtualThread,
-                exchange -> exchange.sendResponseHeaders(200, -1));
-        Socket slow = new Socket(ANY_PORT.getAddress(), server.address().getPort())) {
-      for (int i = 0; i < 110; i++) {
-        flood.add(
-            new Socket(
-                ANY_PORT.getAddress(), slow.getPort(), InetAddress.ofLiteral("127.0.0.66"), 0));
-      }
-      assertThat(flood.getFirst().getInputStream().read()).isNegative();
-      slow.getOutputStream().write("GET / HTTP/1.0\n\n".getBytes(StandardCharsets.UTF_8));
-      assertThat(slow.getInputStream()).asString(StandardCharsets.UTF_8).startsWith("HTTP/1.1 200");
-    } finally {
-      for (Socket socket : flood) {
-        socket.close();
+  void slowHandshakesKeepNoCheckOut() throws IOException {
+    Path file =
+        TestCa.create(directory).issue(new CertificateHolder(CertificateRole.MANAGER, "m1"), 1);
+    TlsFiles tls = TlsFiles.open(file, System.out::println);
+    SSLContext caller = tls.createSslContext(Set.of(CertificateRole.MANAGER));
+    try (HttpListener server = HttpPort.open(ANY_PORT, Optional.of(tls), OK)) {
+      connectStrangers(server, "\26\3\1"); // the beginning of a handshake
+      assertThat(firstLine(server, caller.getSocketFactory().createSocket()))
+          .isEqualTo("HTTP/1.1 200 OK");
+    }
+  }
+
+  @Test
+  void slowCallersAreAbortedBeforeACheckThatWaitsForItsAnswer() throws Exception {
+    CompletableFuture<Boolean> hasBegun = new CompletableFuture<>();
+    CompletableFuture<Boolean> mayAnswer = new CompletableFuture<>();
+    HttpHandler slowPage =
+        exchange -> {
+          hasBegun.complete(true);
+          var _ = mayAnswer.join();
+          OK.handle(exchange);
+        };
+    try (HttpListener server = HttpPort.openToAll(ANY_PORT, Optional.empty(), slowPage);
+        Socket check = send(server, "OPTIONS / HTTP/1.0\r\n\r\n")) {
+      var _ = hasBegun.get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+      Socket slowest = send(server, "GET");
+      strangers.add(slowest);
+      connectStrangers(server, "GET");
+      assertThat(slowest.getInputStream().read()).isNegative();
+      mayAnswer.complete(true);
+      assertThat(check.getInputStream()).asString(UTF_8).startsWith("HTTP/1.1 200");
+    }
+  }
+
+  @Test
+  void callersThatLeaveBeforeTheirAnswerUseUpNoConnections() throws Exception {
+    Semaphore hasBegun = new Semaphore(0);
+    Semaphore mayAnswer = new Semaphore(0);
+    HttpHandler page =
+        exchange -> {
+          hasBegun.release();
+          mayAnswer.acquireUninterruptibly();
+          exchange.sendResponseHeaders(200, 1);
+          exchange.getResponseBody().write('x');
+        };
+    try (HttpListener server = HttpPort.openToAll(ANY_PORT, Optional.empty(), page)) {
+      for (int i = 0; i < HttpListener.MAX_CONNECTIONS + 100; i++) {
+        try (Socket caller = send(server, "GET / HTTP/1.0\r\n\r\n")) {
+          assertThat(hasBegun.tryAcquire(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+          caller.setSoLinger(true, 0); // resets the connection, as HAProxy does
+        }
+        mayAnswer.release();
       }
     }
   }
 
+  @Test
+  void refusesLargeHeadersAndAPathThatLooksLikeAHost() throws IOException {
+    try (HttpListener server = HttpPort.openToAll(ANY_PORT, Optional.empty(), OK)) {
+      assertThat(firstLine(server, new Socket(), "/" + "x".repeat(9000))).doesNotContain("HTTP/");
+      assertThat(firstLine(server, new Socket(), "//replica/")).startsWith("HTTP/1.1 404");
+    }
+  }
+
+  @Test
+  void aTakenPortLeaksNoFileDescriptor() throws IOException {
+    var process = (UnixOperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
+    try (HttpListener first = HttpPort.openToAll(ANY_PORT, Optional.empty(), OK)) {
+      long before = process.getOpenFileDescriptorCount();
+      for (int i = 0; i < 200; i++) {
+        assertThatThrownBy(() -> HttpPort.openToAll(first.address(), Optional.empty(), OK))
+            .isInstanceOf(BindException.class);
+      }
+      assertThat(process.getOpenFileDescriptorCount()).isLessThan(before + 100);
+    }
+  }
+
+  @AfterEach
+  void closeStrangers() throws IOException {
+    for (Socket stranger : strangers) {
+      stranger.close();
+    }
+  }
+
+  private void connectStrangers(HttpListener server, String said) throws IOException {
+    for (int i = 0; i < 4 * RequestThreads.MAX_THREADS; i++) {
+      strangers.add(send(server, said));
+    }
+  }
+
+  private static Socket send(HttpListener server, String text) throws IOException {
+    Socket socket = new Socket(ANY_PORT.getAddress(), server.address().getPort());
+    socket.setSoTimeout(TIMEOUT_MILLIS);
+    socket.getOutputStream().write(text.getBytes(UTF_8));
+    return socket;
+  }
+
   private static String firstLine(HttpListener server, Socket socket) {
+    return firstLine(server, socket, "/");
+  }
+
+  private static String firstLine(HttpListener server, Socket socket, String path) {
     try (socket) {
+      socket.setSoTimeout(TIMEOUT_MILLIS);
       socket.connect(server.address());
-      socket.getOutputStream().write("GET / HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.UTF_8));
+      socket.getOutputStream().write(("GET " + path + " HTTP/1.0\r\n\r\n").getBytes(UTF_8));
       return String.valueOf(
-          new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8))
-              .readLine());
+          new BufferedReader(new InputStreamReader(socket.getInputStream(), UTF_8)).readLine());
     } catch (IOException e) {
       return e.toString();
     }

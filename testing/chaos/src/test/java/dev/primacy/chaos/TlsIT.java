@@ -15,6 +15,7 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.metrics.Page;
+import dev.primacy.ports.ConnectionLimit;
 import dev.primacy.postgres.datadir.TlsDirectory;
 import dev.primacy.postgres.process.Libc;
 import dev.primacy.tls.CertificateHolder;
@@ -434,7 +435,8 @@ class TlsIT {
       failOver(cluster);
       for (long manager : managers) {
         assertThat(Path.of("/proc/" + manager + "/fd").toFile().list())
-            .hasSizeLessThan(PortAttack.CONNECTIONS);
+            // The HTTP port may keep all of its strangers, which cost it little.
+            .hasSizeLessThan(PortAttack.CONNECTIONS + 2 * ConnectionLimit.MAX_PER_ADDRESS);
       }
       CLUSTER.requireAllRows(writer);
     }

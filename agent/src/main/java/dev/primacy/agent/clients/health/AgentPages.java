@@ -6,9 +6,7 @@ import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.MetricsPage;
-import dev.primacy.os.TaskSupervisor;
 import dev.primacy.ports.HttpListener;
-import dev.primacy.ports.HttpListener.Binding;
 import dev.primacy.ports.HttpPort;
 import dev.primacy.tls.TlsFiles;
 import java.io.IOException;
@@ -21,40 +19,19 @@ public final class AgentPages {
 
   private AgentPages() {}
 
-  /** Serves the metrics and Patroni's pages. */
+  /** Serves the metrics and Patroni's pages to the callers that may see this cluster. */
   public static HttpListener serve(
-      Address address,
-      Binding binding,
-      Optional<TlsFiles> tls,
-      ClusterId cluster,
-      HttpHandler api,
-      Metrics metrics)
+      Address address, Optional<TlsFiles> tls, ClusterId cluster, HttpHandler api, Metrics metrics)
       throws IOException {
     HttpHandler metricsPage = new MetricsPage(metrics);
-    return serve(
-        address,
-        binding,
-        tls,
-        cluster,
+    HttpHandler pages =
         exchange ->
             (exchange.getRequestURI().getPath().startsWith(MetricsPage.PATH) ? metricsPage : api)
-                .handle(exchange));
-  }
-
-  /** Serves pages to the callers that may see this cluster. */
-  static HttpListener serve(
-      Address address,
-      Binding binding,
-      Optional<TlsFiles> tls,
-      ClusterId cluster,
-      HttpHandler pages)
-      throws IOException {
+                .handle(exchange);
     try {
       return HttpPort.open(
           new InetSocketAddress(address.host(), address.port()),
-          binding,
           tls,
-          TaskSupervisor.current().executor(),
           HttpPort.guardAgainstRevoked(tls, HttpPort.restrictToCluster(cluster.name(), pages)));
     } catch (IOException e) {
       throw buildListenFailure(address, "agent.http", e);
@@ -62,16 +39,10 @@ public final class AgentPages {
   }
 
   /** Serves only Patroni's pages, to callers without a certificate. */
-  static HttpListener serveHealth(
-      Address address, Binding binding, Optional<SSLContext> tls, HttpHandler api)
+  static HttpListener serveHealth(Address address, Optional<SSLContext> tls, HttpHandler api)
       throws IOException {
     try {
-      return HttpPort.openToAll(
-          new InetSocketAddress(address.host(), address.port()),
-          binding,
-          tls,
-          TaskSupervisor.current().executor(),
-          api);
+      return HttpPort.openToAll(new InetSocketAddress(address.host(), address.port()), tls, api);
     } catch (IOException e) {
       throw buildListenFailure(address, "agent.health", e);
     }

@@ -12,7 +12,6 @@ import dev.primacy.metrics.Metrics;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.ports.HttpListener;
-import dev.primacy.ports.HttpListener.Binding;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.datadir.PostgresTls;
 import dev.primacy.tls.CredentialFiles;
@@ -94,11 +93,7 @@ public final class AgentPorts implements AutoCloseable {
         expectsPatroni || patroni.hasLeftTrace()
             ? patroni.port().orElse(health.isPresent() ? forChecks.address().port() : USUAL_PORT)
             : 0;
-    add(
-        new Port(
-            http,
-            true,
-            () -> AgentPages.serve(http, Binding.ALONE, tls, cluster, this::answer, metrics)));
+    add(new Port(http, true, () -> AgentPages.serve(http, tls, cluster, this::answer, metrics)));
     if (health.isPresent()) {
       add(createHealthPort(forChecks.address(), true));
     }
@@ -144,7 +139,9 @@ public final class AgentPorts implements AutoCloseable {
 
   private static void await(Duration limit, BooleanSupplier condition) throws IOException {
     try {
-      boolean _ = Deadline.after(limit).await(POLL, condition::getAsBoolean);
+      // A full port aborts a request with an interrupt.
+      Deadline end = Deadline.after(limit, Thread.currentThread()::isInterrupted);
+      boolean _ = end.await(POLL, condition::getAsBoolean);
     } catch (SQLException e) {
       throw new IOException(e);
     }
@@ -155,10 +152,7 @@ public final class AgentPorts implements AutoCloseable {
     Optional<PostgresTls.KeyFiles> files = forChecks.tls();
     Optional<SSLContext> tls =
         files.isPresent() ? Optional.of(createSslContext(files.get())) : Optional.empty();
-    return new Port(
-        address,
-        isRequired,
-        () -> AgentPages.serveHealth(address, Binding.ALONE, tls, this::answer));
+    return new Port(address, isRequired, () -> AgentPages.serveHealth(address, tls, this::answer));
   }
 
   private static SSLContext createSslContext(PostgresTls.KeyFiles files) throws IOException {

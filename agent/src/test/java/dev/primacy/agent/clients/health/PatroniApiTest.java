@@ -25,7 +25,6 @@ import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.ports.HttpListener;
-import dev.primacy.ports.HttpListener.Binding;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -68,7 +67,6 @@ final class PatroniApiTest {
     http =
         AgentPages.serveHealth(
             new Address("127.0.0.1", 0),
-            Binding.ALONE,
             Optional.empty(),
             new PatroniApi(checks, node, () -> count(Optional.empty()), () -> count(status)));
   }
