@@ -8,25 +8,5 @@
   </parent>
   <artifactId>primacy-os</artifactId>
   <name>Primacy OS</name>
-  <description>What Primacy's processes need of their host: files, programs, background tasks, clocks and ports.</description>
-  <dependencies>
-    <dependency>
-      <groupId>dev.primacy</groupId>
-      <artifactId>primacy-api</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>dev.primacy</groupId>
-      <artifactId>primacy-api</artifactId>
-      <version>${project.version}</version>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <!-- For TestCa. -->
-      <groupId>org.bouncycastle</groupId>
-      <artifactId>bcpkix-jdk18on</artifactId>
-      <scope>test</scope>
-    </dependency>
-  </dependencies>
+  <description>What Primacy's processes need of their host: files, programs, background tasks and clocks.</description>
 </project>

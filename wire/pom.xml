@@ -8,7 +8,7 @@
   </parent>
   <artifactId>primacy-wire</artifactId>
   <name>Primacy wire</name>
-  <description>Converts the messages between agents and managers to and from the types of core.</description>
+  <description>Converts the messages between agents and managers to and from the types of core, and guards their ports.</description>
   <dependencies>
     <dependency>
       <groupId>dev.primacy</groupId>
@@ -31,6 +31,19 @@
       <artifactId>primacy-core</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.primacy</groupId>
+      <artifactId>primacy-api</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <!-- For TestCa. -->
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcpkix-jdk18on</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>
