@@ -7,6 +7,7 @@ import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.ProgramRunner;
+import dev.primacy.os.linux.RunningProcesses;
 import dev.primacy.postgres.session.SecretStatement;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -15,6 +16,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
@@ -59,11 +61,13 @@ public final class NodePostgres {
   }
 
   private static boolean runsInDirectory(ProcessHandle process, Path dataDir) {
+    int pid = (int) process.pid();
     try {
-      return Files.isSameFile(Path.of("/proc", Long.toString(process.pid()), "cwd"), dataDir);
+      return Files.isSameFile(RunningProcesses.toWorkingDirectoryLink(pid), dataDir);
     } catch (AccessDeniedException e) {
       // In a container, root may usually not look into the processes of another user.
-      return readTitle(process).contains("\0-D\0" + dataDir + "\0");
+      List<String> option = List.of("-D", dataDir.toString());
+      return Collections.indexOfSubList(RunningProcesses.readArguments(pid), option) > 0;
     } catch (IOException e) {
       return false;
     }
@@ -87,16 +91,9 @@ public final class NodePostgres {
 
   /** Returns the server's processes whose title contains this word. */
   public List<ProcessHandle> listProcesses(String kind) {
-    return listProcesses().stream().filter(process -> readTitle(process).contains(kind)).toList();
-  }
-
-  private static String readTitle(ProcessHandle process) {
-    try {
-      return Files.readString(
-          Path.of("/proc", Long.toString(process.pid()), "cmdline"), ISO_8859_1);
-    } catch (IOException e) {
-      return ""; // it has ended
-    }
+    return listProcesses().stream()
+        .filter(process -> RunningProcesses.readTitle((int) process.pid()).contains(kind))
+        .toList();
   }
 
   void stop() {

@@ -1,13 +1,13 @@
 package dev.primacy.localcluster;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
 import dev.primacy.os.ProgramRunner;
+import dev.primacy.os.linux.SharedMemory;
+import dev.primacy.postgres.process.Postmaster;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Removes the System V shared memory segment that a killed postmaster leaves in the kernel.
@@ -16,37 +16,19 @@ import java.util.List;
  */
 final class OrphanedMemory {
 
-  private static final Path TABLE = Path.of("/proc/sysvipc/shm");
   private static final Duration LIMIT = Duration.ofSeconds(5);
-  private static final int LINE = 6;
-  private static final int ATTACHED = 6;
 
   private OrphanedMemory() {}
 
   /** Removes the segment that {@code postmaster.pid} names, if no process is attached to it. */
   static void remove(Path dataDir) {
     try {
-      List<String> named =
-          Files.readAllLines(dataDir.resolve("postmaster.pid"), ISO_8859_1).stream()
-              .skip(LINE)
-              .limit(1)
-              .flatMap(line -> splitWords(line).stream())
-              .toList();
-      boolean orphaned =
-          named.size() == 2
-              && Files.readAllLines(TABLE).stream()
-                  .map(OrphanedMemory::splitWords)
-                  .anyMatch(
-                      row -> row.subList(0, 2).equals(named) && row.get(ATTACHED).equals("0"));
-      if (orphaned) {
-        ProgramRunner.run(List.of("ipcrm", "-m", named.getLast()), "", LIMIT);
+      Optional<SharedMemory> memory = Postmaster.of(dataDir).flatMap(Postmaster::memory);
+      if (memory.isPresent() && memory.get().isOrphaned()) {
+        ProgramRunner.run(List.of("ipcrm", "-m", Long.toString(memory.get().id())), "", LIMIT);
       }
     } catch (IOException e) {
-      // No such file: the server was stopped cleanly and left no segment.
+      // The segment stays until the host restarts.
     }
-  }
-
-  private static List<String> splitWords(String line) {
-    return List.of(line.strip().split("\\s+", -1));
   }
 }

@@ -37,6 +37,14 @@ final class HouseRules {
                   "a method that acts, named by a participle: use a verb",
                   ".*\\bvoid [a-z]+[a-df-z]ed\\(.*")
               .in(HouseRules::isProduct),
+          line(
+                  "a path in /proc or /sys outside the module os: add a method there",
+                  "(?!\\s*(//|/?\\*)).*((?<![\\w.])(\\.\\.)?/(proc|sys)(/[^\\s\"]*)?[\";]|\"(proc|sys)[/\"]).*")
+              .in(HouseRules::isProductOutsideOs),
+          line(
+                  "a call of the C library outside the module os: add a method to Libc",
+                  ".*\\bjava\\.lang\\.foreign\\.(Linker|SymbolLookup)\\b.*")
+              .in(HouseRules::isProductOutsideOs),
           line("an author: the history knows", "\\s*\\*? ?@author .*"),
           line(
               "commented-out code",
@@ -83,6 +91,10 @@ final class HouseRules {
 
   private static boolean isProduct(String path) {
     return path.contains("/src/main/") && !path.startsWith("testing/");
+  }
+
+  private static boolean isProductOutsideOs(String path) {
+    return isProduct(path) && path.endsWith(".java") && !path.startsWith("os/");
   }
 
   private static boolean isTest(String path) {

@@ -75,6 +75,10 @@ final class HouseRulesTest {
           code in a comment          | core/src/main/java/A.java       | // retu~rn total;
           a default in core          | core/src/main/java/A.java       | defau~lt -> this;
           a participle that acts     | core/src/main/java/A.java       | void renewed(Lease lease) {
+          a file in /proc            | agent/src/main/java/A.java      | Path.of("/proc/" + pid)
+          a relative way to /sys     | agent/src/main/java/A.java      | dev.resolve("../sys/class/" + name)
+          a script that writes /proc | agent/src/main/java/A.java      | "echo 1 >/proc/self/oom_score_adj; exec a"
+          a call of the C library    | agent/src/main/java/A.java      | import java.lang.foreign.Linker;
           a vague class              | api/src/main/java/a/StringUtils.java   | class
           a vague package            | api/src/main/java/a/common/Names.java  | class
           a manager of something     | agent/src/main/java/a/SlotManager.java | class
@@ -93,6 +97,8 @@ final class HouseRulesTest {
           agent/src/main/java/a/Loop.java    | Thread.sl~eep(10);
           agent/src/main/java/a/Loop.java    | default -> throw new IllegalStateException();
           agent/src/main/java/a/Loop.java    | // Then it returns total; see the manual, 27.2.
+          agent/src/main/java/a/Loop.java    | "look at /sys/class/watchdog for the reason"
+          os/src/main/java/a/Kernel.java     | Path.of("/proc/sys")
           README.md                          | the default lies in /tmp
           README.md                          | ${dir}/wo~rk/file, network/tmpfs and Todo lists
           """)

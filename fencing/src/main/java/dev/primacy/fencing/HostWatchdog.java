@@ -9,6 +9,7 @@ import dev.primacy.core.order.Lease;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.units.Units;
 import dev.primacy.os.BackgroundTask;
+import dev.primacy.os.linux.WatchdogDevice;
 import dev.primacy.postgres.Findings;
 import java.io.IOException;
 import java.time.Duration;

@@ -4,6 +4,7 @@ import dev.primacy.core.order.Lease;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.NewerStateException;
+import dev.primacy.os.linux.Sysctl;
 import dev.primacy.postgres.datadir.AgentFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -25,18 +26,17 @@ import java.util.Optional;
 public final class LeaseFile {
 
   private static final String VERSION = "primacy agent lease 1";
-  private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
 
   private final Path file;
-  private final Path bootId;
+  private final Sysctl kernel;
 
   public LeaseFile(Path directory) {
-    this(directory, BOOT_ID);
+    this(directory, Sysctl.HOST);
   }
 
-  LeaseFile(Path directory, Path bootId) {
+  LeaseFile(Path directory, Sysctl kernel) {
     this.file = AgentFile.LEASE.pathIn(directory);
-    this.bootId = bootId;
+    this.kernel = kernel;
   }
 
   /** Reads the lease of an earlier agent; empty if there is none or it is from an earlier boot. */
@@ -89,22 +89,14 @@ public final class LeaseFile {
         "%s\n%s\n%d\n%d\n%d\n"
             .formatted(
                 VERSION,
-                readBootId(),
+                kernel.readBootId(),
                 held.agent(),
                 held.asked().nanos(),
                 held.length().toNanos()));
   }
 
   private boolean isThisBoot(String written) throws IOException {
-    String now = readBootId();
+    String now = kernel.readBootId();
     return !now.isEmpty() && now.equals(written);
-  }
-
-  private String readBootId() throws IOException {
-    try {
-      return Files.readString(bootId, StandardCharsets.UTF_8).strip();
-    } catch (NoSuchFileException e) {
-      return "";
-    }
   }
 }

@@ -2,13 +2,13 @@ package dev.primacy.fencing;
 
 import dev.primacy.monitor.IncarnationObservations;
 import dev.primacy.os.Deadline;
+import dev.primacy.os.linux.Libc;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.SettingsWriter;
 import dev.primacy.postgres.WalOriginals;
 import dev.primacy.postgres.datadir.WalEndAtFollow;
 import dev.primacy.postgres.process.EffectOutcome;
-import dev.primacy.postgres.process.Libc;
 import dev.primacy.postgres.process.Postmaster;
 import dev.primacy.postgres.session.ActivityViews;
 import dev.primacy.postgres.session.ServerState;

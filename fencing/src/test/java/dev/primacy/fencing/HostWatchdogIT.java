@@ -20,6 +20,7 @@ import dev.primacy.core.order.Lease;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.os.TaskSupervisor;
+import dev.primacy.os.linux.WatchdogDevice;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

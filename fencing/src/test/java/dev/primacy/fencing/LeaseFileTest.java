@@ -7,6 +7,7 @@ import dev.primacy.core.Releases;
 import dev.primacy.core.order.Lease;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.os.NewerStateException;
+import dev.primacy.os.linux.Sysctl;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,8 +28,9 @@ final class LeaseFileTest {
 
   @BeforeEach
   void boot() throws IOException {
-    bootId = Files.writeString(directory.resolve("boot_id"), "one\n");
-    file = new LeaseFile(directory, bootId);
+    bootId = Files.createDirectories(directory.resolve("kernel/random")).resolve("boot_id");
+    Files.writeString(bootId, "one\n");
+    file = new LeaseFile(directory, new Sysctl(directory));
   }
 
   @Test
@@ -39,7 +41,7 @@ final class LeaseFileTest {
   @Test
   void isFoundByTheNextAgent() throws IOException {
     file.save(Optional.of(LEASE));
-    assertThat(new LeaseFile(directory, bootId).load()).hasValue(LEASE);
+    assertThat(new LeaseFile(directory, new Sysctl(directory)).load()).hasValue(LEASE);
   }
 
   @Test
@@ -55,7 +57,7 @@ final class LeaseFileTest {
     file.save(Optional.of(LEASE));
     for (Path sample : Releases.list("agent")) {
       Releases.freeze(sample.resolve("lease"), Files.readAllBytes(directory.resolve("lease")));
-      assertThat(new LeaseFile(sample, bootId).load()).hasValue(LEASE);
+      assertThat(new LeaseFile(sample, new Sysctl(directory)).load()).hasValue(LEASE);
       assertThat(directory.resolve("lease")).hasSameBinaryContentAs(sample.resolve("lease"));
     }
   }

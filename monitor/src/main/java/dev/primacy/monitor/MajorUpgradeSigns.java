@@ -2,10 +2,10 @@ package dev.primacy.monitor;
 
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
+import dev.primacy.os.linux.RunningProcesses;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.process.Postmaster;
-import dev.primacy.postgres.process.RunningProcesses;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

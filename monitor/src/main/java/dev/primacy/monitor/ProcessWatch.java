@@ -1,7 +1,7 @@
 package dev.primacy.monitor;
 
 import dev.primacy.os.TaskSupervisor;
-import dev.primacy.postgres.process.Libc;
+import dev.primacy.os.linux.Libc;
 import java.time.Duration;
 import java.util.OptionalInt;
 import java.util.concurrent.locks.LockSupport;

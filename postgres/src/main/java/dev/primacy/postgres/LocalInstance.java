@@ -1,13 +1,13 @@
 package dev.primacy.postgres;
 
 import dev.primacy.core.cluster.ClusterConfiguration;
+import dev.primacy.os.linux.SharedMemory;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.ReplacementPaths;
 import dev.primacy.postgres.gate.ChangeGate;
 import dev.primacy.postgres.process.Postmaster;
-import dev.primacy.postgres.process.RunningProcesses;
-import dev.primacy.postgres.process.SharedMemory;
+import dev.primacy.postgres.process.ServerProcesses;
 import dev.primacy.postgres.session.KeptSession;
 import dev.primacy.postgres.session.OwnDatabase;
 import dev.primacy.postgres.session.ServerState;
@@ -245,7 +245,7 @@ public final class LocalInstance implements AutoCloseable {
     if (memory != null) {
       return memory.isAttached();
     }
-    return Files.isDirectory(config.dataDir()) && RunningProcesses.hasPostgresIn(config.dataDir());
+    return Files.isDirectory(config.dataDir()) && ServerProcesses.hasPostgresIn(config.dataDir());
   }
 
   /** Describes the remaining processes of the last start to operators, as a {@code ps} command. */

@@ -2,12 +2,12 @@ package dev.primacy.postgres;
 
 import dev.primacy.core.id.Address;
 import dev.primacy.os.FailureText;
+import dev.primacy.os.linux.Libc;
 import dev.primacy.postgres.config.ConfigurationFiles;
 import dev.primacy.postgres.config.HostOwnedFiles;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.InstalledVersion;
 import dev.primacy.postgres.datadir.LocalServerSettings;
-import dev.primacy.postgres.process.Libc;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;

@@ -7,10 +7,10 @@ import static dev.primacy.postgres.OwnedSettings.readFileErrors;
 
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.os.linux.Libc;
 import dev.primacy.postgres.datadir.AutoConf;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.process.EffectOutcome;
-import dev.primacy.postgres.process.Libc;
 import dev.primacy.postgres.process.Postmaster;
 import dev.primacy.postgres.session.SqlText;
 import dev.primacy.postgres.session.SuperuserSession;

@@ -1,6 +1,7 @@
 package dev.primacy.agent.adoption;
 
 import dev.primacy.os.DurableFiles;
+import dev.primacy.os.linux.RunningProcesses;
 import dev.primacy.postgres.config.HostOwnedFiles;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.TestedVersions;
@@ -36,7 +37,7 @@ record HostFileMatch(LocalServerSettings config, AdoptionPlan plan) {
           "set hot_standby = on, and restart this standby");
       return false;
     }
-    Path program = Files.readSymbolicLink(Path.of("/proc/" + running.get().pid() + "/exe"));
+    Path program = RunningProcesses.readExecutable(running.get().pid());
     Path own = config.programPath("postgres");
     if (Files.notExists(own)
         || !isSame(DurableFiles.parentOf(own.toRealPath()), DurableFiles.parentOf(program))) {

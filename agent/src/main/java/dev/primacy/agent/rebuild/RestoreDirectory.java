@@ -2,6 +2,8 @@ package dev.primacy.agent.rebuild;
 
 import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.os.linux.Libc;
+import dev.primacy.os.linux.RunningProcesses;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.InstalledVersion;
 import dev.primacy.postgres.datadir.LocalServerSettings;
@@ -11,9 +13,7 @@ import dev.primacy.postgres.datadir.Tablespaces;
 import dev.primacy.postgres.disk.DataMountCheck;
 import dev.primacy.postgres.disk.SeparateWalDisk;
 import dev.primacy.postgres.process.EffectOutcome;
-import dev.primacy.postgres.process.Libc;
 import dev.primacy.postgres.process.Postmaster;
-import dev.primacy.postgres.process.RunningProcesses;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -14,7 +14,7 @@ import dev.primacy.monitor.RecentInventory;
 import dev.primacy.monitor.client.ClientProbe;
 import dev.primacy.monitor.speed.StorageWaits;
 import dev.primacy.os.ProgramRunner;
-import dev.primacy.postgres.process.Libc;
+import dev.primacy.os.linux.Libc;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -6,7 +6,7 @@ import dev.primacy.core.id.Address;
 import dev.primacy.core.node.LocalEffect.Stop;
 import dev.primacy.core.observation.ProbeResult.Answer;
 import dev.primacy.monitor.ConnectionProbe;
-import dev.primacy.postgres.process.Libc;
+import dev.primacy.os.linux.Libc;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.net.InetAddress;

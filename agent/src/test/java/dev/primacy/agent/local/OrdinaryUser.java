@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.primacy.core.TestPostgres;
 import dev.primacy.os.DurableFiles;
-import dev.primacy.postgres.process.Libc;
+import dev.primacy.os.linux.Libc;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -9,7 +9,7 @@ import dev.primacy.core.node.ContractWorld.Hold;
 import dev.primacy.core.node.LocalEffect.LoadRule;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.ProgramRunner;
-import dev.primacy.postgres.process.Libc;
+import dev.primacy.os.linux.Libc;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.nio.file.Files;

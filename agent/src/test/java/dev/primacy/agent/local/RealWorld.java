@@ -4,7 +4,7 @@ import dev.primacy.core.node.ContractWorld;
 import dev.primacy.core.node.LocalServer;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.os.Deadline;
-import dev.primacy.postgres.process.Libc;
+import dev.primacy.os.linux.Libc;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.io.UncheckedIOException;

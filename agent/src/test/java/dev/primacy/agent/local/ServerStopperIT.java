@@ -6,11 +6,13 @@ import dev.primacy.core.node.LocalEffect.StartDetached;
 import dev.primacy.core.node.LocalEffect.Stop;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.os.Deadline;
-import dev.primacy.postgres.process.Libc;
+import dev.primacy.os.linux.Libc;
+import dev.primacy.os.linux.RunningProcesses;
 import dev.primacy.postgres.process.Postmaster;
-import dev.primacy.postgres.process.RunningProcesses;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -139,7 +141,7 @@ class ServerStopperIT {
 
   @Test
   void theServerIsNoChildThatEndsWithTheAgent() throws Exception {
-    String stat = RunningProcesses.readProcFile(a.postmaster(), "stat").orElseThrow();
+    String stat = Files.readString(Path.of("/proc/" + a.postmaster() + "/stat"));
     List<String> words = List.of(stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1));
     assertThat(words.get(3)).as("session").isEqualTo(Integer.toString(a.postmaster()));
   }

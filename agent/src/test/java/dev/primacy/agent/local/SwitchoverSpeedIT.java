@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.wal.Lsn;
-import dev.primacy.postgres.process.Libc;
+import dev.primacy.os.linux.Libc;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;

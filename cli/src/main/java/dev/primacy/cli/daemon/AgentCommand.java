@@ -7,7 +7,7 @@ import dev.primacy.cli.command.Signals;
 import dev.primacy.cli.config.HostConfiguration;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.os.BackgroundTask;
-import dev.primacy.postgres.process.Libc;
+import dev.primacy.os.linux.Libc;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -7,6 +7,7 @@ import dev.primacy.cli.config.HostConfiguration;
 import dev.primacy.cli.logging.ProcessLog;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
+import dev.primacy.os.linux.Sysctl;
 import dev.primacy.pooler.HaProxy;
 import dev.primacy.pooler.PgBouncer;
 import dev.primacy.pooler.Pooler;
@@ -14,7 +15,6 @@ import dev.primacy.pooler.PoolerAdapter;
 import dev.primacy.tls.CertificateRole;
 import dev.primacy.tls.TlsFiles;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -75,7 +75,7 @@ public final class PoolerCommand implements Runnable {
       remote.setWarningHandler(LoggerFactory.getLogger(PoolerCommand.class)::warn);
       Optional<TlsFiles> tls = remote.openCertificate(CertificateRole.CLIENT);
       try {
-        String host = Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
+        String host = Sysctl.HOST.readHostName();
         ProcessLog.setThreadContext(cluster, host);
         String name = "%s on %s (%s)".formatted(program, host, socket);
         PoolerAdapter adapter =

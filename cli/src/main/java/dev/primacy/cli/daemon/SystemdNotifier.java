@@ -1,6 +1,6 @@
 package dev.primacy.cli.daemon;
 
-import dev.primacy.postgres.process.Libc;
+import dev.primacy.os.linux.Libc;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.Map;

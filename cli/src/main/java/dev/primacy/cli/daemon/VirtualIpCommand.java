@@ -8,10 +8,9 @@ import dev.primacy.cli.logging.ProcessLog;
 import dev.primacy.core.id.Address;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
+import dev.primacy.os.linux.Sysctl;
 import java.io.IOException;
 import java.net.Inet4Address;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -63,7 +62,7 @@ public final class VirtualIpCommand implements Runnable {
 
   private static boolean allowsNonlocalBind() {
     try {
-      return Files.readAllLines(Path.of("/proc/sys/net/ipv4/ip_nonlocal_bind")).contains("1");
+      return Sysctl.HOST.allowsNonlocalBind();
     } catch (IOException e) {
       return true; // an unknown setting is no reason to refuse
     }

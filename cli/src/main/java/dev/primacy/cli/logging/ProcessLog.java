@@ -8,9 +8,8 @@ import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
 import ch.qos.logback.core.spi.ContextAwareBase;
 import ch.qos.logback.core.status.NopStatusListener;
+import dev.primacy.os.linux.RunningProcesses;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -111,9 +110,7 @@ public final class ProcessLog extends ContextAwareBase implements Configurator {
    */
   static boolean isJournal(Map<String, String> environment) {
     try {
-      Map<String, Object> stream = Files.readAttributes(Path.of("/proc/self/fd/2"), "unix:dev,ino");
-      return (stream.get("dev") + ":" + stream.get("ino"))
-          .equals(environment.get("JOURNAL_STREAM"));
+      return RunningProcesses.identifyOwnStandardError().equals(environment.get("JOURNAL_STREAM"));
     } catch (IOException e) {
       return false;
     }

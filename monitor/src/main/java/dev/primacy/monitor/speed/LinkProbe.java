@@ -2,6 +2,7 @@ package dev.primacy.monitor.speed;
 
 import dev.primacy.os.Deadline;
 import dev.primacy.os.TaskSupervisor;
+import dev.primacy.os.linux.RunningProcesses;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
@@ -52,7 +53,7 @@ final class LinkProbe {
   }
 
   private static Optional<Duration> timeHandshake(InetSocketAddress peer) {
-    Duration forCore = VolumeProbe.readWaitForCore();
+    Duration forCore = RunningProcesses.readOwnCpuWait();
     long began = System.nanoTime();
     try (Socket socket = new Socket(Proxy.NO_PROXY)) {
       socket.connect(peer, LIMIT_MILLIS);
@@ -61,7 +62,8 @@ final class LinkProbe {
     } catch (IOException e) {
       return Optional.empty();
     }
-    long nanos = System.nanoTime() - began - VolumeProbe.readWaitForCore().minus(forCore).toNanos();
+    long nanos =
+        System.nanoTime() - began - RunningProcesses.readOwnCpuWait().minus(forCore).toNanos();
     return Optional.of(Duration.ofNanos(Math.max(0, nanos)));
   }
 }

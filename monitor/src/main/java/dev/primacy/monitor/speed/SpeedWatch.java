@@ -14,6 +14,7 @@ import dev.primacy.core.time.MonoTime;
 import dev.primacy.monitor.HostNames;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
+import dev.primacy.os.linux.NetworkCounters;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.HashMap;
@@ -148,11 +149,17 @@ public final class SpeedWatch implements AutoCloseable {
             .orElse(0));
   }
 
+  /** Whether several segments, and more than one in 200, were sent again. */
+  private static boolean showsLoss(NetworkCounters last, NetworkCounters next) {
+    long again = next.retransmitted() - last.retransmitted();
+    return again > 1 && again * 200 > next.segments() - last.segments();
+  }
+
   private void testLinks(NodeId own, boolean isCommitSlow, MonoTime now) {
     Optional<NetworkCounters> earlier = network;
-    network = NetworkCounters.read(now);
+    network = NetworkCounters.read(now.nanos());
     boolean showsLoss =
-        earlier.flatMap(last -> network.filter(next -> next.showsLossSince(last))).isPresent();
+        earlier.flatMap(last -> network.filter(next -> showsLoss(last, next))).isPresent();
     if (showsLoss) {
       meter.addRetransmissions(now);
     }
@@ -162,8 +169,11 @@ public final class SpeedWatch implements AutoCloseable {
     }
     Optional<Throughput> work =
         earlier.flatMap(last ->
-            network.flatMap(
-                next -> Throughput.of(0, next.bytes() - last.bytes(), now.millisSince(last.at()))));
+            network.flatMap(next ->
+                Throughput.of(
+                    0,
+                    next.bytes() - last.bytes(),
+                    now.millisSince(new MonoTime(last.atNanos())))));
     addresses.forEach((node, address) -> {
       if (!node.equals(own.name())) {
         LinkProbe link = links.computeIfAbsent(node, _ -> new LinkProbe());

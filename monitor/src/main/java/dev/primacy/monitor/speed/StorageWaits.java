@@ -2,8 +2,8 @@ package dev.primacy.monitor.speed;
 
 import dev.primacy.monitor.ObservedDuration;
 import dev.primacy.os.BackgroundTask;
+import dev.primacy.os.linux.RunningProcesses;
 import dev.primacy.postgres.datadir.LocalServerSettings;
-import dev.primacy.postgres.process.RunningProcesses;
 import dev.primacy.postgres.session.ActivityViews;
 import dev.primacy.postgres.session.KeptSession;
 import dev.primacy.postgres.session.SuperuserSession;

@@ -5,12 +5,13 @@ import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import dev.primacy.core.node.VolumeSample;
-import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.upkeep.ChangeKind;
 import dev.primacy.os.BackgroundTask;
+import dev.primacy.os.linux.BlockDevice;
+import dev.primacy.os.linux.Libc;
+import dev.primacy.os.linux.RunningProcesses;
 import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.gate.ChangeGate;
-import dev.primacy.postgres.process.Libc;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -31,7 +32,6 @@ import org.jspecify.annotations.Nullable;
 final class VolumeProbe {
   private static final int BLOCK_BYTES = 4096;
   private static final int RELATION_DEPTH = 3; // version, database, file
-  private static final Path SCHEDULER = Path.of("/proc/thread-self/schedstat");
 
   private final Path directory;
   private final ChangeGate gate;
@@ -73,12 +73,12 @@ final class VolumeProbe {
 
   /** Lists the disks under the volume again. LVM and multipath change them while it is mounted. */
   void refreshDevice() {
-    device = BlockDevice.find(BlockDevice.ALL, deviceNumber);
+    device = BlockDevice.find(deviceNumber);
   }
 
   /** Reads the counters, and begins a write unless one is in progress. */
   void startWrite(boolean keepOpen) {
-    timer.recordCounters(device.flatMap(found -> found.read(new MonoTime(System.nanoTime()))));
+    timer.recordCounters(device.flatMap(found -> found.read(System.nanoTime())));
     writes.start(Duration.ZERO, () -> gate.run(ChangeKind.TEST_COMMITS, () -> write(keepOpen)));
   }
 
@@ -88,10 +88,10 @@ final class VolumeProbe {
     Duration forCore = Duration.ZERO;
     try {
       FileChannel open = file == null ? createFile() : file;
-      Duration before = readWaitForCore();
+      Duration before = RunningProcesses.readOwnCpuWait();
       timer.begin(System.nanoTime());
       overwrite(open);
-      forCore = readWaitForCore().minus(before);
+      forCore = RunningProcesses.readOwnCpuWait().minus(before);
     } catch (IOException e) {
       failure = findVolumeError(e);
       holdsFiles = failure.isPresent() && mayHoldFiles();
@@ -137,14 +137,6 @@ final class VolumeProbe {
         .map(Libc::describeError)
         .filter(String.valueOf(e.getMessage())::contains)
         .findFirst();
-  }
-
-  static Duration readWaitForCore() {
-    try {
-      return Duration.ofNanos(Long.parseLong(Files.readString(SCHEDULER).split(" ", -1)[1]));
-    } catch (IOException e) {
-      return Duration.ZERO; // not every kernel counts it
-    }
   }
 
   private void closeFile() {

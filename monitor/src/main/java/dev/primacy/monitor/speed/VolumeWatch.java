@@ -4,7 +4,7 @@ import dev.primacy.api.v1.Disk;
 import dev.primacy.core.node.VolumeSample;
 import dev.primacy.core.upkeep.AgentMode;
 import dev.primacy.os.BackgroundTask;
-import dev.primacy.postgres.datadir.MountPoints;
+import dev.primacy.os.linux.MountPoints;
 import dev.primacy.postgres.gate.ChangeGate;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,7 +1,9 @@
 package dev.primacy.monitor.speed;
 
 import dev.primacy.core.node.VolumeSample;
+import dev.primacy.core.time.MonoTime;
 import dev.primacy.monitor.ObservedDuration;
+import dev.primacy.os.linux.BlockDevice;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -78,7 +80,12 @@ final class WriteTimer {
         current.compareTo(last) > 0 ? current : last,
         stalled,
         error,
-        reading.filter(_ -> areCountersTrusted).map(BlockDevice.Reading::ofDisks),
+        reading.filter(_ -> areCountersTrusted).map(WriteTimer::toCounters),
         Duration.ZERO);
+  }
+
+  private static VolumeSample.Counters toCounters(BlockDevice.Reading reading) {
+    return new VolumeSample.Counters(
+        reading.diskOperations(), reading.diskBytes(), new MonoTime(reading.atNanos()));
   }
 }

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.catchIOException;
 
 import dev.primacy.api.v1.Disk;
 import dev.primacy.core.node.VolumeSample;
-import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.upkeep.AgentMode;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.os.linux.BlockDevice;
 import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.gate.ChangeGate;
 import java.io.IOException;
@@ -29,8 +29,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class VolumeWatchTest {
   private static final long HALF_SECOND = 500_000_000;
   private static final Duration POLL = Duration.ofMillis(20);
-  private static final VolumeSample.Counters NONE =
-      new VolumeSample.Counters(0, 0, new MonoTime(0));
 
   private final WriteTimer timer = new WriteTimer();
 
@@ -81,7 +79,7 @@ final class VolumeWatchTest {
     for (long tick = 1; tick <= 40; tick++) {
       timer.advance(tick * HALF_SECOND);
       timer.recordCounters(
-          Optional.of(new BlockDevice.Reading(own * tick, inFlight, disks * tick, NONE)));
+          Optional.of(new BlockDevice.Reading(own * tick, inFlight, disks * tick, 0, 0, 0)));
     }
 
     assertThat(timer.toSample("", "").writeTime()).hasSeconds(20);
@@ -104,41 +102,12 @@ final class VolumeWatchTest {
         .matches(e -> VolumeProbe.findVolumeError(e).isPresent());
   }
 
-  @Test
-  void countsEachWholeDiskUnderALogicalVolumeOnce(@TempDir Path sys) throws IOException {
-    Path below = Files.createDirectories(sys.resolve("253:300/slaves"));
-    Files.writeString(below.resolveSibling("stat"), "  1 0 1 0  1 0 7 0  2 0 0\n");
-    for (String name : List.of("sda/sda1", "sda/sda2", "sdb/sdb1")) {
-      Path partition = Files.createDirectories(sys.resolve(name));
-      Files.createFile(partition.resolve("partition"));
-      Files.writeString(partition.resolveSibling("stat"), " 10 0 100 0  20 0 400 0  0 0 0\n");
-      Files.createSymbolicLink(below.resolve(partition.getFileName()), partition);
-    }
-
-    assertThat(BlockDevice.find(sys, 0x10fd2c).flatMap(device -> device.read(NONE.at())))
-        .contains(
-            new BlockDevice.Reading(7, 2, 800, new VolumeSample.Counters(60, 512_000, NONE.at())));
-    assertThat(BlockDevice.find(sys, 42)).isEmpty();
-  }
-
-  @Test
-  void discardsAreWork(@TempDir Path sys) throws IOException {
-    Files.writeString(
-        Files.createDirectory(sys.resolve("8:0")).resolve("stat"),
-        "0 0 0 0  0 0 0 0  1 0 0  5 0 2000 0  0 0\n");
-
-    assertThat(BlockDevice.find(sys, 0x800).flatMap(device -> device.read(NONE.at())))
-        .contains(
-            new BlockDevice.Reading(
-                2000, 1, 2000, new VolumeSample.Counters(5, 1_024_000, NONE.at())));
-  }
-
   @ParameterizedTest
   @CsvSource({"0, false", "8, true"})
   void trustsOnlyCountersThatSeeTheTestWrite(long sectors, boolean isTrusted) {
     for (long round = 0; round < 3; round++) {
       timer.recordCounters(
-          Optional.of(new BlockDevice.Reading(sectors * round, 0, sectors * round, NONE)));
+          Optional.of(new BlockDevice.Reading(sectors * round, 0, sectors * round, 0, 0, 0)));
       timer.begin(round);
       timer.finish(round, Duration.ZERO, Optional.empty());
     }

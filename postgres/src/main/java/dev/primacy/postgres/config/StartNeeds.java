@@ -1,6 +1,7 @@
 package dev.primacy.postgres.config;
 
 import dev.primacy.os.DurableFiles;
+import dev.primacy.os.linux.HostMemory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -37,7 +38,7 @@ final class StartNeeds {
 
   private Optional<String> checkMemory(long needed) throws IOException {
     boolean huge = isOn("huge_pages");
-    long host = (huge ? readHugePagesKilobytes() : readMeminfoKilobytes("MemTotal")) / 1024;
+    long host = (huge ? HostMemory.readHugePages() : HostMemory.readTotal()) >> 20;
     return needed <= host
         ? Optional.empty()
         : Optional.of(
@@ -48,20 +49,6 @@ final class StartNeeds {
                     huge
                         ? " of huge pages (raise vm.nr_hugepages, or write huge_pages=try)"
                         : " (lower shared_buffers)"));
-  }
-
-  private static long readHugePagesKilobytes() throws IOException {
-    Path onDemand = Path.of("/proc/sys/vm/nr_overcommit_hugepages");
-    long pages =
-        Files.exists(onDemand) ? Long.parseLong(Files.readAllLines(onDemand).getFirst()) : 0;
-    return readMeminfoKilobytes("Hugetlb") + pages * readMeminfoKilobytes("Hugepagesize");
-  }
-
-  private static long readMeminfoKilobytes(String name) throws IOException {
-    return Files.readAllLines(Path.of("/proc/meminfo")).stream()
-        .filter(line -> line.startsWith(name + ":"))
-        .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
-        .sum();
   }
 
   /** PostgreSQL creates the directory, but not its parent. */

@@ -1,6 +1,7 @@
 package dev.primacy.postgres.datadir;
 
 import dev.primacy.os.DurableFiles;
+import dev.primacy.os.linux.MountPoints;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

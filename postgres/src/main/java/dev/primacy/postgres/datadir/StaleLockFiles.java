@@ -1,15 +1,15 @@
 package dev.primacy.postgres.datadir;
 
 import dev.primacy.os.DurableFiles;
+import dev.primacy.os.linux.RunningProcesses;
+import dev.primacy.os.linux.Sockets;
 import dev.primacy.postgres.process.Postmaster;
-import dev.primacy.postgres.process.RunningProcesses;
+import dev.primacy.postgres.process.ServerProcesses;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * Removes the lock files that a crash left behind and that PostgreSQL refuses to start with.
@@ -20,8 +20,6 @@ import java.util.stream.Stream;
  */
 public record StaleLockFiles(LocalServerSettings config) {
 
-  private static final Path LISTENING = Path.of("/proc/net/unix");
-
   /**
    * Removes {@code postmaster.pid} and the lock file of the socket, each only if no server uses it.
    * Call it only while no process of this data directory's server is left.
@@ -29,7 +27,7 @@ public record StaleLockFiles(LocalServerSettings config) {
   public void remove() throws IOException {
     Path data = config.dataDir();
     Path pidFile = data.resolve("postmaster.pid");
-    if (blocksStart(pidFile) && !RunningProcesses.hasPostgresIn(data)) {
+    if (blocksStart(pidFile) && !ServerProcesses.hasPostgresIn(data)) {
       DurableFiles.delete(pidFile);
     }
     String socket = ".s.PGSQL." + config.listen().port();
@@ -59,12 +57,7 @@ public record StaleLockFiles(LocalServerSettings config) {
             && Postmaster.parse(Path.of(lines.get(1)), lines)
                 .filter(Postmaster::isAlive)
                 .isPresent();
-    if (owned) {
-      return true;
-    }
-    try (Stream<String> sockets = Files.lines(LISTENING, StandardCharsets.ISO_8859_1)) {
-      return sockets.anyMatch(s -> s.endsWith("/" + socket));
-    }
+    return owned || Sockets.hasUnixSocket(socket);
   }
 
   private static List<String> readLines(Path file) throws IOException {

@@ -1,6 +1,7 @@
 package dev.primacy.postgres.datadir;
 
 import dev.primacy.os.DurableFiles;
+import dev.primacy.os.linux.RunningProcesses;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -152,12 +153,10 @@ public record Tablespaces(DataDirectory data) {
   }
 
   public boolean isUsedByAnotherServer(Path directory) throws IOException {
-    List<Path> others = new ArrayList<>();
-    try (DirectoryStream<Path> processes = Files.newDirectoryStream(Path.of("/proc"), "[0-9]*")) {
-      // The working directory of a server is its data directory.
-      processes.forEach(process -> others.add(process.resolve("cwd")));
-    }
-    return others.stream().anyMatch(other -> isLinkedFrom(directory, other));
+    // The working directory of a server is its data directory.
+    return RunningProcesses.listPids().stream()
+        .map(RunningProcesses::toWorkingDirectoryLink)
+        .anyMatch(other -> isLinkedFrom(directory, other));
   }
 
   private boolean isLinkedFrom(Path directory, Path other) {

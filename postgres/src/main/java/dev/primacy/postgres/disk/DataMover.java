@@ -1,9 +1,9 @@
 package dev.primacy.postgres.disk;
 
 import dev.primacy.os.DurableFiles;
+import dev.primacy.os.linux.MountPoints;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
-import dev.primacy.postgres.datadir.MountPoints;
 import dev.primacy.postgres.datadir.ReplacementPaths;
 import dev.primacy.postgres.datadir.Tablespaces;
 import dev.primacy.postgres.disk.MoveLog.Action;

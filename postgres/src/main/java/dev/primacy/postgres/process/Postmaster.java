@@ -1,6 +1,9 @@
 package dev.primacy.postgres.process;
 
 import dev.primacy.os.DurableFiles;
+import dev.primacy.os.linux.Libc;
+import dev.primacy.os.linux.RunningProcesses;
+import dev.primacy.os.linux.SharedMemory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -14,7 +17,8 @@ import java.util.regex.Pattern;
  * @param pid the postmaster's process ID; the negative number of a single-user server is made
  *     positive
  * @param startSeconds when the server started, in seconds of the wall clock
- * @param memory line 7 of the file; missing in the first moments of a start
+ * @param memory line 7 of the file; missing in the first moments of a start. As long as any process
+ *     is attached to it, the server is not dead, even if its postmaster is.
  * @param status line 8 of the file: {@code starting}, {@code stopping}, {@code ready} or {@code
  *     standby}
  */
@@ -44,8 +48,19 @@ public record Postmaster(
               Math.abs(Integer.parseInt(lines.get(0).trim())),
               dataDir,
               Long.parseLong(lines.get(2).trim()),
-              lines.size() > 6 ? SharedMemory.parse(lines.get(6)) : Optional.empty(),
+              lines.size() > 6 ? parseMemory(lines.get(6)) : Optional.empty(),
               lines.size() > 7 ? lines.get(7).trim() : "starting"));
+    } catch (NumberFormatException e) {
+      return Optional.empty();
+    }
+  }
+
+  private static Optional<SharedMemory> parseMemory(String line) {
+    String[] words = line.trim().split("\\s+", -1);
+    try {
+      return words.length == 2
+          ? Optional.of(new SharedMemory(Long.parseLong(words[0]), Long.parseLong(words[1])))
+          : Optional.empty();
     } catch (NumberFormatException e) {
       return Optional.empty();
     }

@@ -1,9 +1,10 @@
 package dev.primacy.postgres.session;
 
 import dev.primacy.os.Deadline;
+import dev.primacy.os.linux.RunningProcesses;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.process.EffectOutcome;
-import dev.primacy.postgres.process.RunningProcesses;
+import dev.primacy.postgres.process.ServerProcesses;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -131,7 +132,7 @@ public final class Checkpoints implements AutoCloseable {
         findWriting()
             .filter(rounds -> rounds.longAfter().hasPassed())
             .flatMap(rounds -> RunningProcesses.find(rounds.checkpointerPid()))
-            .map(RunningProcesses::readIoProgress);
+            .map(ServerProcesses::readIoProgress);
     if (progress.isPresent() && !progress.get().equals(ioProgress)) {
       ioProgress = progress.get();
       nextProgress = Deadline.after(PROGRESS_TIMEOUT);

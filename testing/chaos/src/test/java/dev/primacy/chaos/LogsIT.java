@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
-import dev.primacy.postgres.process.Libc;
+import dev.primacy.os.linux.Libc;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.SQLException;

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.primacy.cli.Main;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.localcluster.StartupCacheTraining;
-import dev.primacy.postgres.process.Libc;
+import dev.primacy.os.linux.Libc;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;

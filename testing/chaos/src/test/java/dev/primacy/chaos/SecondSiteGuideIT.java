@@ -20,7 +20,7 @@ import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.localcluster.NodePostgres;
 import dev.primacy.manager.diagnostics.DiagnosticCode;
 import dev.primacy.os.DurableFiles;
-import dev.primacy.postgres.process.Libc;
+import dev.primacy.os.linux.Libc;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

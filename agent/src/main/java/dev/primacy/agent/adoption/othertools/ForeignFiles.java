@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Reads files of other programs, which may vanish at any time or be closed to the agent. */
-public final class ForeignFiles {
+final class ForeignFiles {
 
   private static final int LARGEST = 4 << 20;
 
@@ -48,40 +48,11 @@ public final class ForeignFiles {
         .reduce((_, later) -> later);
   }
 
-  /** Returns where a link leads; an empty text if it is gone. */
-  static String readLinkTarget(Path link) {
-    try {
-      return Files.readSymbolicLink(link).toString();
-    } catch (IOException e) {
-      return "";
-    }
-  }
-
   static boolean isSame(Path one, Path other) {
     try {
       return Files.isSameFile(one, other);
     } catch (IOException e) {
       return false;
     }
-  }
-
-  static boolean haveSameOwner(Path one, Path other) {
-    try {
-      return Files.getOwner(one).equals(Files.getOwner(other));
-    } catch (IOException e) {
-      return false;
-    }
-  }
-
-  /** Whether the process with this directory in /proc listens on a TCP port. */
-  public static boolean isListening(Path process, int port) {
-    Pattern listener = Pattern.compile(":%04X 0+:0000 0A(?: +\\S+){5} +(\\d+)".formatted(port));
-    List<String> files =
-        list(process.resolve("fd"), ".*").stream().map(ForeignFiles::readLinkTarget).toList();
-    return !files.isEmpty()
-        && Stream.of("tcp", "tcp6")
-            .flatMap(
-                protocol -> listener.matcher(readText(Path.of("/proc/net", protocol))).results())
-            .anyMatch(socket -> files.contains("socket:[" + socket.group(1) + "]"));
   }
 }

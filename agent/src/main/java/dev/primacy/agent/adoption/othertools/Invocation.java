@@ -1,5 +1,6 @@
 package dev.primacy.agent.adoption.othertools;
 
+import dev.primacy.os.linux.RunningProcesses;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -27,17 +28,12 @@ record Invocation(
     words = words.stream().dropWhile(INTERPRETER.asMatchPredicate()).toList();
   }
 
-  /** Takes the directory of a process below {@code /proc}. */
-  static Invocation ofProcess(Path process) {
+  static Invocation ofProcess(int pid) {
     return new Invocation(
-        readEntries(process.resolve("cmdline")),
-        () -> readEntries(process.resolve("environ")),
-        process.resolve("root"),
-        process.resolve("cwd"));
-  }
-
-  private static List<String> readEntries(Path file) {
-    return List.of(ForeignFiles.readText(file).split("\0"));
+        RunningProcesses.readArguments(pid),
+        () -> RunningProcesses.readEnvironment(pid),
+        RunningProcesses.toRootLink(pid),
+        RunningProcesses.toWorkingDirectoryLink(pid));
   }
 
   /** Takes the link that enables a unit, in a directory such as {@code multi-user.target.wants}. */

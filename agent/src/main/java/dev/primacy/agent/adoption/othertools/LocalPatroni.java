@@ -1,5 +1,6 @@
 package dev.primacy.agent.adoption.othertools;
 
+import dev.primacy.os.linux.Sockets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -21,8 +22,8 @@ public final class LocalPatroni {
 
   private final Path dataDir;
   private final OtherTools tools;
-  private final Map<Path, Long> firstSeen = new HashMap<>();
-  private Optional<Path> process = Optional.empty();
+  private final Map<Integer, Long> firstSeen = new HashMap<>();
+  private Optional<Integer> process = Optional.empty();
   private Optional<Integer> port = Optional.empty();
   private boolean hasListened;
 
@@ -63,7 +64,7 @@ public final class LocalPatroni {
     if (process.isPresent()) {
       firstSeen.clear(); // it may have been one of several
     }
-    List<Path> all = OtherTools.listProcesses();
+    List<Integer> all = OtherTools.listProcesses();
     firstSeen.keySet().retainAll(Set.copyOf(all));
     long now = System.nanoTime();
     process =
@@ -86,7 +87,7 @@ public final class LocalPatroni {
    */
   public void findListener(int number) {
     // A trial connection would make Patroni log an error, and a trial bind could make it fail.
-    hasListened = process.stream().anyMatch(one -> ForeignFiles.isListening(one, number));
+    hasListened = process.stream().anyMatch(one -> Sockets.isListening(one, number));
   }
 
   /** The port of its REST API, if the process or the unit that was found has told it. */

@@ -1,7 +1,8 @@
 package dev.primacy.agent.adoption.othertools;
 
+import dev.primacy.os.linux.RunningProcesses;
 import dev.primacy.postgres.process.Postmaster;
-import dev.primacy.postgres.process.RunningProcesses;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -18,8 +19,6 @@ import java.util.stream.Stream;
  * would promote different standbys. It only reads files.
  */
 public final class OtherTools {
-
-  private static final Path PROCESSES = Path.of("/proc");
 
   /**
    * One process or unit of another tool.
@@ -45,7 +44,7 @@ public final class OtherTools {
 
   public List<Found> find() {
     Map<String, Found> found = new LinkedHashMap<>();
-    for (Path process : listProcessesExceptBackends()) {
+    for (int process : listProcessesExceptBackends()) {
       findToolInProcess(process).ifPresent(one -> found.putIfAbsent(one.name(), one));
     }
     for (Path unit : listEnabledUnits()) {
@@ -72,7 +71,7 @@ public final class OtherTools {
         : Optional.empty();
   }
 
-  private Optional<Found> findToolInProcess(Path process) {
+  private Optional<Found> findToolInProcess(int process) {
     Invocation started = Invocation.ofProcess(process);
     if (isPacemaker(started) && isResourceOfPacemaker()) {
       return Optional.of(
@@ -89,26 +88,31 @@ public final class OtherTools {
                     + (tool.findDataDirectory(started).isPresent()
                         ? " runs for this data directory"
                         : " runs as process %s, and the agent cannot read in its configuration that it is for other data"
-                            .formatted(process.getFileName())),
+                            .formatted(process)),
                 tool.remedy));
   }
 
   /** The server may have thousands of children, and none of them is a tool. */
-  private List<Path> listProcessesExceptBackends() {
-    Set<Path> backends =
+  private List<Integer> listProcessesExceptBackends() {
+    Set<String> backends =
         Postmaster.parse(
                 dataDir, ForeignFiles.readText(dataDir.resolve("postmaster.pid")).lines().toList())
             .filter(Postmaster::isAlive)
             .flatMap(server -> RunningProcesses.readChildrenFile(server.pid()))
             .stream()
             .flatMap(pids -> Stream.of(pids.split(" ")))
-            .map(PROCESSES::resolve)
             .collect(Collectors.toSet());
-    return listProcesses().stream().filter(process -> !backends.contains(process)).toList();
+    return listProcesses().stream()
+        .filter(process -> !backends.contains(process.toString()))
+        .toList();
   }
 
-  static List<Path> listProcesses() {
-    return ForeignFiles.list(PROCESSES, "\\d+");
+  static List<Integer> listProcesses() {
+    try {
+      return RunningProcesses.listPids();
+    } catch (IOException e) {
+      return List.of();
+    }
   }
 
   /** Returns the links of all enabled services. */
@@ -118,11 +122,12 @@ public final class OtherTools {
         .toList();
   }
 
-  Optional<FailoverTool> identifyProcess(Path process, Invocation started) {
+  Optional<FailoverTool> identifyProcess(int process, Invocation started) {
     return FailoverTool.of(started)
         .filter(tool ->
             managesThisDataDirectory(tool, started)
-                .orElseGet(() -> hasTrace(tool) && ForeignFiles.haveSameOwner(process, dataDir)));
+                .orElseGet(
+                    () -> hasTrace(tool) && RunningProcesses.runsAsOwnerOf(process, dataDir)));
   }
 
   /** Debian enables {@code patroni.service} on every host, also without the file that it needs. */
@@ -165,13 +170,13 @@ public final class OtherTools {
             .matcher(readPacemakerResources())
             .find()
         || ForeignFiles.findLastMatch(
-                "^(\\d+)", ForeignFiles.readText(dataDir.resolve("postmaster.pid")))
-            .map(PROCESSES::resolve)
+                "^(\\d{1,9})", ForeignFiles.readText(dataDir.resolve("postmaster.pid")))
+            .map(Integer::valueOf)
             .filter(postmaster ->
                 Invocation.ofProcess(postmaster)
                         .findEnvironmentVariable("OCF_RESOURCE_INSTANCE")
                         .isPresent()
-                    || ForeignFiles.readText(postmaster.resolve("cgroup")).contains("/pacemaker"))
+                    || RunningProcesses.readControlGroups(postmaster).contains("/pacemaker"))
             .isPresent();
   }
 }

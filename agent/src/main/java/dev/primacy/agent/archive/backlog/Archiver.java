@@ -1,9 +1,9 @@
 package dev.primacy.agent.archive.backlog;
 
+import dev.primacy.os.linux.Libc;
+import dev.primacy.os.linux.RunningProcesses;
 import dev.primacy.postgres.LocalInstance;
-import dev.primacy.postgres.process.Libc;
 import dev.primacy.postgres.process.Postmaster;
-import dev.primacy.postgres.process.RunningProcesses;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

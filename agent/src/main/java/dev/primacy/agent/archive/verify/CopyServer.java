@@ -3,11 +3,12 @@ package dev.primacy.agent.archive.verify;
 import dev.primacy.agent.config.shell.ShellCommand;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.os.linux.HostMemory;
+import dev.primacy.os.linux.Libc;
 import dev.primacy.postgres.datadir.AutoConf;
 import dev.primacy.postgres.datadir.ControlData;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
-import dev.primacy.postgres.process.Libc;
 import dev.primacy.postgres.process.Postmaster;
 import java.io.IOException;
 import java.time.Duration;
@@ -23,10 +24,6 @@ import org.jspecify.annotations.Nullable;
 final class CopyServer {
 
   private static final Duration QUIT = Duration.ofSeconds(2);
-
-  // If the host runs out of memory, the kernel ends the copy first.
-  private static final String START =
-      "echo 1000 2>/dev/null >/proc/self/oom_score_adj; exec \"$@\"";
 
   // The action "pause" would promote a server that accepts no sessions yet. With hot_standby, each
   // raised max_connections in the WAL would stop the replay. "." is never too long for a socket.
@@ -72,7 +69,7 @@ final class CopyServer {
               return (deadline.isCancelled() || log.isStalled()) && hasIgnoredQuit();
             });
     ShellCommand.Ended ended =
-        new ShellCommand(START)
+        new ShellCommand(HostMemory.RUN_AS_OOM_VICTIM)
             .withArguments(
                 List.of(live.programPath("postgres").toString(), "-D", copy.root().toString()))
             .withEnvironment(copy.buildEnvironment())

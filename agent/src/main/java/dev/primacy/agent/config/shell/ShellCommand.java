@@ -5,7 +5,7 @@ import dev.primacy.os.Deadline;
 import dev.primacy.os.FailureText;
 import dev.primacy.os.ProgramRunner;
 import dev.primacy.os.TaskSupervisor;
-import dev.primacy.postgres.process.Libc;
+import dev.primacy.os.linux.Libc;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -6,7 +6,7 @@ import dev.primacy.core.units.Amounts;
 import dev.primacy.core.upkeep.PrewarmPass;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.FailureText;
-import dev.primacy.postgres.process.Libc;
+import dev.primacy.os.linux.Libc;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;

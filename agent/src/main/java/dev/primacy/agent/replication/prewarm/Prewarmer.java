@@ -1,6 +1,5 @@
 package dev.primacy.agent.replication.prewarm;
 
-import com.sun.management.OperatingSystemMXBean;
 import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.api.v1.CacheStatus;
 import dev.primacy.core.id.Address;
@@ -11,6 +10,7 @@ import dev.primacy.core.upkeep.Turn;
 import dev.primacy.core.upkeep.UpkeepRunner;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.FailureText;
+import dev.primacy.os.linux.HostMemory;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.gate.TaskWorker;
 import dev.primacy.postgres.session.OwnDatabase;
@@ -18,7 +18,6 @@ import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.foreign.Arena;
-import java.lang.management.ManagementFactory;
 import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -163,7 +162,7 @@ public final class Prewarmer implements AutoCloseable {
           new PageReader(
               instance.config().dataDir(),
               pass,
-              PrewarmPass.computeByteLimit(readAvailableMemory()),
+              PrewarmPass.computeByteLimit(HostMemory.readAvailable()),
               deadline);
       String problem = reader.read(pages.get(), done -> doneBytes = done).orElse("");
       return buildResult(pass, problem, deadline.hasPassed());
@@ -212,18 +211,6 @@ public final class Prewarmer implements AutoCloseable {
       }
     }
     return left > 0;
-  }
-
-  /**
-   * Only the JDK's total knows the limit of a cgroup. Its free memory would leave out the cache.
-   */
-  private static long readAvailableMemory() throws IOException {
-    long total =
-        ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
-    return Files.readAllLines(Path.of("/proc/meminfo")).stream()
-        .filter(line -> line.startsWith("MemAvailable:"))
-        .map(line -> Long.parseLong(line.replaceAll("\\D", "")) << 10)
-        .reduce(total, Math::min);
   }
 
   /** Lets a pass end, and does not wait for it. */

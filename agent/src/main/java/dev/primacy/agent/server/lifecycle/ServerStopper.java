@@ -1,12 +1,12 @@
 package dev.primacy.agent.server.lifecycle;
 
 import dev.primacy.os.Deadline;
+import dev.primacy.os.linux.Libc;
+import dev.primacy.os.linux.RunningProcesses;
+import dev.primacy.os.linux.SharedMemory;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.process.EffectOutcome;
-import dev.primacy.postgres.process.Libc;
 import dev.primacy.postgres.process.Postmaster;
-import dev.primacy.postgres.process.RunningProcesses;
-import dev.primacy.postgres.process.SharedMemory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.sql.SQLException;

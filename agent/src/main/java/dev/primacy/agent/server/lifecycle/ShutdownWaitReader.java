@@ -3,9 +3,10 @@ package dev.primacy.agent.server.lifecycle;
 import dev.primacy.core.upkeep.shutdown.ShutdownWait;
 import dev.primacy.core.upkeep.shutdown.ShutdownWait.Child;
 import dev.primacy.core.upkeep.shutdown.ShutdownWait.Stage;
+import dev.primacy.os.linux.RunningProcesses;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.process.Postmaster;
-import dev.primacy.postgres.process.RunningProcesses;
+import dev.primacy.postgres.process.ServerProcesses;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
@@ -83,7 +84,7 @@ final class ShutdownWaitReader {
           .flatMap(c -> ProcessHandle.of(c.pid()).stream())
           .flatMap(ProcessHandle::descendants)
           .flatMap(p -> RunningProcesses.find((int) p.pid()).stream())
-          .map(RunningProcesses::readIoProgress)
+          .map(ServerProcesses::readIoProgress)
           .forEach(progress::add);
       progress.add(
           Files.getLastModifiedTime(instance.directory().walDirectory().resolve("archive_status"))
@@ -107,7 +108,7 @@ final class ShutdownWaitReader {
     List<Child> senders = all.stream().filter(c -> c.isOfKind("walsender")).toList();
     List<Child> known =
         senders.stream()
-            .filter(c -> !c.sendsPhysicalWal(standbyUser) || RunningProcesses.waitsForPeer(c.pid()))
+            .filter(c -> !c.sendsPhysicalWal(standbyUser) || ServerProcesses.waitsForPeer(c.pid()))
             .toList();
     // /proc does not show how full a Unix socket is.
     return known.isEmpty()
@@ -118,7 +119,7 @@ final class ShutdownWaitReader {
   private static List<String> readProgress(List<Child> children) {
     return children.stream()
         .flatMap(c -> RunningProcesses.find(c.pid()).stream())
-        .map(RunningProcesses::readIoProgress)
+        .map(ServerProcesses::readIoProgress)
         .toList();
   }
 }

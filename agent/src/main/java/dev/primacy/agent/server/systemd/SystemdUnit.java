@@ -2,7 +2,7 @@ package dev.primacy.agent.server.systemd;
 
 import dev.primacy.os.Deadline;
 import dev.primacy.os.ProgramRunner;
-import dev.primacy.postgres.process.RunningProcesses;
+import dev.primacy.os.linux.RunningProcesses;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -67,9 +67,11 @@ public record SystemdUnit(String properties) {
 
   /** Returns the name of the service or scope that a process belongs to. */
   public static Optional<String> findUnitOfProcess(int pid) {
-    return RunningProcesses.readProcFile(pid, "cgroup")
-        .flatMap(
-            text -> CONTROL_GROUP.matcher(text).results().map(found -> found.group(1)).findFirst());
+    return CONTROL_GROUP
+        .matcher(RunningProcesses.readControlGroups(pid))
+        .results()
+        .map(found -> found.group(1))
+        .findFirst();
   }
 
   public String name() {

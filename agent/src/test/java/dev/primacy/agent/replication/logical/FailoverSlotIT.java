@@ -8,7 +8,7 @@ import dev.primacy.core.TestPostgres;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.wal.Timeline;
-import dev.primacy.postgres.process.Libc;
+import dev.primacy.os.linux.Libc;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.nio.file.Path;
 import java.sql.SQLException;

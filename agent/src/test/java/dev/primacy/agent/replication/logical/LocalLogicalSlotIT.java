@@ -3,7 +3,7 @@ package dev.primacy.agent.replication.logical;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.node.LocalEffect;
-import dev.primacy.postgres.process.Libc;
+import dev.primacy.os.linux.Libc;
 import org.junit.jupiter.api.Test;
 
 /** Tests a logical slot that cannot survive a failover. */

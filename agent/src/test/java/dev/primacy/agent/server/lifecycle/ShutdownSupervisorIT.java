@@ -9,7 +9,7 @@ import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.wal.Position;
 import dev.primacy.os.ProgramRunner;
-import dev.primacy.postgres.process.Libc;
+import dev.primacy.os.linux.Libc;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -12,7 +12,7 @@ import dev.primacy.core.node.LocalEffect.Detach;
 import dev.primacy.core.node.LocalEffect.LoadRule;
 import dev.primacy.core.node.LocalEffect.Stop;
 import dev.primacy.core.node.LocalEffect.WriteMarker;
-import dev.primacy.postgres.process.Libc;
+import dev.primacy.os.linux.Libc;
 import dev.primacy.postgres.session.OwnDatabase;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;

@@ -1,14 +1,14 @@
-package dev.primacy.postgres.process;
+package dev.primacy.os.linux;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntPredicate;
 import java.util.function.Supplier;
@@ -52,11 +52,6 @@ public final class RunningProcesses {
   private static final int USER_TIME = 12;
   private static final int SYSTEM_TIME = 13;
 
-  // Places in /proc/net/tcp.
-  private static final int QUEUES = 4;
-  private static final int INODE = 9;
-  private static final int PAGE = 8192;
-
   private RunningProcesses() {}
 
   /** Returns the processor time that a process has used, in hundredths of a second. */
@@ -73,12 +68,13 @@ public final class RunningProcesses {
   }
 
   /** Lists the children of a process that has one thread. A failover waits for this. */
-  static List<ProcessInfo> listChildrenOf(int parent) throws IOException {
+  public static List<ProcessInfo> listChildrenOf(int parent) throws IOException {
     return listChildrenOf(parent, _ -> true);
   }
 
   /** Reads nothing else about a process that is not wanted. */
-  static List<ProcessInfo> listChildrenOf(int parent, IntPredicate wanted) throws IOException {
+  public static List<ProcessInfo> listChildrenOf(int parent, IntPredicate wanted)
+      throws IOException {
     Optional<List<Integer>> pids = readCompletePids(() -> readChildrenFile(parent));
     Stream<ProcessInfo> candidates =
         pids.isPresent()
@@ -104,30 +100,28 @@ public final class RunningProcesses {
   }
 
   public static List<ProcessInfo> listAll() throws IOException {
-    List<ProcessInfo> seen = new ArrayList<>();
+    return listPids().stream().flatMap(pid -> find(pid).stream()).toList();
+  }
+
+  /** Lists the IDs of all processes, and reads nothing else about them. */
+  public static List<Integer> listPids() throws IOException {
+    List<Integer> pids = new ArrayList<>();
     try (DirectoryStream<Path> entries =
         Files.newDirectoryStream(
             PROC, p -> Character.isDigit(p.getFileName().toString().charAt(0)))) {
-      for (Path entry : entries) {
-        find(Integer.parseInt(entry.getFileName().toString())).ifPresent(seen::add);
-      }
+      entries.forEach(entry -> pids.add(Integer.valueOf(entry.getFileName().toString())));
     }
-    return seen;
+    return pids;
   }
 
-  /**
-   * Returns a text that changes while a process reads or writes files, or while the peer of its
-   * socket takes data. Processor time would not do: a logical walsender uses all that it gets while
-   * it waits for a silent client.
-   */
-  public static String readIoProgress(ProcessInfo process) {
-    int pid = process.pid();
-    long pages = (readCounter(pid, "io", "rchar:") + readCounter(pid, "io", "wchar:")) / PAGE;
-    // A long sync moves no bytes, but wakes the process whenever the disk has done a part.
-    long wakeUps =
-        process.state() == 'D' ? readCounter(pid, "status", "voluntary_ctxt_switches:") : 0;
-    long unsent = readTitle(pid).contains(" walsender ") ? readUnsentBytes(pid) / PAGE : 0;
-    return pid + " " + pages + " " + wakeUps + " " + unsent;
+  /** Returns how many bytes a process has read and written. */
+  public static long readIoBytes(int pid) {
+    return readCounter(pid, "io", "rchar:") + readCounter(pid, "io", "wchar:");
+  }
+
+  /** Returns how often a process has gone to sleep. */
+  public static long readVoluntarySwitches(int pid) {
+    return readCounter(pid, "status", "voluntary_ctxt_switches:");
   }
 
   /**
@@ -135,9 +129,7 @@ public final class RunningProcesses {
    * ended.
    */
   public static Optional<Long> countSleeps(int pid) {
-    return find(pid)
-        .filter(process -> process.state() != 'R')
-        .map(_ -> readCounter(pid, "status", "voluntary_ctxt_switches:"));
+    return find(pid).filter(process -> process.state() != 'R').map(_ -> readVoluntarySwitches(pid));
   }
 
   private static long readCounter(int pid, String file, String name) {
@@ -149,53 +141,85 @@ public final class RunningProcesses {
         .sum();
   }
 
-  /** Returns whether the peer of a TCP socket of this process is behind with reading. */
-  public static boolean waitsForPeer(int pid) {
-    return readUnsentBytes(pid) >= PAGE;
-  }
-
-  private static long readUnsentBytes(int pid) {
-    List<String> open = new ArrayList<>();
-    try (DirectoryStream<Path> files = Files.newDirectoryStream(PROC.resolve(pid + "/fd"))) {
-      for (Path file : files) {
-        open.add(Files.readSymbolicLink(file).toString());
-      }
-    } catch (IOException | DirectoryIteratorException e) {
-      return 0; // it has closed a file, or has ended
-    }
-    return sumUnsentBytes(PROC.resolve(pid + "/net/tcp"), open)
-        + sumUnsentBytes(PROC.resolve(pid + "/net/tcp6"), open);
-  }
-
-  /** The table has a line for each socket of the host, so it is not read as a whole. */
-  private static long sumUnsentBytes(Path table, List<String> open) {
-    try (Stream<String> lines = Files.lines(table, StandardCharsets.ISO_8859_1)) {
-      return lines
-          .map(line -> line.strip().split(" +", -1))
-          .filter(row -> row.length > INODE && open.contains("socket:[" + row[INODE] + "]"))
-          .mapToLong(row -> Long.parseLong(row[QUEUES].split(":", -1)[0], 16))
-          .sum();
-    } catch (IOException | UncheckedIOException e) {
-      return 0; // the process has ended, or the host has no IPv6
-    }
-  }
-
-  /** Returns the process title. PostgreSQL's child processes write their role there. */
+  /** Returns the process title: its arguments with spaces, unless it has overwritten them. */
   public static String readTitle(int pid) {
     return readProcFile(pid, "cmdline").orElse("").replace('\0', ' ');
   }
 
+  /** Returns the program and its arguments. */
+  public static List<String> readArguments(int pid) {
+    return readEntries(pid, "cmdline");
+  }
+
+  /** Returns the environment with which a process was started, as entries NAME=VALUE. */
+  public static List<String> readEnvironment(int pid) {
+    return readEntries(pid, "environ");
+  }
+
+  private static List<String> readEntries(int pid, String file) {
+    return readProcFile(pid, file).map(text -> List.of(text.split("\0"))).orElse(List.of());
+  }
+
+  /** Returns a line for each cgroup of a process; an empty text if it has ended. */
+  public static String readControlGroups(int pid) {
+    return readProcFile(pid, "cgroup").orElse("");
+  }
+
+  /** Returns the program file that a process runs. */
+  public static Path readExecutable(int pid) throws IOException {
+    return Files.readSymbolicLink(toPath(pid, "exe"));
+  }
+
   public static Optional<Path> readWorkingDirectory(int pid) {
+    return readLink(pid, "cwd");
+  }
+
+  /** Returns a path that leads to a process's working directory, even in a container. */
+  public static Path toWorkingDirectoryLink(int pid) {
+    return toPath(pid, "cwd");
+  }
+
+  /** Returns a path that leads to a process's root directory, even in a container. */
+  public static Path toRootLink(int pid) {
+    return toPath(pid, "root");
+  }
+
+  /** Whether a process runs as the user who owns this file. */
+  public static boolean runsAsOwnerOf(int pid, Path file) {
     try {
-      return Optional.of(Files.readSymbolicLink(PROC.resolve(pid + "/cwd")));
+      return Files.getOwner(toPath(pid, "")).equals(Files.getOwner(file));
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  /** Returns how long the calling thread has waited for a CPU since its start. */
+  public static Duration readOwnCpuWait() {
+    try {
+      String counters = Files.readString(PROC.resolve("thread-self/schedstat"));
+      return Duration.ofNanos(Long.parseLong(counters.split(" ", -1)[1]));
+    } catch (IOException e) {
+      return Duration.ZERO; // not every kernel counts it
+    }
+  }
+
+  /** Returns the device and inode of this process's standard error, as DEVICE:INODE. */
+  public static String identifyOwnStandardError() throws IOException {
+    Map<String, Object> stream = Files.readAttributes(PROC.resolve("self/fd/2"), "unix:dev,ino");
+    return stream.get("dev") + ":" + stream.get("ino");
+  }
+
+  static Optional<Path> readLink(int pid, String link) {
+    try {
+      return Optional.of(Files.readSymbolicLink(toPath(pid, link)));
     } catch (IOException e) {
       return Optional.empty(); // it has ended, or belongs to another user
     }
   }
 
-  public static Optional<String> readProcFile(int pid, String file) {
+  static Optional<String> readProcFile(int pid, String file) {
     try {
-      byte[] bytes = Files.readAllBytes(PROC.resolve(pid + "/" + file));
+      byte[] bytes = Files.readAllBytes(toPath(pid, file));
       return bytes.length == 0
           ? Optional.empty()
           : Optional.of(new String(bytes, StandardCharsets.UTF_8));
@@ -204,11 +228,7 @@ public final class RunningProcesses {
     }
   }
 
-  /** Whether a process of PostgreSQL works in the data directory, also one that is starting. */
-  public static boolean hasPostgresIn(Path data) throws IOException {
-    Path home = data.toRealPath();
-    return listAll().stream()
-        .filter(p -> p.name().startsWith("post") && !p.isZombie())
-        .anyMatch(p -> readWorkingDirectory(p.pid()).filter(home::equals).isPresent());
+  static Path toPath(int pid, String file) {
+    return PROC.resolve(pid + "/" + file);
   }
 }

@@ -1,6 +1,5 @@
-package dev.primacy.monitor.speed;
+package dev.primacy.os.linux;
 
-import dev.primacy.core.time.MonoTime;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,22 +15,22 @@ import java.util.stream.Stream;
  * @param segments TCP segments that were sent
  * @param retransmitted TCP segments that were sent again
  */
-record NetworkCounters(MonoTime at, long bytes, long segments, long retransmitted) {
+public record NetworkCounters(long atNanos, long bytes, long segments, long retransmitted) {
 
   /** Returns empty if the host hides the counters. */
-  static Optional<NetworkCounters> read(MonoTime now) {
+  public static Optional<NetworkCounters> read(long nowNanos) {
     try {
       return Optional.of(
           parse(
               Files.readAllLines(Path.of("/proc/self/net/dev")),
               Files.readAllLines(Path.of("/proc/self/net/snmp")),
-              now));
+              nowNanos));
     } catch (IOException | NumberFormatException | IndexOutOfBoundsException e) {
       return Optional.empty();
     }
   }
 
-  static NetworkCounters parse(List<String> dev, List<String> snmp, MonoTime now) {
+  private static NetworkCounters parse(List<String> dev, List<String> snmp, long nowNanos) {
     long bytes =
         dev.stream()
             .skip(2)
@@ -44,18 +43,12 @@ record NetworkCounters(MonoTime at, long bytes, long segments, long retransmitte
     ToLongFunction<String> column =
         name -> Long.parseLong(tcp.get(1).get(tcp.get(0).indexOf(name)));
     return new NetworkCounters(
-        now, bytes, column.applyAsLong("OutSegs"), column.applyAsLong("RetransSegs"));
+        nowNanos, bytes, column.applyAsLong("OutSegs"), column.applyAsLong("RetransSegs"));
   }
 
   private static List<String> split(String line) {
     return Stream.of(line.replace(':', ' ').split(" ", -1))
         .filter(word -> !word.isEmpty())
         .toList();
-  }
-
-  /** Whether several segments, and more than one in 200, were sent again. */
-  boolean showsLossSince(NetworkCounters earlier) {
-    long again = retransmitted - earlier.retransmitted;
-    return again > 1 && again * 200 > segments - earlier.segments;
   }
 }

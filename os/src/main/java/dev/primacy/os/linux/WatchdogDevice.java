@@ -1,6 +1,5 @@
-package dev.primacy.fencing;
+package dev.primacy.os.linux;
 
-import dev.primacy.postgres.process.Libc;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,7 +11,7 @@ import java.util.OptionalInt;
  * A Linux watchdog device. Opening it arms it, so all that can be known beforehand is read from
  * sysfs. Not thread-safe.
  */
-final class WatchdogDevice {
+public final class WatchdogDevice {
 
   // From linux/watchdog.h.
   private static final long GET_SUPPORT = 0x80285700L;
@@ -27,12 +26,12 @@ final class WatchdogDevice {
   private final Path device;
   private OptionalInt descriptor = OptionalInt.empty();
 
-  WatchdogDevice(Path device) {
+  public WatchdogDevice(Path device) {
     this.device = device;
   }
 
   /** Returns why the device could not be armed now. Does not open it. */
-  Optional<String> findObstacle() {
+  public Optional<String> findObstacle() {
     return findLastingObstacle().or(() -> isArmed() ? Optional.of(BUSY) : Optional.empty());
   }
 
@@ -56,7 +55,7 @@ final class WatchdogDevice {
   }
 
   /** Whether any process has armed it, even one that has died since. */
-  boolean isArmed() {
+  public boolean isArmed() {
     return readSysfsAttribute("state").equals("active");
   }
 
@@ -73,7 +72,7 @@ final class WatchdogDevice {
     }
   }
 
-  boolean isOpen() {
+  public boolean isOpen() {
     return descriptor.isPresent();
   }
 
@@ -83,7 +82,7 @@ final class WatchdogDevice {
    * @param timeout the timeout to ask for; empty to keep the present one
    * @throws IOException if it is unusable, with the reason and the fix; it is then closed
    */
-  Duration open(Optional<Duration> timeout) throws IOException {
+  public Duration open(Optional<Duration> timeout) throws IOException {
     Optional<String> obstacle = findLastingObstacle();
     if (obstacle.isPresent()) {
       throw new IOException(obstacle.get());
@@ -108,12 +107,12 @@ final class WatchdogDevice {
   }
 
   /** Starts the timeout anew. Returns false on failure. */
-  boolean feed() {
+  public boolean feed() {
     return Libc.write(descriptor.orElseThrow(), (byte) 0);
   }
 
   /** Disarms and closes the device. Returns false if it stays armed. */
-  boolean disarm() {
+  public boolean disarm() {
     int open = descriptor.orElseThrow();
     descriptor = OptionalInt.empty();
     boolean written = Libc.write(open, MAGIC_CLOSE);

@@ -1,7 +1,5 @@
-package dev.primacy.monitor.speed;
+package dev.primacy.os.linux;
 
-import dev.primacy.core.node.VolumeSample;
-import dev.primacy.core.time.MonoTime;
 import dev.primacy.os.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,8 +16,7 @@ import java.util.stream.Stream;
  * @param own the device's directory in sysfs
  * @param disks the directories of the whole disks under it
  */
-record BlockDevice(Path own, Set<Path> disks) {
-  static final Path ALL = Path.of("/sys/dev/block");
+public record BlockDevice(Path own, Set<Path> disks) {
 
   // The columns of the file "stat".
   private static final int READS = 0;
@@ -34,16 +31,29 @@ record BlockDevice(Path own, Set<Path> disks) {
   /**
    * The counters at one moment. Writes are in sectors, because an empty flush is no progress. They
    * include discards.
+   *
+   * @param diskOperations the reads, writes and discards of the whole disks
+   * @param diskBytes the size of those operations
    */
-  record Reading(long written, long inFlight, long writtenByDisks, VolumeSample.Counters ofDisks) {
+  public record Reading(
+      long written,
+      long inFlight,
+      long writtenByDisks,
+      long diskOperations,
+      long diskBytes,
+      long atNanos) {
     /** Whether the device has written, or its requests queue behind another volume's writes. */
-    boolean hasAdvancedSince(Reading earlier) {
+    public boolean hasAdvancedSince(Reading earlier) {
       return written != earlier.written
           || (inFlight > 0 && writtenByDisks != earlier.writtenByDisks);
     }
   }
 
   /** Finds the device with this number, as {@code stat} gives it for a file. */
+  public static Optional<BlockDevice> find(long number) {
+    return find(Path.of("/sys/dev/block"), number);
+  }
+
   static Optional<BlockDevice> find(Path all, long number) {
     long major = (number >> 8) & 0xfff;
     long minor = (number & 0xff) | ((number >> 12) & 0xfff00);
@@ -70,7 +80,7 @@ record BlockDevice(Path own, Set<Path> disks) {
   }
 
   /** Returns empty if a device was removed. */
-  Optional<Reading> read(MonoTime now) {
+  public Optional<Reading> read(long nowNanos) {
     try {
       long[] ofOwn = readColumns(own);
       long operations = 0;
@@ -82,13 +92,14 @@ record BlockDevice(Path own, Set<Path> disks) {
         read += columns[SECTORS_READ];
         written += columns[SECTORS_WRITTEN] + columns[SECTORS_DISCARDED];
       }
-      var counters = new VolumeSample.Counters(operations, (read + written) * SECTOR_BYTES, now);
       return Optional.of(
           new Reading(
               ofOwn[SECTORS_WRITTEN] + ofOwn[SECTORS_DISCARDED],
               ofOwn[IN_FLIGHT],
               written,
-              counters));
+              operations,
+              (read + written) * SECTOR_BYTES,
+              nowNanos));
     } catch (IOException e) {
       return Optional.empty();
     }

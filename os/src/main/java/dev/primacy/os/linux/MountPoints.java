@@ -1,4 +1,4 @@
-package dev.primacy.postgres.datadir;
+package dev.primacy.os.linux;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -1,4 +1,4 @@
-package dev.primacy.postgres.process;
+package dev.primacy.os.linux;
 
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
@@ -179,7 +179,7 @@ public final class Libc {
   }
 
   /** Opens a device for writing; empty on failure. */
-  public static OptionalInt openDevice(Path device) {
+  static OptionalInt openDevice(Path device) {
     try (Arena arena = Arena.ofConfined()) {
       int descriptor = (int) call(OPEN, arena.allocateFrom(device.toString()), WRITE_ONLY_CLOEXEC);
       return descriptor < 0 ? OptionalInt.empty() : OptionalInt.of(descriptor);
@@ -187,7 +187,7 @@ public final class Libc {
   }
 
   /** Writes one byte. Returns false on failure. */
-  public static boolean write(int descriptor, byte value) {
+  static boolean write(int descriptor, byte value) {
     try (Arena arena = Arena.ofConfined()) {
       return (long) call(Device.WRITE, descriptor, arena.allocateFrom(JAVA_BYTE, value), 1L) == 1;
     }
@@ -197,7 +197,7 @@ public final class Libc {
    * Sends a request whose argument begins with a number. Returns that number as the driver has left
    * it; empty on failure.
    */
-  public static OptionalInt ioctl(int descriptor, long request, int number) {
+  static OptionalInt ioctl(int descriptor, long request, int number) {
     try (Arena arena = Arena.ofConfined()) {
       long size = (request >> 16) & 0x3fff; // a request contains the size of its argument
       MemorySegment argument = arena.allocate(size, Integer.BYTES);
