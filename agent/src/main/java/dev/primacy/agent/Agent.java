@@ -80,7 +80,6 @@ import io.grpc.ChannelCredentials;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -556,11 +555,7 @@ public final class Agent implements AutoCloseable {
   }
 
   private static boolean await(Duration limit, BooleanSupplier condition) throws IOException {
-    try {
-      return Deadline.after(limit).await(INTERVAL, condition::getAsBoolean);
-    } catch (SQLException e) {
-      throw new IOException(e);
-    }
+    return Deadline.after(limit).await(INTERVAL, condition::getAsBoolean);
   }
 
   private boolean isDisarmed() {

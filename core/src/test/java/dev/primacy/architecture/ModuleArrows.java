@@ -114,16 +114,7 @@ public final class ModuleArrows {
               "JDBC",
               List.of("java.sql..", "javax.sql..", "org.postgresql.."),
               List.of(
-                  "core.upkeep", // only SQLException: see CoreArchitectureTest
-                  "simulation.postgres", // inherits that declaration
-                  "os",
-                  "postgres",
-                  "monitor",
-                  "fencing",
-                  "agent",
-                  "client",
-                  "localcluster",
-                  "chaos")),
+                  "postgres", "monitor", "fencing", "agent", "client", "localcluster", "chaos")),
           new Library(
               "gRPC",
               List.of("io.grpc.."),

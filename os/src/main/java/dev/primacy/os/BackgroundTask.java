@@ -1,7 +1,5 @@
 package dev.primacy.os;
 
-import java.io.IOException;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -20,7 +18,7 @@ public final class BackgroundTask {
   /** One run. A checked exception is only counted. Any other is a bug, and is also logged. */
   @FunctionalInterface
   public interface Work {
-    void run() throws IOException, SQLException;
+    void run() throws Exception;
   }
 
   /**
@@ -161,13 +159,13 @@ public final class BackgroundTask {
     try {
       beginRun().run();
       clearFailures();
-    } catch (IOException | SQLException e) {
-      countFailure(e);
     } catch (RuntimeException | Error bug) {
       countFailure(bug);
       if (claimLogLine()) {
         current.getUncaughtExceptionHandler().uncaughtException(current, bug);
       }
+    } catch (Exception failure) {
+      countFailure(failure);
     } finally {
       finishRun();
       current.setName(idleName);

@@ -1,7 +1,6 @@
 package dev.primacy.os;
 
 import java.io.IOException;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -16,10 +15,10 @@ public record Deadline(long atNanos, BooleanSupplier givenUp) {
 
   private static final Duration LONGEST_INTERVAL = Duration.ofMillis(20);
 
-  /** A condition that {@link #await} waits for. */
+  /** A condition that {@link #await} waits for. Its check may also fail with an {@code E}. */
   @FunctionalInterface
-  public interface Condition {
-    boolean holds() throws SQLException, IOException;
+  public interface Condition<E extends Exception> {
+    boolean holds() throws IOException, E;
   }
 
   /** Returns a deadline that cannot be given up early. */
@@ -53,7 +52,8 @@ public record Deadline(long atNanos, BooleanSupplier givenUp) {
    * Polls the condition until it holds, less often as the wait lasts. Returns false if the deadline
    * passes first.
    */
-  public boolean await(Duration interval, Condition condition) throws SQLException, IOException {
+  public <E extends Exception> boolean await(Duration interval, Condition<E> condition)
+      throws IOException, E {
     long begun = System.nanoTime();
     while (!condition.holds()) {
       if (hasPassed()) {

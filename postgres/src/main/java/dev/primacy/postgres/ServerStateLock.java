@@ -75,7 +75,8 @@ public final class ServerStateLock {
    * Like {@link Deadline#await}, but the server's state may be read between the checks. The checks
    * become rarer while the wait lasts, as {@link Deadline#computePollDelay} says.
    */
-  public boolean await(Deadline deadline, Duration interval, Deadline.Condition condition)
+  public boolean await(
+      Deadline deadline, Duration interval, Deadline.Condition<SQLException> condition)
       throws SQLException, IOException {
     long begun = System.nanoTime();
     while (!condition.holds()) {

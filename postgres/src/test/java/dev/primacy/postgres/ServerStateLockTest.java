@@ -3,6 +3,7 @@ package dev.primacy.postgres;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.os.Deadline;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -24,7 +25,7 @@ final class ServerStateLockTest {
     ServerStateLock lock = new ServerStateLock();
     Deadline deadline = Deadline.after(Duration.ofMillis(500));
     AtomicInteger checks = new AtomicInteger();
-    Deadline.Condition never = () -> checks.incrementAndGet() < 0;
+    Deadline.Condition<SQLException> never = () -> checks.incrementAndGet() < 0;
 
     assertThat(lock.runEffect(() -> lock.await(deadline, Duration.ofMillis(1), never))).isFalse();
     assertThat(checks).hasValueBetween(1, 100);

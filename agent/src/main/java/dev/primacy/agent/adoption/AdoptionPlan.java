@@ -16,13 +16,13 @@ import java.util.List;
  */
 public final class AdoptionPlan {
   private final NodeAdoptionPlan.Builder words = NodeAdoptionPlan.newBuilder();
-  private final List<Gate.Action> actions = new ArrayList<>();
+  private final List<Gate.Action<SQLException>> actions = new ArrayList<>();
 
   /**
    * Adds a change. Changes are made in this order, and only if there is no obstacle. One may be
    * interrupted anywhere, and is then planned and run again.
    */
-  public void addChange(String description, Gate.Action action) {
+  public void addChange(String description, Gate.Action<SQLException> action) {
     words.addChanges(description);
     actions.add(action);
   }
@@ -57,7 +57,7 @@ public final class AdoptionPlan {
       AdoptionObstacle first = words.getObstacles(0);
       return EffectOutcome.failed(first.getProblem() + "; " + first.getRemedy());
     }
-    for (Gate.Action action : actions) {
+    for (Gate.Action<SQLException> action : actions) {
       if (deadline.isCancelled()) {
         return EffectOutcome.failed("the adoption was cancelled");
       }

@@ -33,7 +33,6 @@ import dev.primacy.postgres.ServerStateLock;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.gate.ChangeGate;
 import java.io.IOException;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -293,7 +292,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   public void prepareTls() {
     try {
       gate.run(ChangeKind.STATE_DIRECTORY, managed.tls()::prepare);
-    } catch (IOException | SQLException e) {
+    } catch (IOException e) {
       LOGGER.debug("the first observation tries again, and reports it", e);
     }
   }

@@ -1,13 +1,10 @@
 package dev.primacy.core.upkeep;
 
-import java.io.IOException;
-import java.sql.SQLException;
-
 /** The part of a real or simulated server that a {@link Plan} looks after. It decides nothing. */
 public interface Subject<F, C extends Change> {
   /** Reads the plan's facts, and changes nothing on the server. */
-  F read(Turn turn) throws IOException, SQLException;
+  F read(Turn turn) throws Exception;
 
   /** Makes a change that the gate has allowed. */
-  void apply(C change) throws IOException, SQLException;
+  void apply(C change) throws Exception;
 }

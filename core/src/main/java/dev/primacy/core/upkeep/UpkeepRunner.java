@@ -1,8 +1,6 @@
 package dev.primacy.core.upkeep;
 
 import dev.primacy.core.time.MonoTime;
-import java.io.IOException;
-import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -21,7 +19,7 @@ public final class UpkeepRunner {
    */
   @FunctionalInterface
   public interface Check {
-    void run(Turn turn) throws IOException, SQLException;
+    void run(Turn turn) throws Exception;
   }
 
   private final Gate gate;
@@ -58,16 +56,18 @@ public final class UpkeepRunner {
   }
 
   /**
-   * Runs or begins what is due. A failure ends the turn, and its cause is returned: on a server
-   * that hangs, each further round would delay the agent's report by another timeout. In the next
-   * turn, that job comes last, so that a lasting failure holds up no other.
+   * Runs or begins what is due. A checked exception ends the turn, and its message is returned: on
+   * a server that hangs, each further round would delay the agent's report by another timeout. In
+   * the next turn, that job comes last, so that a lasting failure holds up no other.
    */
   public Optional<String> run(Turn turn) {
     for (Job job : jobs.stream().sorted(Comparator.comparingLong(one -> one.failure)).toList()) {
       try {
         job.advance(turn);
         job.failure = 0;
-      } catch (IOException | SQLException e) {
+      } catch (RuntimeException bug) {
+        throw bug;
+      } catch (Exception e) {
         job.failure = ++failures;
         return Optional.of(String.valueOf(e.getMessage()));
       }
@@ -77,7 +77,7 @@ public final class UpkeepRunner {
 
   /** Reads, decides and acts once. */
   public <F, C extends Change> void runRound(Plan<F, C> plan, Subject<F, C> subject, Turn turn)
-      throws IOException, SQLException {
+      throws Exception {
     for (C change : plan.decide(subject.read(turn), turn)) {
       gate.run(change.kind(), () -> subject.apply(change));
     }
@@ -99,7 +99,7 @@ public final class UpkeepRunner {
       this.worker = worker;
     }
 
-    void advance(Turn turn) throws IOException, SQLException {
+    void advance(Turn turn) throws Exception {
       Schedule schedule = schedules.apply(turn);
       if (!schedule.situation().equals(situation)) {
         situation = schedule.situation();

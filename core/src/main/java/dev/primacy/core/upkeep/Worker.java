@@ -1,7 +1,5 @@
 package dev.primacy.core.upkeep;
 
-import java.io.IOException;
-import java.sql.SQLException;
 import java.time.Duration;
 
 /** The thread in which the rounds of a plan or check run. */
@@ -9,7 +7,7 @@ public interface Worker {
   /** One run of a plan or check. */
   @FunctionalInterface
   interface Round {
-    void run() throws IOException, SQLException;
+    void run() throws Exception;
   }
 
   /**

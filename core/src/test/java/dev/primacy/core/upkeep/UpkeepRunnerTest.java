@@ -1,6 +1,7 @@
 package dev.primacy.core.upkeep;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
@@ -25,13 +26,18 @@ class UpkeepRunnerTest {
   private AgentMode mode = AgentMode.MANAGED;
   private Schedule schedule = EACH_SECOND;
   private final UpkeepRunner runner =
-      new UpkeepRunner((kind, action) -> {
-        boolean allowed = kind.isAllowedIn(mode);
-        if (allowed) {
-          action.run();
-        }
-        return allowed;
-      });
+      new UpkeepRunner(
+          new Gate() {
+            @Override
+            public <E extends Exception> boolean run(ChangeKind kind, Action<E> action)
+                throws IOException, E {
+              boolean allowed = kind.isAllowedIn(mode);
+              if (allowed) {
+                action.run();
+              }
+              return allowed;
+            }
+          });
 
   @Test
   void runsAtOnceAndThenOnceInEachInterval() {
@@ -94,6 +100,14 @@ class UpkeepRunnerTest {
     assertThat(runner.run(turnAt(0))).contains("disk full");
     runAt(1);
     assertThat(rounds).containsExactly(1L);
+  }
+
+  @Test
+  void aBugIsNotTakenForAFailureOfTheServer() {
+    runner.addCheck(_ -> {
+      throw new IllegalStateException("a bug");
+    });
+    assertThatThrownBy(() -> runner.run(turnAt(0))).hasMessage("a bug");
   }
 
   @Test

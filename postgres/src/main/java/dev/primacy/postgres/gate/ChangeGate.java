@@ -27,38 +27,49 @@ public final class ChangeGate implements Gate {
   }
 
   @Override
-  public boolean run(ChangeKind kind, Action change) throws IOException, SQLException {
-    return call(kind, withResult(change)).isPresent();
-  }
-
-  private static ChangeWithResult<Boolean> withResult(Action change) {
-    return () -> {
+  public <E extends Exception> boolean run(ChangeKind kind, Action<E> change)
+      throws IOException, E {
+    if (!tryBegin(kind)) {
+      return false;
+    }
+    try {
       change.run();
       return true;
-    };
+    } finally {
+      finish(kind);
+    }
   }
 
   /** Runs the change in the caller's thread. Returns empty if the mode refuses it. */
   public <T> Optional<T> call(ChangeKind kind, ChangeWithResult<T> change)
       throws IOException, SQLException {
-    synchronized (this) {
-      if (!allows(kind)) {
-        return Optional.empty();
-      }
-      running.add(kind);
+    if (!tryBegin(kind)) {
+      return Optional.empty();
     }
     try {
       return Optional.of(change.run());
     } finally {
-      synchronized (this) {
-        running.remove(kind);
-      }
+      finish(kind);
     }
   }
 
+  private synchronized boolean tryBegin(ChangeKind kind) {
+    return allows(kind) && running.add(kind);
+  }
+
+  private synchronized void finish(ChangeKind kind) {
+    running.remove(kind);
+  }
+
   /** Like {@link #run}, for a change that handles its own failures. */
-  public void runUnchecked(ChangeKind kind, Action change) {
-    var _ = callUnchecked(kind, withResult(change));
+  public void runUnchecked(ChangeKind kind, Action<SQLException> change) {
+    var _ =
+        callUnchecked(
+            kind,
+            () -> {
+              change.run();
+              return true;
+            });
   }
 
   /** Like {@link #call}, for a change that handles its own failures. */

@@ -143,7 +143,7 @@ final class SegmentsTest {
     Segments segments = new Segments(wal);
     Lsn end = Lsn.parse("0/3000140");
 
-    Deadline.Condition needsNoListing =
+    Deadline.Condition<IOException> needsNoListing =
         () -> {
           long before = allocated();
           assertThat(segments.findTimelineOf(end, BYTES)).hasValue(1);

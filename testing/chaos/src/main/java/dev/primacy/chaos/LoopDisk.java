@@ -8,7 +8,6 @@ import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -187,7 +186,7 @@ public final class LoopDisk {
         throw new IllegalStateException("a process still uses " + mount);
       }
       run("mount", device, Files.createDirectory(mount).toString());
-    } catch (IOException | SQLException e) {
+    } catch (IOException e) {
       throw new IllegalStateException("cannot mount " + mount + " again", e);
     }
   }

@@ -84,7 +84,7 @@ public final class ArchiverHandover {
           () -> {
             try {
               instance.gate().run(ChangeKind.ROLE, () -> terminateArchiver(postmaster.get()));
-            } catch (IOException | SQLException e) {
+            } catch (IOException e) {
               LOGGER.warn(
                   "cannot terminate the archiver, so the stop waits for it: {}",
                   FailureText.describe(e));
@@ -93,7 +93,7 @@ public final class ArchiverHandover {
     }
   }
 
-  private void terminateArchiver(Postmaster postmaster) throws IOException, SQLException {
+  private void terminateArchiver(Postmaster postmaster) throws IOException {
     Optional<Archiver> found = Archiver.of(postmaster);
     if (found.isEmpty()) {
       return;

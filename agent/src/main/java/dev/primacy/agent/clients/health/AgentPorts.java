@@ -21,7 +21,6 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -139,13 +138,9 @@ public final class AgentPorts implements AutoCloseable {
   }
 
   private static void await(Duration limit, BooleanSupplier condition) throws IOException {
-    try {
-      // A full port aborts a request with an interrupt.
-      Deadline end = Deadline.after(limit, Thread.currentThread()::isInterrupted);
-      boolean _ = end.await(POLL, condition::getAsBoolean);
-    } catch (SQLException e) {
-      throw new IOException(e);
-    }
+    // A full port aborts a request with an interrupt.
+    Deadline end = Deadline.after(limit, Thread.currentThread()::isInterrupted);
+    boolean _ = end.await(POLL, condition::getAsBoolean);
   }
 
   /** Reads the certificate now, so that a bad one is noticed long before Patroni stops. */

@@ -63,7 +63,7 @@ public final class AutovacuumCounters implements AutoCloseable {
     return new AnalyzePlan(instance.config().cluster().policy().analyzes());
   }
 
-  private void runRounds(UpkeepRunner runner, Turn turn) throws IOException, SQLException {
+  private void runRounds(UpkeepRunner runner, Turn turn) throws Exception {
     Object current = buildPlan().schedule(turn).situation();
     if (!current.equals(situation)) {
       situation = current;
@@ -102,8 +102,7 @@ public final class AutovacuumCounters implements AutoCloseable {
   }
 
   /** Returns whether the step is done. */
-  private boolean runRound(UpkeepRunner runner, Step step, Turn turn)
-      throws IOException, SQLException {
+  private boolean runRound(UpkeepRunner runner, Step step, Turn turn) throws Exception {
     try (var session = new YieldingSession(instance, step.database(), step.method().costs)) {
       var analyzer =
           new DatabaseAnalyzer(session, step.method(), readPromotionTime(turn), this::isWanted);

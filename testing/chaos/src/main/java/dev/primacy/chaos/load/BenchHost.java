@@ -70,7 +70,7 @@ record BenchHost(PooledCluster cluster, Path binDir, int number) {
               () -> DurableFiles.read(file).map(text -> text.contains("stopping")).orElse(true))) {
         throw new CommandFailure(Exit.FAILED, node() + " does not stop");
       }
-    } catch (IOException | SQLException e) {
+    } catch (IOException e) {
       throw new CommandFailure(Exit.FAILED, "cannot read %s: %s".formatted(file, e.getMessage()));
     }
   }

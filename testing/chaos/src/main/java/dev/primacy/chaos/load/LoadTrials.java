@@ -308,7 +308,8 @@ public final class LoadTrials {
     return Stream.concat(Stream.of(findPrimary()), hosts.stream()).distinct().toList();
   }
 
-  private void await(String what, Deadline.Condition condition) throws IOException, SQLException {
+  private void await(String what, Deadline.Condition<SQLException> condition)
+      throws IOException, SQLException {
     if (!Deadline.after(limit).await(INTERVAL, condition)) {
       throw new CommandFailure(
           Exit.FAILED, "gave up after waiting %d s for %s".formatted(limit.toSeconds(), what));

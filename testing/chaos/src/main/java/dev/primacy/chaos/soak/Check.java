@@ -50,7 +50,7 @@ enum Check {
    * Waits until the condition holds. Until then it may also throw, because a server may be
    * restarting.
    */
-  void await(String otherwise, Deadline.Condition condition) {
+  void await(String otherwise, Deadline.Condition<SQLException> condition) {
     Deadline deadline = Deadline.after(PATIENCE);
     while (true) {
       String reason = "";

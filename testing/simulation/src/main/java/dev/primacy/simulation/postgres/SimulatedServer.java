@@ -14,6 +14,7 @@ import dev.primacy.core.node.ObservedServer.Walsender;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.upkeep.AgentMode;
+import dev.primacy.core.upkeep.ChangeKind;
 import dev.primacy.core.upkeep.Gate;
 import dev.primacy.core.upkeep.ReplayPlan;
 import dev.primacy.core.upkeep.SettingsPlan;
@@ -21,6 +22,7 @@ import dev.primacy.core.upkeep.Turn;
 import dev.primacy.core.upkeep.UpkeepRunner;
 import dev.primacy.core.upkeep.shutdown.ShutdownPlan;
 import dev.primacy.core.wal.Lsn;
+import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -59,12 +61,16 @@ public final class SimulatedServer implements LocalServer {
     this.host = host;
     this.effects = new SimulatedEffectSteps(host, this);
     Gate gate =
-        (kind, action) -> {
-          boolean allowed = kind.isAllowedIn(AgentMode.of(goal));
-          if (allowed) {
-            action.run();
+        new Gate() {
+          @Override
+          public <E extends Exception> boolean run(ChangeKind kind, Action<E> action)
+              throws IOException, E {
+            boolean allowed = kind.isAllowedIn(AgentMode.of(goal));
+            if (allowed) {
+              action.run();
+            }
+            return allowed;
           }
-          return allowed;
         };
     upkeep = new UpkeepRunner(gate);
     slots = new SimulatedSlotKeeper(host, gate);

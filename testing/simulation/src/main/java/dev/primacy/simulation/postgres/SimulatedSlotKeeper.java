@@ -18,7 +18,6 @@ import dev.primacy.core.upkeep.slots.SlotTimers;
 import dev.primacy.core.upkeep.slots.StreamingSlotPlan;
 import dev.primacy.core.wal.Lsn;
 import java.io.IOException;
-import java.sql.SQLException;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -70,7 +69,7 @@ final class SimulatedSlotKeeper
     runner.add(new CloneSlotPlan(host.pace().segmentBytes()), new SimulatedCloneSlots(host));
   }
 
-  private void followSituation(Turn turn) throws IOException, SQLException {
+  private void followSituation(Turn turn) throws IOException {
     SlotSituation now = situation.withTurn(turn);
     if (now.equals(situation) && turn.answers()) {
       applyAll(late, host.running().orElseThrow());
@@ -80,7 +79,7 @@ final class SimulatedSlotKeeper
     waitIsKnown &= SlotSituation.waitsForWal(turn);
   }
 
-  private void runRound(Turn turn) throws IOException, SQLException {
+  private void runRound(Turn turn) throws IOException {
     waitIsKnown = SlotSituation.waitsForWal(turn);
     Optional<SimulatedInstance> primary =
         situation
@@ -150,8 +149,7 @@ final class SimulatedSlotKeeper
         values, server.disk().slots.list(server.slotEnd()), List.of(), senders, Lsn.ZERO);
   }
 
-  private void applyAll(List<SlotChange> changes, SimulatedInstance server)
-      throws IOException, SQLException {
+  private void applyAll(List<SlotChange> changes, SimulatedInstance server) throws IOException {
     for (SlotChange change : changes) {
       gate.run(change.kind(), () -> carryOut(change, server));
     }
