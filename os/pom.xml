@@ -8,5 +8,5 @@
   </parent>
   <artifactId>primacy-os</artifactId>
   <name>Primacy OS</name>
-  <description>What Primacy's processes need of their host: files, programs, background tasks and clocks.</description>
+  <description>What Primacy's processes need of their host: files, programs, background tasks, clocks, /proc, /sys and libc.</description>
 </project>

@@ -45,6 +45,8 @@ final class HouseRules {
                   "a call of the C library outside the module os: add a method to Libc",
                   ".*\\bjava\\.lang\\.foreign\\.(Linker|SymbolLookup)\\b.*")
               .in(HouseRules::isProductOutsideOs),
+          line("a dependency of the module os, which all others may use", ".*<dependency>.*")
+              .in("os/pom.xml"::equals),
           line("an author: the history knows", "\\s*\\*? ?@author .*"),
           line(
               "commented-out code",

@@ -79,6 +79,7 @@ final class HouseRulesTest {
           a relative way to /sys     | agent/src/main/java/A.java      | dev.resolve("../sys/class/" + name)
           a script that writes /proc | agent/src/main/java/A.java      | "echo 1 >/proc/self/oom_score_adj; exec a"
           a call of the C library    | agent/src/main/java/A.java      | import java.lang.foreign.Linker;
+          a dependency of os         | os/pom.xml                      | <dependency>
           a vague class              | api/src/main/java/a/StringUtils.java   | class
           a vague package            | api/src/main/java/a/common/Names.java  | class
           a manager of something     | agent/src/main/java/a/SlotManager.java | class
