@@ -161,7 +161,7 @@ class IncarnationObservationsTest {
         streaming ? Optional.of(5L) : Optional.empty(),
         parkedAt.map(Lsn::new),
         heldUp,
-        new ServerState.Settings("", "", restoreCommand, true, false, 16 << 20, 0, true, "15.8"),
+        new ServerState.Settings("", "", restoreCommand, true, 16 << 20, 0, true, "15.8"),
         "",
         List.of());
   }

@@ -17,13 +17,8 @@ import java.util.stream.Stream;
 /** Reads the running processes from {@code /proc}. */
 public final class RunningProcesses {
 
-  /**
-   * One process.
-   *
-   * @param startTicks start time in clock ticks since boot; together with the process ID it is
-   *     unique
-   */
-  public record ProcessInfo(int pid, String name, char state, int parent, long startTicks) {
+  /** One process. */
+  public record ProcessInfo(int pid, String name, char state, int parent) {
 
     /**
      * Returns whether the process has ended, but its parent has not yet collected its exit status.
@@ -41,8 +36,7 @@ public final class RunningProcesses {
           Integer.parseInt(line.substring(0, open - 1)),
           line.substring(open + 1, close),
           rest[0].charAt(0),
-          Integer.parseInt(rest[1]),
-          Long.parseLong(rest[19]));
+          Integer.parseInt(rest[1]));
     }
   }
 

@@ -44,7 +44,7 @@ class RunningProcessesTest {
   void aProcessWithABracketInItsNameIsRead() {
     String line = "4711 (a) b (c) S 17 4711 4711 0 -1 4194304 1 2 3 4 5 6 7 8 20 0 1 0 987654 1 2";
     assertThat(RunningProcesses.ProcessInfo.parse(line))
-        .isEqualTo(new RunningProcesses.ProcessInfo(4711, "a) b (c", 'S', 17, 987654));
+        .isEqualTo(new RunningProcesses.ProcessInfo(4711, "a) b (c", 'S', 17));
   }
 
   @Test

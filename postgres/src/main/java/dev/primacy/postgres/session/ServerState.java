@@ -54,7 +54,6 @@ public record ServerState(
       String primaryConninfo,
       String restoreCommand,
       boolean fsync,
-      boolean archiving,
       long segmentBytes,
       long applyDelayMillis,
       boolean logsHints,
@@ -66,7 +65,6 @@ public record ServerState(
           row.getString("primary_conninfo"),
           row.getString("restore_command"),
           row.getBoolean("fsync"),
-          row.getBoolean("archiving"),
           row.getLong("segment_bytes"),
           row.getLong("apply_delay"),
           row.getBoolean("logs_hints"),
@@ -105,7 +103,6 @@ public record ServerState(
               current_setting('restore_command') as restore_command,
               current_setting('fsync') = 'on' as fsync,
               'on' in (current_setting('wal_log_hints'), current_setting('data_checksums')) as logs_hints,
-              current_setting('archive_mode') <> 'off' as archiving,
               split_part(current_setting('server_version'), ' ', 1) as version,
               pg_size_bytes(current_setting('wal_segment_size')) as segment_bytes,
                    (extract(epoch from current_setting('recovery_min_apply_delay')::interval)

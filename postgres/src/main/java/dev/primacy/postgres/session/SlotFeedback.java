@@ -22,28 +22,11 @@ public final class SlotFeedback {
   /**
    * Sets the slot's position, and clears its {@code xmin}.
    *
-   * @param walsender a session from {@link SuperuserSession#openWalsender}
+   * @param walsender a replication connection
    */
-  public static void send(SuperuserSession walsender, String slot, Lsn position)
-      throws SQLException {
-    send(
-        walsender.connection(),
-        slot,
-        position,
-        walsender.queryOne("IDENTIFY_SYSTEM", row -> row.getString("xlogpos")));
-  }
-
-  /** Does the same on another server, over a replication connection. */
   public static void send(Connection walsender, String slot, Lsn position) throws SQLException {
-    send(
-        walsender,
-        slot,
-        position,
-        Queries.queryAll(walsender, "IDENTIFY_SYSTEM", row -> row.getString("xlogpos")).getFirst());
-  }
-
-  private static void send(Connection walsender, String slot, Lsn position, String end)
-      throws SQLException {
+    String end =
+        Queries.queryAll(walsender, "IDENTIFY_SYSTEM", row -> row.getString("xlogpos")).getFirst();
     CopyDual stream =
         walsender
             .unwrap(PGConnection.class)
