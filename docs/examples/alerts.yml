@@ -359,18 +359,32 @@ groups:
           summary: "{{ $labels.cluster }} has fewer adapters of poolers than earlier in the last hour"
           runbook_url: "file:///usr/share/primacy/docs/runbooks/clients.md#a-pooler-does-not-follow-the-primary"
 
-  # docs/guides/monitoring.md#availability explains these. All managers export the same totals, so take the highest.
+  # docs/guides/monitoring.md#availability explains the next two groups.
+  - name: primacy-availability-start
+    rules:
+      # Its oldest value says since when Prometheus has watched the cluster.
+      - record: cluster:primacy_scrape:timestamp
+        expr: min by (cluster) (timestamp(primacy_cluster_available_seconds_total))
+
+  # A manager counts only while it is the leader, so the sum has no second twice.
   - name: primacy-availability
     interval: 2m # each evaluation reads 30 days
     rules:
       - record: cluster:primacy_available_seconds:increase30d
-        expr: max by (cluster) (increase(primacy_cluster_available_seconds_total[30d]))
+        expr: sum by (cluster) (increase(primacy_cluster_available_seconds_total[30d]))
 
       - record: cluster:primacy_unavailable_seconds:increase30d
-        expr: max by (cluster) (increase(primacy_cluster_unavailable_seconds_total[30d]))
+        expr: sum by (cluster) (increase(primacy_cluster_unavailable_seconds_total[30d]))
 
+      # The time that no manager has counted.
       - record: cluster:primacy_unobserved_seconds:increase30d
-        expr: max by (cluster) (increase(primacy_cluster_unobserved_seconds_total[30d]))
+        expr: >-
+          clamp_min(
+            clamp_max(time() - min_over_time(cluster:primacy_scrape:timestamp[35d]), 30 * 86400)
+            - cluster:primacy_available_seconds:increase30d
+            - cluster:primacy_unavailable_seconds:increase30d
+            - sum by (cluster) (increase(primacy_cluster_standby_seconds_total[30d])),
+          0)
 
       - record: cluster:primacy_availability:ratio30d
         expr: >-

@@ -22,7 +22,7 @@ import dev.primacy.manager.group.DissolveGroupHandler;
 import dev.primacy.manager.group.GroupJoiner;
 import dev.primacy.manager.group.MembershipWatch;
 import dev.primacy.manager.group.PeerService;
-import dev.primacy.manager.metrics.AvailabilityCounts;
+import dev.primacy.manager.metrics.AvailabilityCounters;
 import dev.primacy.manager.metrics.DiagnosticGauges;
 import dev.primacy.manager.metrics.InstrumentedReplicatedLog;
 import dev.primacy.manager.metrics.ManagerGauges;
@@ -70,7 +70,7 @@ public final class Manager implements AutoCloseable {
   private final FenceRunner fences;
   private final PoolerStreams poolers;
   private final HighWaterMarkFile marks;
-  private final AvailabilityCounts availability;
+  private final AvailabilityCounters availability;
   private final AuditQueue history;
   private final ApiServer server;
   private final HttpListener http;
@@ -116,9 +116,7 @@ public final class Manager implements AutoCloseable {
     Prober prober = new Prober(settings.id());
     OperationCounts operations = new OperationCounts(metrics, audit.millis());
     marks = new HighWaterMarkFile(settings.dataDir(), member.group().toString());
-    availability =
-        new AvailabilityCounts(
-            settings.dataDir(), member.group().toString(), metrics, Manager::now, audit::millis);
+    availability = new AvailabilityCounters(metrics);
     fences = new FenceRunner(settings, log, this::post);
     FenceTests fenceTests = new FenceTests(settings, peers, System::nanoTime);
     loop =
@@ -139,7 +137,6 @@ public final class Manager implements AutoCloseable {
             snapshot -> {
               onSnapshot(snapshot, operations);
               events.onSnapshot(snapshot);
-              availability.observe(snapshot.view());
             },
             cluster -> {
               topology.withdraw(cluster);
@@ -179,8 +176,7 @@ public final class Manager implements AutoCloseable {
             this::post,
             router,
             leaveGroup::leaveGroupLocally,
-            fenceTests::runLocally,
-            availability::buildAnswer));
+            fenceTests::runLocally));
     history = new AuditQueue(request -> router.call(AuditServiceGrpc.getRecordMethod(), request));
     services.add(new HealthStatusManager().getHealthService());
     services.add(ProtoReflectionServiceV1.newInstance());
@@ -240,7 +236,6 @@ public final class Manager implements AutoCloseable {
     Thread.ofPlatform().name("control").start(loop);
     log.addListener(loop);
     marks.startSavingPeriodically(loop::snapshots);
-    availability.start(peers, log::status);
     placement.start(this::fail);
     pauseExpiry.start(this::fail);
     membership.start();
@@ -262,6 +257,7 @@ public final class Manager implements AutoCloseable {
       poolers.onSnapshot(snapshot);
     }
     operations.update(snapshot.view().state());
+    availability.observe(snapshot.view(), loop.isLeader());
   }
 
   private Optional<ClusterView> findView(ClusterId cluster) {
@@ -303,7 +299,6 @@ public final class Manager implements AutoCloseable {
     placement.close();
     pauseExpiry.close();
     marks.close();
-    availability.close();
     server.close();
     history.close();
     topology.close();

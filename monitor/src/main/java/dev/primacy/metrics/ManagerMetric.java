@@ -190,8 +190,8 @@ public enum ManagerMetric implements Metric {
       "primacy_cluster_available_seconds_total",
       COUNTER,
       EVERY_MANAGER,
-      "The time in which a commit would have worked. The managers share this total and the next two,"
-          + " and keep them when they restart.",
+      "The time in which a commit would have worked. This counter and the next two rise only while"
+          + " the manager is the leader, so take the sum.",
       "cluster"),
   CLUSTER_UNAVAILABLE(
       "primacy_cluster_unavailable_seconds_total",
@@ -199,11 +199,11 @@ public enum ManagerMetric implements Metric {
       EVERY_MANAGER,
       "The time without commits: no primary worked, or a commit waited for a second or longer.",
       "cluster"),
-  CLUSTER_UNOBSERVED(
-      "primacy_cluster_unobserved_seconds_total",
+  CLUSTER_STANDBY(
+      "primacy_cluster_standby_seconds_total",
       COUNTER,
       EVERY_MANAGER,
-      "The time of which no manager can tell whether commits worked.",
+      "The time in which no commits were expected: in a standby cluster, or before the first primary.",
       "cluster"),
   SITE_LOSS_BYTES(
       "primacy_site_promotion_loss_bytes",

@@ -1,7 +1,6 @@
 package dev.primacy.metrics;
 
 import io.micrometer.core.instrument.Counter;
-import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.MultiGauge.Row;
 import io.micrometer.core.instrument.Tags;
@@ -10,12 +9,10 @@ import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
@@ -30,8 +27,6 @@ public final class Metrics {
   private final Map<Metric, MultiGauge> gauges = new LinkedHashMap<>();
   // The registry would find a histogram again, but it builds a key of all tags for each search.
   private final Map<Series, Timer> histograms = new ConcurrentHashMap<>();
-  // In milliseconds. Guarded by this.
-  private final Map<Series, AtomicLong> totals = new HashMap<>();
   private volatile Consumer<GaugeReadings> source = page -> {};
 
   private record Series(Metric metric, List<String> labels) {}
@@ -67,32 +62,24 @@ public final class Metrics {
   }
 
   public void increment(Metric metric, String... labels) {
-    Counter.builder(toCounterName(metric))
+    getOrCreateCounter(metric, labels).increment();
+  }
+
+  /** Exports a counter of seconds from now on, and returns the function that adds to it. */
+  public Consumer<Duration> registerSecondsCounter(Metric metric, String... labels) {
+    Counter counter = getOrCreateCounter(metric, labels);
+    return time -> counter.increment(time.toNanos() / 1e9);
+  }
+
+  private Counter getOrCreateCounter(Metric metric, String... labels) {
+    return Counter.builder(toCounterName(metric))
         .description(metric.helpText())
         .tags(GaugeReadings.buildTags(metric, labels))
-        .register(registry)
-        .increment();
+        .register(registry);
   }
 
-  /** Sets a counter of seconds whose total is kept elsewhere. */
-  public synchronized void setTotal(Metric metric, Duration total, String... labels) {
-    totals
-        .computeIfAbsent(
-            new Series(metric, List.of(labels)),
-            _ -> {
-              AtomicLong millis = new AtomicLong();
-              FunctionCounter.builder(toCounterName(metric), millis, value -> value.get() / 1000.0)
-                  .description(metric.helpText())
-                  .tags(GaugeReadings.buildTags(metric, labels))
-                  .register(registry);
-              return millis;
-            })
-        .set(total.toMillis());
-  }
-
-  /** Ends a series that {@link #setTotal} has begun. */
-  public synchronized void removeTotal(Metric metric, String... labels) {
-    totals.remove(new Series(metric, List.of(labels)));
+  /** Ends the series of a counter. */
+  public void removeCounter(Metric metric, String... labels) {
     registry
         .find(toCounterName(metric))
         .tags(GaugeReadings.buildTags(metric, labels))

@@ -1,11 +1,11 @@
 package dev.primacy.core.availability;
 
 /** Says whether applications could commit during some time. */
-enum Availability {
+public enum Availability {
   AVAILABLE,
   UNAVAILABLE,
-  /** The manager cannot tell. */
+  /** The manager cannot tell. No counter has this time. */
   UNOBSERVED,
-  /** The cluster has had no primary yet, or another site takes the writes. No total has this. */
+  /** The cluster has had no primary yet, or another site takes the writes. */
   NOT_EXPECTED
 }

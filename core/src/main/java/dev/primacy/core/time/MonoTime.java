@@ -32,9 +32,4 @@ public record MonoTime(long nanos) {
   public MonoTime orEarlier(MonoTime other) {
     return isBefore(other) ? this : other;
   }
-
-  /** Returns the later of the two times. */
-  public MonoTime orLater(MonoTime other) {
-    return isBefore(other) ? other : this;
-  }
 }

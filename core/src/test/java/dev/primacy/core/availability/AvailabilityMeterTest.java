@@ -16,7 +16,8 @@ import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.node.ObservedServer;
 import java.time.Duration;
-import java.util.List;
+import java.util.EnumMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongConsumer;
 import org.junit.jupiter.api.Test;
@@ -26,10 +27,11 @@ final class AvailabilityMeterTest {
 
   private final ClusterBuilder cluster =
       aCluster().withPrimary("a").withStandby("b").withStandby("c");
+  private boolean isLeader = true;
 
   @Test
   void anIdleClusterIsAvailable() {
-    assertThat(measure(20, _ -> {})).isEqualTo("20 available, 0 unavailable, 0 unobserved");
+    assertThat(measure(20, _ -> {})).isEqualTo("20 available, 0 unavailable");
   }
 
   @Test
@@ -39,19 +41,31 @@ final class AvailabilityMeterTest {
                 20,
                 at ->
                     cluster.primary(p -> p.commitWaits(at > 5000 && at < 13_000 ? at - 5000 : 0))))
-        .isEqualTo("12 available, 8 unavailable, 0 unobserved");
+        .isEqualTo("12 available, 8 unavailable");
   }
 
   @Test
   void slowCommitsAreNoOutage() {
     assertThat(measure(20, at -> cluster.primary(p -> p.commitWaits(at % 1000))))
-        .isEqualTo("20 available, 0 unavailable, 0 unobserved");
+        .isEqualTo("20 available, 0 unavailable");
   }
 
   @Test
   void aManagerThatHearsNoAgentCannotTell() {
     cluster.silent("a", 9000).silent("b", 9000).silent("c", 9000).begin();
-    assertThat(measure(20, _ -> {})).isEqualTo("0 available, 0 unavailable, 5 unobserved");
+    assertThat(measure(20, _ -> {})).isEqualTo("0 available, 0 unavailable");
+  }
+
+  @Test
+  void aNewLeaderCountsNoPartOfAnOutageThatItsPredecessorMayHaveCounted() {
+    assertThat(
+            measure(
+                20,
+                at -> {
+                  isLeader = at > 10_000;
+                  cluster.primary(p -> p.commitWaits(at > 5000 && at < 13_000 ? at - 5000 : 0));
+                }))
+        .isEqualTo("7 available, 3 unavailable");
   }
 
   @Test
@@ -91,22 +105,22 @@ final class AvailabilityMeterTest {
 
   /** The builder's clock stands still, so each sample is moved to its time. */
   private String measure(int seconds, LongConsumer changeAtMillis) {
-    AvailabilityMeter meter = new AvailabilityMeter(Optional.empty(), NOW);
+    Map<Availability, Duration> counted = new EnumMap<>(Availability.class);
+    AvailabilityMeter meter =
+        new AvailabilityMeter((kind, time) -> counted.merge(kind, time, Duration::plus), NOW);
     for (long at = 0; at <= seconds * 1000L; at += 100) {
       changeAtMillis.accept(at);
       Duration passed = Duration.ofMillis(at);
       meter.observe(
           AvailabilitySample.of(cluster.view())
               .map(s -> new AvailabilitySample(s.kind(), s.at().plus(passed))),
+          isLeader,
           NOW.plus(passed));
     }
-    for (int round = 0; round < 10; round++) {
-      var _ = meter.finishRound(List.of(), true, NOW.plus(Duration.ofSeconds(seconds)));
-    }
-    AvailabilityTotals totals = meter.totals().orElseThrow();
-    return "%d available, %d unavailable, %d unobserved"
+    return "%d available, %d unavailable"
         .formatted(
-            round(totals.available()), round(totals.unavailable()), round(totals.unobserved()));
+            round(counted.getOrDefault(AVAILABLE, Duration.ZERO)),
+            round(counted.getOrDefault(UNAVAILABLE, Duration.ZERO)));
   }
 
   private static long round(Duration time) {

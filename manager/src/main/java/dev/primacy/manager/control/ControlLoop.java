@@ -155,6 +155,11 @@ public final class ControlLoop implements Runnable, LogListener<AllClusters> {
     return snapshots;
   }
 
+  /** Returns whether the controllers act as the leader. Only the control thread may ask. */
+  public boolean isLeader() {
+    return term.isPresent();
+  }
+
   /**
    * Takes an input from any thread. Under overload, observations are dropped, because they are
    * repeated. No other input is ever dropped: a controller might wait for it for ever.

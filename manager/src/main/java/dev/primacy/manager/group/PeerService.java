@@ -3,8 +3,6 @@ package dev.primacy.manager.group;
 import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.v1.ForwardRequest;
 import dev.primacy.api.v1.ForwardResponse;
-import dev.primacy.api.v1.GetAvailabilityRequest;
-import dev.primacy.api.v1.GetAvailabilityResponse;
 import dev.primacy.api.v1.LeaveRequest;
 import dev.primacy.api.v1.LeaveResponse;
 import dev.primacy.api.v1.ManagerServiceGrpc;
@@ -53,7 +51,6 @@ public final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase
   private final RequestRouter router;
   private final Runnable leaveGroup;
   private final Function<TestFencesRequest, TestFencesResponse> fenceTests;
-  private final Supplier<GetAvailabilityResponse> availability;
 
   public PeerService(
       ManagerSettings settings,
@@ -63,8 +60,7 @@ public final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase
       AgentStreams.Inbox inbox,
       RequestRouter router,
       Runnable leaveGroup,
-      Function<TestFencesRequest, TestFencesResponse> fenceTests,
-      Supplier<GetAvailabilityResponse> availability) {
+      Function<TestFencesRequest, TestFencesResponse> fenceTests) {
     this.self = settings.id();
     this.zone = settings.zone();
     this.tls = settings.tls();
@@ -76,7 +72,6 @@ public final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase
     this.router = router;
     this.leaveGroup = leaveGroup;
     this.fenceTests = fenceTests;
-    this.availability = availability;
   }
 
   @Override
@@ -103,13 +98,6 @@ public final class PeerService extends ManagerServiceGrpc.ManagerServiceImplBase
     response.addAllAddresses(OtherManagers.toMessages(log));
     log.leader().map(ManagerId::name).ifPresent(response::setLeader);
     answer.onNext(response.build());
-    answer.onCompleted();
-  }
-
-  @Override
-  public void getAvailability(
-      GetAvailabilityRequest request, StreamObserver<GetAvailabilityResponse> answer) {
-    answer.onNext(availability.get());
     answer.onCompleted();
   }
 

@@ -8,7 +8,6 @@ import com.google.protobuf.UnknownFieldSet;
 import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.Refusal.Reason;
-import dev.primacy.api.v1.GetAvailabilityResponse;
 import dev.primacy.api.v1.OperatorServiceGrpc;
 import dev.primacy.api.v1.RequestRecord;
 import dev.primacy.api.v1.SwitchoverRequest;
@@ -281,8 +280,7 @@ final class RequestRouterTest {
                     (_, _) -> {},
                     router,
                     () -> {},
-                    _ -> TestFencesResponse.getDefaultInstance(),
-                    GetAvailabilityResponse::getDefaultInstance))
+                    _ -> TestFencesResponse.getDefaultInstance()))
             .build()
             .start();
     cleanUps.add(peers::close);

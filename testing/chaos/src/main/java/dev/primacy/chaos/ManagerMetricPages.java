@@ -44,9 +44,19 @@ public record ManagerMetricPages(List<String> lines) {
     return new ManagerMetricPages(lines);
   }
 
-  /** Returns the highest value that a manager has for this metric. */
-  public Optional<Double> findHighest(String metric) {
-    return linesOf(metric).map(ManagerMetricPages::exactValue).max(Double::compare);
+  /** Returns the increase of a counter on all managers. As in Prometheus, a fall is a restart. */
+  public double sumIncreaseSince(ManagerMetricPages earlier, String counter) {
+    return linesOf(counter)
+        .mapToDouble(line -> {
+          String series = line.substring(0, line.lastIndexOf(' ') + 1);
+          double before =
+              earlier.lines.stream()
+                  .filter(old -> old.startsWith(series))
+                  .mapToDouble(ManagerMetricPages::exactValue)
+                  .sum();
+          return exactValue(line) < before ? exactValue(line) : exactValue(line) - before;
+        })
+        .sum();
   }
 
   public long subscribers() {

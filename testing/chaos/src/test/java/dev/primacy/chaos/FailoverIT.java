@@ -3,10 +3,8 @@ package dev.primacy.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.primacy.api.v1.ClusterAvailability;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.FencingEvidenceKind;
-import dev.primacy.api.v1.GetAvailabilityResponse;
 import dev.primacy.api.v1.OperationRecord;
 import dev.primacy.api.v1.Outcome;
 import dev.primacy.api.v1.StatusResponse;
@@ -16,14 +14,9 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.FrozenProcesses;
 import dev.primacy.localcluster.LocalCluster;
 import dev.primacy.metrics.Page;
-import dev.primacy.os.WallClock;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -84,6 +77,8 @@ class FailoverIT {
                     series.contains("fence=\"quorum_detached\"")
                         && series.contains("verdict=\"crashed\"")
                         && series.contains("outcome=\"confirmed\"")));
+    assertThat(scraped.managers())
+        .anyMatch(page -> page.only("primacy_cluster_unavailable_seconds_total") > 0);
     Page leader = scraped.leader();
     assertThat(leader.only("primacy_cluster_epoch")).isEqualTo((double) epoch);
     assertThat(leader.only("primacy_cluster_primary_up")).isEqualTo(1);
@@ -100,58 +95,29 @@ class FailoverIT {
   @Test
   @Tag("basic")
   void theNextLeaderFinishesWhenOneDiesTogetherWithThePrimary() throws InterruptedException {
-    ClusterAvailability before = awaitTotalsUntilNow();
     int earlierGaps = writer.gaps().size();
     NodeId old = cluster.findPrimary();
     ManagerId leader = LocalCluster.findLeader(cluster.fetchStatus().orElseThrow()).orElseThrow();
+    double before = sumAvailableSecondsWithout(leader);
     var _ = cluster.server(old).kill();
     cluster.killManager(leader);
 
-    long gap = writer.awaitGap(earlierGaps, GAP).orElseThrow().length().toMillis();
+    assertThat(writer.awaitGap(earlierGaps, GAP)).isPresent();
     cluster.startManager(leader);
     assertThat(CLUSTER.awaitSteady().getPrimary()).isNotEqualTo(old.name());
 
     cluster.awaitManagers(RealCluster.RECOVERY_TIMEOUT);
-    ClusterAvailability after = awaitTotalsUntilNow();
-
-    long unavailable = after.getUnavailableMillis() - before.getUnavailableMillis();
-    long unobserved = after.getUnobservedMillis() - before.getUnobservedMillis();
-    System.out.printf(
-        "gap %d ms, unavailable %d ms, unobserved %d ms%n", gap, unavailable, unobserved);
-    // On a busy machine, the client needs long to connect, and other commits stall too.
-    assertThat(unavailable + unobserved).isGreaterThan(gap / 4);
-    assertThat(unavailable).isLessThan(2 * writer.longestPause().toMillis() + 5000);
-    await()
-        .atMost(GAP)
-        .ignoreExceptions()
-        .untilAsserted(() ->
-            assertThat(ScrapedMetrics.of(cluster).managers())
-                .allSatisfy(page ->
-                    assertThat(page.only("primacy_cluster_unavailable_seconds_total"))
-                        .isGreaterThanOrEqualTo(after.getUnavailableMillis() / 1000.0)));
+    assertThat(sumAvailableSecondsWithout(leader))
+        .as("the next leader continues to count")
+        .isGreaterThan(before);
   }
 
-  /** Reads the managers' files, because no metric says up to when the totals reach. */
-  private ClusterAvailability awaitTotalsUntilNow() {
-    long now = WallClock.millis();
-    return await()
-        .atMost(RealCluster.RECOVERY_TIMEOUT)
-        .until(() -> findTotalsUntil(now), Optional::isPresent)
-        .orElseThrow();
-  }
-
-  private Optional<ClusterAvailability> findTotalsUntil(long millis) throws IOException {
-    for (var manager : cluster.plan().managers()) {
-      Path file = manager.dataDir().resolve("availability");
-      if (Files.exists(file)) {
-        var saved = GetAvailabilityResponse.parseFrom(Files.readAllBytes(file));
-        ClusterAvailability totals = saved.getClustersMap().get(cluster.plan().cluster().name());
-        if (totals != null && saved.getWrittenAtMillis() - totals.getAgeMillis() >= millis) {
-          return Optional.of(totals);
-        }
-      }
-    }
-    return Optional.empty();
+  private double sumAvailableSecondsWithout(ManagerId restarted) {
+    String metric = "primacy_cluster_available_seconds_total";
+    return ScrapedMetrics.of(cluster).managers().stream()
+        .filter(page -> !page.of(metric).toString().contains('"' + restarted.name() + '"'))
+        .mapToDouble(page -> page.only(metric))
+        .sum();
   }
 
   @Test

@@ -2,8 +2,8 @@ package dev.primacy.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.availability.Availability;
 import dev.primacy.core.availability.AvailabilityMeter;
-import dev.primacy.core.availability.AvailabilityTotals;
 import dev.primacy.core.cluster.Pauses;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.id.NodeId;
@@ -13,14 +13,13 @@ import dev.primacy.simulation.cluster.World;
 import dev.primacy.simulation.operator.SimulatedOperator;
 import dev.primacy.simulation.scenario.ScenarioDraft;
 import dev.primacy.simulation.scenario.SimulatedFault;
+import java.time.Duration;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.stream.Stream;
 import org.assertj.core.data.Offset;
 import org.junit.jupiter.api.BeforeEach;
@@ -28,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Compares the managers' totals with what the simulated clients see. */
+/** Compares the sum of the managers' counters with what the simulated clients see. */
 final class AvailabilityTest {
 
   private static final long STEP_MILLIS = 100;
@@ -47,9 +46,10 @@ final class AvailabilityTest {
           200);
   private final World world = stage.world();
   private final Map<SimulatedManager, AvailabilityMeter> meters = new HashMap<>();
-  private final Set<SimulatedManager> cutOff = new HashSet<>();
   private final SimulatedAgent primary = stage.agent(stage.primary());
   private final SimulatedManager leader = world.raft().leader().orElseThrow();
+  private Duration available = Duration.ZERO;
+  private Duration unavailable = Duration.ZERO;
   private long millis;
   private long lastCommitAt;
   private long longestGap;
@@ -57,8 +57,7 @@ final class AvailabilityTest {
   @BeforeEach
   void beginCounting() {
     stage.pass(1000);
-    world.managers().forEach(m -> meters.put(m, new AvailabilityMeter(Optional.empty(), m.now())));
-    world.managers().forEach(m -> meter(m).observe(m.controller().buildView(m.now())));
+    world.managers().forEach(this::startMeter);
     pass(6);
   }
 
@@ -73,9 +72,8 @@ final class AvailabilityTest {
   void aHungVolumeCountsFromItsBeginning() {
     long stuck = stage.state().policy().times().stuck().toMillis();
     primary.hangVolume(true); // the simulated clients do not notice it
-    assertThat(awaitTotals())
-        .allSatisfy(totals ->
-            assertThat(totals.unavailable().toMillis()).isCloseTo(stuck + longestGap, TWO_REPORTS));
+    pass(20);
+    assertThat(unavailable.toMillis()).isCloseTo(stuck + longestGap, TWO_REPORTS);
   }
 
   @Test
@@ -85,12 +83,12 @@ final class AvailabilityTest {
   }
 
   @Test
-  void theLeaderMayDieWithThePrimary() {
+  void theElectionIsUnobservedIfTheLeaderDiesWithThePrimary() {
     primary.power(false);
     leader.crash();
     pass(12);
     restart(leader);
-    assertAgreesWithClients();
+    assertOutageIsPartlyUnobserved();
   }
 
   @Test
@@ -109,9 +107,7 @@ final class AvailabilityTest {
         world.network().cut(other, inside);
       }
     }
-    cutOff.add(beside);
-    pass(20);
-    cutOff.clear();
+    pass(8);
     assertAgreesWithClients();
   }
 
@@ -125,18 +121,18 @@ final class AvailabilityTest {
       pass(7);
     }
     stage.standbys().forEach(node -> stage.agent(node).freezeHost(false));
-    assertAgreesWithClients();
+    assertOutageIsPartlyUnobserved();
   }
 
   @Test
-  void whatALoneManagerHasSeenCountsWhenTheOthersReturn() {
+  void anOutageWithoutALeaderIsUnobserved() {
     List<SimulatedManager> lost = List.of(leader, listFollowers().getFirst());
     lost.forEach(SimulatedManager::crash);
     primary.power(false);
     pass(40);
     lost.forEach(this::restart);
     world.raft().elect(leader);
-    assertAgreesWithClients();
+    assertOutageIsPartlyUnobserved();
   }
 
   @Test
@@ -157,7 +153,7 @@ final class AvailabilityTest {
     stage.crashManagers();
     pass(20);
     world.managers().forEach(this::restart);
-    assertUnobserved(20, 25); // with what they had seen since their last round
+    assertUnobserved(20, 25); // with the election
   }
 
   @Test
@@ -169,54 +165,36 @@ final class AvailabilityTest {
   }
 
   @Test
-  void aStalledLeaderCostsNothing() {
+  void aStalledLeaderDoesNotCountTheTimeOfItsSuccessor() {
     leader.freeze();
     pass(12);
     leader.thaw();
-    assertUnobserved(0, 0);
+    assertUnobserved(0, 3);
   }
 
   private void assertAgreesWithClients() {
-    assertThat(awaitTotals())
-        .allSatisfy(totals -> {
-          assertThat(totals.unavailable().toMillis())
-              .isPositive()
-              .isCloseTo(longestGap, TWO_REPORTS);
-          assertThat(totals.unobserved()).isZero();
-        });
+    pass(12);
+    assertThat(unavailable.toMillis()).isPositive().isCloseTo(longestGap, TWO_REPORTS);
+    assertThat(computeUnobservedMillis()).isBetween(0L, TWO_REPORTS.value);
+  }
+
+  private void assertOutageIsPartlyUnobserved() {
+    pass(12);
+    assertThat(unavailable.toMillis()).isPositive().isLessThan(longestGap + TWO_REPORTS.value);
+    assertThat(unavailable.toMillis() + computeUnobservedMillis())
+        .isCloseTo(longestGap, Offset.offset(3 * TWO_REPORTS.value / 2));
   }
 
   private void assertUnobserved(long leastSeconds, long mostSeconds) {
-    assertThat(awaitTotals())
-        .allSatisfy(totals -> {
-          assertThat(totals.unavailable()).isZero();
-          assertThat(totals.unobserved().plusMillis(STEP_MILLIS).toSeconds())
-              .isBetween(leastSeconds, mostSeconds);
-        });
-  }
-
-  private List<AvailabilityTotals> awaitTotals() {
     pass(12);
-    for (int i = 0; i < 40 && !world.managers().stream().allMatch(this::hasCaughtUp); i++) {
-      pass(1);
-    }
-    List<AvailabilityTotals> all =
-        world.managers().stream().map(m -> meter(m).totals().orElseThrow()).toList();
-    assertThat(all)
-        .as("every second is counted once, but for the last rounds")
-        .allSatisfy(totals ->
-            assertThat(
-                    totals
-                        .available()
-                        .plus(totals.unavailable())
-                        .plus(totals.unobserved())
-                        .toMillis())
-                .isBetween(millis - 7000, millis));
-    return all;
+    assertThat(unavailable).isZero();
+    assertThat(Math.floorDiv(computeUnobservedMillis() + STEP_MILLIS, 1000))
+        .isBetween(leastSeconds, mostSeconds);
   }
 
-  private boolean hasCaughtUp(SimulatedManager manager) {
-    return manager.now().millisSince(meter(manager).totals().orElseThrow().countedUntil()) < 6500;
+  /** Does what the rule for Prometheus does. A second that is counted twice makes it negative. */
+  private long computeUnobservedMillis() {
+    return millis - available.plus(unavailable).toMillis();
   }
 
   private void pass(int seconds) {
@@ -228,42 +206,36 @@ final class AvailabilityTest {
         longestGap = Math.max(longestGap, millis - lastCommitAt);
         lastCommitAt = millis;
       }
-      List<SimulatedManager> running =
-          world.managers().stream().filter(SimulatedManager::runs).toList();
-      running.forEach(m -> meter(m).observe(m.controller().buildView(m.now())));
-      List<SimulatedManager> connected = running.stream().filter(m -> !cutOff.contains(m)).toList();
-      if (millis % AvailabilityMeter.ROUND.toMillis() == 0 && connected.size() > 1) {
-        connected.forEach(m -> runRound(m, connected));
-      }
+      world.managers().stream().filter(SimulatedManager::runs).forEach(this::observe);
     }
   }
 
-  private void runRound(SimulatedManager own, List<SimulatedManager> connected) {
-    List<AvailabilityTotals> answers =
-        connected.stream()
-            .flatMap(other ->
-                meter(other).totals().stream()
-                    .map(t ->
-                        new AvailabilityTotals(
-                            t.available(),
-                            t.unavailable(),
-                            t.unobserved(),
-                            t.countedUntil().plus(own.now().since(other.now())))))
-            .toList();
-    var _ =
-        meter(own).finishRound(answers, world.raft().leader().equals(Optional.of(own)), own.now());
+  private void observe(SimulatedManager manager) {
+    Objects.requireNonNull(meters.get(manager))
+        .observe(
+            manager.controller().buildView(manager.now()),
+            world.raft().leader().equals(Optional.of(manager)));
   }
 
   private void restart(SimulatedManager manager) {
     manager.restart();
-    meters.put(manager, new AvailabilityMeter(meter(manager).totals(), manager.now()));
+    startMeter(manager);
+  }
+
+  private void startMeter(SimulatedManager manager) {
+    meters.put(manager, new AvailabilityMeter(this::count, manager.now()));
+    observe(manager);
+  }
+
+  private void count(Availability kind, Duration time) {
+    if (kind == Availability.AVAILABLE) {
+      available = available.plus(time);
+    } else {
+      unavailable = unavailable.plus(time);
+    }
   }
 
   private List<SimulatedManager> listFollowers() {
     return world.managers().stream().filter(m -> !m.equals(leader)).toList();
-  }
-
-  private AvailabilityMeter meter(SimulatedManager manager) {
-    return Objects.requireNonNull(meters.get(manager));
   }
 }

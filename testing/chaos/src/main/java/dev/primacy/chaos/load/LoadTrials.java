@@ -28,8 +28,6 @@ import java.util.stream.Stream;
 public final class LoadTrials {
   public static final Duration LIMIT = Duration.ofMinutes(10);
   private static final Duration INTERVAL = Duration.ofMillis(250);
-  // The managers add to their counters at this interval, and later still after unobserved time.
-  private static final int COUNTER_DELAY_SECONDS = 5;
 
   private final String tool;
   private final PooledCluster cluster;
@@ -128,8 +126,7 @@ public final class LoadTrials {
       clients.awaitTime(clients.now() + profile.warmUpSeconds());
       job.ifPresent(running ->
           report.addNote("%s, %s: %s".formatted(tool, scenario, measureJob(running, clients))));
-      counted = cluster.readAvailability();
-      double countedAt = clients.now();
+      var _ = cluster.readAvailability(); // the next call counts from here
       if (scenario == LoadScenario.BATCH_POWER_LOST) {
         job.ifPresent(UpdateJob::close);
       }
@@ -138,9 +135,7 @@ public final class LoadTrials {
       for (double move : clients.log.listMoves()) {
         clients.awaitTime(move + RequestLog.FIRST_SECONDS + 1);
       }
-      if (counted.isPresent()) {
-        counted = Optional.of(awaitCounters(counted.get(), course.whole() - countedAt));
-      }
+      counted = cluster.readAvailability();
     } finally {
       job.ifPresent(UpdateJob::close);
     }
@@ -257,20 +252,6 @@ public final class LoadTrials {
     await(
         "the standbys to catch up",
         () -> Integer.parseInt(primary.execute(caughtUp)) == hosts.size() - 1);
-  }
-
-  /** Returns the rise of the counters, once they cover the whole trial. */
-  private PooledCluster.Availability awaitCounters(
-      PooledCluster.Availability before, double seconds) throws IOException, SQLException {
-    require(
-        Deadline.after(Duration.ofMinutes(1))
-            .await(
-                Duration.ofSeconds(1),
-                () ->
-                    cluster.readAvailability().orElse(before).minus(before).sum()
-                        >= seconds + COUNTER_DELAY_SECONDS),
-        "the counters of availability do not cover the trial");
-    return cluster.readAvailability().orElse(before).minus(before);
   }
 
   private int countMissingRows(FixedRateClients clients) throws SQLException {

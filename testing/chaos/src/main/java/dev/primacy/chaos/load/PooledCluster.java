@@ -17,19 +17,8 @@ public interface PooledCluster extends AutoCloseable {
   /** A superuser with the application's password. */
   String ADMINISTRATOR = "administrator";
 
-  /** The seconds that a failover tool has counted. */
-  record Availability(double available, double unavailable, double unobserved) {
-    Availability minus(Availability earlier) {
-      return new Availability(
-          available - earlier.available,
-          unavailable - earlier.unavailable,
-          unobserved - earlier.unobserved);
-    }
-
-    double sum() {
-      return available + unavailable + unobserved;
-    }
-  }
+  /** The seconds that a failover tool has counted as an outage, and those it has not counted. */
+  record Availability(double unavailable, double unobserved) {}
 
   /** Starts the cluster and PgBouncer, and creates the {@link #ADMINISTRATOR}. */
   void startWithPooler(Duration limit) throws IOException, SQLException;
@@ -58,7 +47,7 @@ public interface PooledCluster extends AutoCloseable {
     return List.of();
   }
 
-  /** Returns nothing if the tool has no such counters. */
+  /** Returns what the tool has counted since the last call; nothing if it has no such counters. */
   default Optional<Availability> readAvailability() throws IOException {
     return Optional.empty();
   }

@@ -31,6 +31,8 @@ public final class PooledPrimacy implements PooledCluster {
   private final ChaosCluster cluster;
   private final String buffers;
   private final PoolerProcesses pooler = new PoolerProcesses();
+  private ManagerMetricPages pages = new ManagerMetricPages(List.of());
+  private long pagesNanos = System.nanoTime();
 
   public PooledPrimacy(LocalClusterLayout.Spec spec, LoopDisks disks, String buffers) {
     this.testbed = ClusterUnderTest.prepare(spec, true).withDisks(disks);
@@ -127,14 +129,16 @@ public final class PooledPrimacy implements PooledCluster {
 
   @Override
   public Optional<Availability> readAvailability() throws IOException {
-    ManagerMetricPages pages = ManagerMetricPages.of(cluster);
-    return pages
-        .findHighest("primacy_cluster_available_seconds_total")
-        .map(available ->
-            new Availability(
-                available,
-                pages.findHighest("primacy_cluster_unavailable_seconds_total").orElseThrow(),
-                pages.findHighest("primacy_cluster_unobserved_seconds_total").orElseThrow()));
+    ManagerMetricPages earlier = pages;
+    long earlierNanos = pagesNanos;
+    pages = ManagerMetricPages.of(cluster);
+    pagesNanos = System.nanoTime();
+    double available = pages.sumIncreaseSince(earlier, "primacy_cluster_available_seconds_total");
+    double unavailable =
+        pages.sumIncreaseSince(earlier, "primacy_cluster_unavailable_seconds_total");
+    double seconds = (pagesNanos - earlierNanos) / 1e9;
+    return Optional.of(
+        new Availability(unavailable, Math.max(0, seconds - available - unavailable)));
   }
 
   @Override
