@@ -47,6 +47,11 @@ final class HouseRules {
               .in(HouseRules::isProductOutsideOs),
           line("a dependency of the module os, which all others may use", ".*<dependency>.*")
               .in("os/pom.xml"::equals),
+          line(
+                  "a diagnostic that is recognized by its words: use its code or a field",
+                  ".*\\bget(Remedy|Trouble|Problem|Message)\\(\\)\\)?\\.(contains|(starts|ends)With|matches|replace\\w*)\\(.*"
+                      + "|.*\\.(contains|(starts|ends)With|matches)\\([^)]*\"[^\"]*[a-z]{2} [a-z]{2}.*")
+              .in(path -> path.matches("(manager|cli)/src/main/java/.*")),
           line("an author: the history knows", "\\s*\\*? ?@author .*"),
           line(
               "commented-out code",

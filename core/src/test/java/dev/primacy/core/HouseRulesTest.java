@@ -71,6 +71,8 @@ final class HouseRulesTest {
           a test that never runs     | agent/src/test/java/ATest.java  | import org.ju~nit.jupiter.api.Disabled;
           an assumption              | agent/src/test/java/ATest.java  | import org.ju~nit.jupiter.api.Assumptions;
           a test with a condition    | agent/src/test/java/ATest.java  | import org.ju~nit.jupiter.api.condition.EnabledIf;
+          words that decide          | manager/src/main/java/A.java    | return note.startsWith(node + " does not answer");
+          a message that is searched | cli/src/main/java/A.java        | return found.getMessage().contains(words);
           an author                  | core/src/main/java/A.java       | * @aut~hor somebody
           code in a comment          | core/src/main/java/A.java       | // retu~rn total;
           a default in core          | core/src/main/java/A.java       | defau~lt -> this;

@@ -125,6 +125,11 @@ public final class LocalFactsCollector implements AutoCloseable {
     return details.build();
   }
 
+  /** Returns whether this is the trouble of a standby that has not opened yet. */
+  public static boolean isOfUnopenedStandby(String trouble) {
+    return trouble.equals(ClosedStandbyCheck.EXPLANATION);
+  }
+
   /** Returns the current facts, and changes nothing. */
   public LocalFacts collect() {
     details.clear();

@@ -28,6 +28,7 @@ import dev.primacy.agent.server.settings.ReceivedConfiguration;
 import dev.primacy.agent.server.settings.RevertedSettings;
 import dev.primacy.agent.server.tls.TlsWatch;
 import dev.primacy.api.v1.ServerDetails;
+import dev.primacy.api.v1.TroubleKind;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.LocalFacts;
@@ -273,7 +274,20 @@ final class ManagedServer implements AutoCloseable {
     found.addAllSlots(slots.keptWal());
     copying.getProgressAt(System.nanoTime()).ifPresent(found::setCopying);
     configuration.describeRefusal().ifPresent(found::addFindings);
+    facts.trouble().flatMap(this::findTroubleKind).ifPresent(found::setTroubleKind);
     return found.addAllFindings(hostSettings.listFindings(facts)).build();
+  }
+
+  /**
+   * Several checks may have a trouble, and only one is reported. So each is asked if it is its own.
+   */
+  private Optional<TroubleKind> findTroubleKind(String trouble) {
+    if (LocalFactsCollector.isOfUnopenedStandby(trouble)) {
+      return Optional.of(TroubleKind.TROUBLE_KIND_STANDBY_NOT_OPEN);
+    }
+    return catalog.isOfLockedRole(trouble)
+        ? Optional.of(TroubleKind.TROUBLE_KIND_REPLICATION_ROLE_LOCKED)
+        : Optional.empty();
   }
 
   boolean perform(LocalEffect effect) {

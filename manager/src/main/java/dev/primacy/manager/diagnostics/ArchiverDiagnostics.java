@@ -36,8 +36,10 @@ final class ArchiverDiagnostics {
   }
 
   /** The general warning about a setting that differs says less than the node's own finding. */
-  static boolean isSaidByFinding(ClusterStatus cluster, String warning) {
-    return warning.contains(": archive_mode is ")
+  static boolean isSaidByFinding(ClusterStatus cluster, Diagnostic warning) {
+    return warning
+            .getPossibleCausesList()
+            .contains(ServerDiagnostics.formatCode(SERVER_FINDING_KIND_ARCHIVER_OFF))
         && NodeStatuses.countWithFinding(cluster, SERVER_FINDING_KIND_ARCHIVER_OFF) > 0;
   }
 

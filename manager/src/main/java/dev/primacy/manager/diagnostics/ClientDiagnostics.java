@@ -80,8 +80,8 @@ public record ClientDiagnostics(ClusterView view) {
     return view.runningStandby(node)
         .filter(_ -> !probe.error().isEmpty())
         .map(_ ->
-            DiagnosticCode.STANDBY_LOGIN_FAILS.createFor(
-                node.name(), node + ": a new connection fails: " + probe.error(), SEE_LOG));
+            DiagnosticCode.STANDBY_LOGIN_FAILS.createWithLabel(
+                node.name(), "a new connection fails: " + probe.error(), SEE_LOG));
   }
 
   /** Says whether a degraded primary will be replaced, and what the operator can do. */

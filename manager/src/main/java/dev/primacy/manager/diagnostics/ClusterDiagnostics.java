@@ -46,7 +46,7 @@ final class ClusterDiagnostics {
     FailoverBackoffDiagnostics.addTo(found, cluster);
     ArchiverDiagnostics.addTo(found, cluster);
     cluster.getDiagnosticsList().stream()
-        .filter(each -> !ArchiverDiagnostics.isSaidByFinding(cluster, each.getMessage()))
+        .filter(each -> !ArchiverDiagnostics.isSaidByFinding(cluster, each))
         .forEach(found::add);
     if (cluster.getPhase() != Phase.PHASE_FOLLOWING) { // only the writable site can verify a backup
       BackupDiagnostics.addTo(found, cluster);
@@ -81,9 +81,9 @@ final class ClusterDiagnostics {
     found.addAll(ServerDiagnostics.find(cluster, node));
     if (!node.getTrouble().isEmpty()) {
       found.add(
-          NODE_ERROR.createFor(
+          NODE_ERROR.createWithLabel(
               name,
-              name + ": " + node.getTrouble(),
+              node.getTrouble(),
               "for details, type on that host: journalctl -t primacy-agent"));
     }
   }

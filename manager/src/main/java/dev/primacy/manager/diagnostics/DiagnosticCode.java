@@ -1,5 +1,7 @@
 package dev.primacy.manager.diagnostics;
 
+import static dev.primacy.api.v1.NodePrefix.NODE_PREFIX_LABEL;
+import static dev.primacy.api.v1.NodePrefix.NODE_PREFIX_SUBJECT;
 import static dev.primacy.api.v1.Severity.SEVERITY_OK;
 import static dev.primacy.api.v1.Severity.SEVERITY_PROBLEM;
 import static dev.primacy.api.v1.Severity.SEVERITY_WARNING;
@@ -253,12 +255,22 @@ public enum DiagnosticCode {
         .build();
   }
 
-  /**
-   * Creates a diagnostic about one node. If the message begins with the node's name, it can be
-   * merged with those of other nodes.
-   */
+  /** Creates a diagnostic about one node, which is never merged with those of other nodes. */
   public Diagnostic createFor(String node, String message, String remedy) {
     return create(message, remedy).toBuilder().addNodes(node).build();
+  }
+
+  /**
+   * Creates a diagnostic whose message is the node's name and then the predicate. It is merged with
+   * those of other nodes.
+   */
+  public Diagnostic createWithSubject(String node, String predicate, String remedy) {
+    return Diagnostics.addNodePrefix(create(predicate, remedy), NODE_PREFIX_SUBJECT, node);
+  }
+
+  /** Like {@link #createWithSubject}, but a colon separates the name from a whole sentence. */
+  public Diagnostic createWithLabel(String node, String sentence, String remedy) {
+    return Diagnostics.addNodePrefix(create(sentence, remedy), NODE_PREFIX_LABEL, node);
   }
 
   public boolean matches(Diagnostic diagnostic) {

@@ -4,6 +4,7 @@ import static dev.primacy.api.v1.Severity.SEVERITY_PROBLEM;
 
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.api.v1.NodePrefix;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.core.events.LogLine;
 import java.util.Comparator;
@@ -76,6 +77,28 @@ public final class Diagnostics {
         + (diagnostic.getRemedy().isEmpty() ? "" : "; " + diagnostic.getRemedy());
   }
 
+  /** Returns the diagnostic with the codes of those that would explain it, the deepest first. */
+  public static Diagnostic addPossibleCauses(Diagnostic symptom, String... codes) {
+    return symptom.toBuilder().addAllPossibleCauses(List.of(codes)).build();
+  }
+
+  static Diagnostic addNodePrefix(Diagnostic rest, NodePrefix prefix, String node) {
+    return rest.toBuilder()
+        .addNodes(node)
+        .setNodePrefix(prefix)
+        .setMessage(formatPrefix(prefix, List.of(node)) + rest.getMessage())
+        .build();
+  }
+
+  /** Returns the beginning of a message about these nodes. */
+  static String formatPrefix(NodePrefix prefix, List<String> nodes) {
+    if (prefix == NodePrefix.NODE_PREFIX_LABEL) {
+      return String.join(", ", nodes) + ": ";
+    }
+    // "each of" keeps a verb in the singular right.
+    return (nodes.size() == 1 ? nodes.getFirst() : "each of " + LogLine.joinWithAnd(nodes)) + " ";
+  }
+
   /** Makes one diagnostic of those that differ only in their node. */
   private static List<Diagnostic> merge(List<Diagnostic> found) {
     Map<Diagnostic, List<Diagnostic>> alike =
@@ -88,26 +111,25 @@ public final class Diagnostics {
     return alike.values().stream().map(Diagnostics::joinNodes).toList();
   }
 
+  /** Undoes {@link #addNodePrefix}, but keeps the kind of prefix. */
   private static Diagnostic stripNode(Diagnostic one) {
-    return one.getNodesCount() == 1 && one.getMessage().startsWith(one.getNodes(0))
-        ? one.toBuilder()
-            .clearNodes()
-            .setMessage(one.getMessage().substring(one.getNodes(0).length()))
-            .build()
-        : one;
+    if (!one.hasNodePrefix()) {
+      return one;
+    }
+    int length = formatPrefix(one.getNodePrefix(), one.getNodesList()).length();
+    return one.toBuilder().clearNodes().setMessage(one.getMessage().substring(length)).build();
   }
 
   private static Diagnostic joinNodes(List<Diagnostic> alike) {
-    if (alike.size() == 1) {
-      return alike.getFirst();
-    }
     Diagnostic common = stripNode(alike.getFirst());
+    if (!common.hasNodePrefix()) {
+      return common;
+    }
     List<String> nodes = alike.stream().flatMap(each -> each.getNodesList().stream()).toList();
-    // "each of" keeps a verb in the singular right.
-    String subject =
-        common.getMessage().startsWith(":")
-            ? String.join(", ", nodes)
-            : "each of " + LogLine.joinWithAnd(nodes);
-    return common.toBuilder().addAllNodes(nodes).setMessage(subject + common.getMessage()).build();
+    return common.toBuilder()
+        .clearNodePrefix()
+        .addAllNodes(nodes)
+        .setMessage(formatPrefix(common.getNodePrefix(), nodes) + common.getMessage())
+        .build();
   }
 }

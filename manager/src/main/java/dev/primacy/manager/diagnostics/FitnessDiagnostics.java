@@ -29,6 +29,7 @@ import java.util.stream.Collectors;
  * from which they come.
  */
 public record FitnessDiagnostics(ClusterView view) {
+  static final String LAST_RESORT = "is promoted only as a last resort";
   private static final int MAX_CURES = 10;
 
   /** A switchover has more exact warnings for these. */
@@ -66,7 +67,7 @@ public record FitnessDiagnostics(ClusterView view) {
     if (defects.isEmpty()) {
       return Optional.empty();
     }
-    String message = node + " " + Fitness.describe(defects);
+    String message = Fitness.describe(defects);
     boolean isLikePrimary =
         view.state()
             .primary()
@@ -74,9 +75,9 @@ public record FitnessDiagnostics(ClusterView view) {
             .isPresent();
     return Optional.of(
         isLikePrimary
-            ? INDEXES_AT_RISK.createFor(
+            ? INDEXES_AT_RISK.createWithSubject(
                 node.name(), message, "on the primary, run " + formatCures(defects))
-            : COLLATIONS_DIFFER.createFor(
+            : COLLATIONS_DIFFER.createWithSubject(
                 node.name(),
                 message,
                 "give that host the recorded version, or finish the upgrade of all hosts and then reindex"));
@@ -90,10 +91,10 @@ public record FitnessDiagnostics(ClusterView view) {
             (missing.stream().allMatch(this::isMissingEverywhere)
                     ? MISSING_EVERYWHERE
                     : MISSING_ON_HOST)
-                .createFor(
+                .createWithSubject(
                     node.name(),
-                    "%s lacks %s; applications that need this fail there"
-                        .formatted(node, Fitness.formatSubjects(missing)),
+                    "lacks %s; applications that need this fail there"
+                        .formatted(Fitness.formatSubjects(missing)),
                     "install it on that host"));
   }
 
@@ -121,11 +122,20 @@ public record FitnessDiagnostics(ClusterView view) {
                     "%s would be the next primary, although it %s"
                         .formatted(node, worst.description()),
                     "correct that; to let writes stop instead, give it the tag promotion: must_not")
-                : STANDBY_UNFIT.createFor(
-                    node.name(),
-                    "%s is promoted only as a last resort, because it %s"
-                        .formatted(node, worst.description()),
-                    ""));
+                : explainUnfitStandby(node, worst));
+  }
+
+  private static Diagnostic explainUnfitStandby(NodeId node, Kind worst) {
+    Diagnostic unfit =
+        STANDBY_UNFIT.createWithSubject(
+            node.name(), LAST_RESORT + ", because it " + worst.description(), "");
+    return switch (worst) {
+      case DISK_FULL -> Diagnostics.addPossibleCauses(unfit, "disk_full");
+      case REFUSES_CLIENTS -> Diagnostics.addPossibleCauses(unfit, "standby_login_fails");
+      case DAMAGED_PAGES -> Diagnostics.addPossibleCauses(unfit, "checksum_failures");
+      case MISSING_SOFTWARE -> Diagnostics.addPossibleCauses(unfit, "missing_on_host");
+      default -> unfit;
+    };
   }
 
   private Optional<NodeId> findNextPrimary() {

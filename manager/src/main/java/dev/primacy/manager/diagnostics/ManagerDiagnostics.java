@@ -53,9 +53,9 @@ final class ManagerDiagnostics {
                 "start it on its host: systemctl start primacy-manager"));
       } else if (manager.getRole() == ManagerRole.MANAGER_ROLE_WAITING) {
         found.add(
-            MANAGER_OUTSIDE_GROUP.createFor(
+            MANAGER_OUTSIDE_GROUP.createWithSubject(
                 id,
-                id + " does not take part: " + manager.getWaits(),
+                "does not take part: " + manager.getWaits(),
                 lacksLeader(status)
                     ? "the managers need a leader first"
                     : "to add it to the group: primacy managers replace " + id));

@@ -153,7 +153,6 @@ public final class ObservedClusterDiagnostics {
 
   private static Optional<Diagnostic> buildDiagnostic(
       NodeStatus node, String message, String remedy) {
-    return Optional.of(
-        OBSERVED_NODE_NOT_READY.createFor(node.getName(), node.getName() + ": " + message, remedy));
+    return Optional.of(OBSERVED_NODE_NOT_READY.createWithLabel(node.getName(), message, remedy));
   }
 }

@@ -55,9 +55,9 @@ public final class PauseDiagnostics {
       }
       for (String node : listUnconfirmedNodes(cluster, pause)) {
         found.add(
-            PAUSE_UNCONFIRMED.createFor(
+            PAUSE_UNCONFIRMED.createWithLabel(
                 node,
-                node + ": its agent has not confirmed the pause" + describeChange(cluster, node),
+                "its agent has not confirmed the pause" + describeChange(cluster, node),
                 "wait for that before you work on its server; if this lasts, see that agent's log"));
       }
     }

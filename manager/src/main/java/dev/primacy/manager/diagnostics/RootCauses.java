@@ -10,11 +10,13 @@ import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.FailoverBlocker;
 import dev.primacy.api.v1.MissingSyncStandby;
 import dev.primacy.api.v1.NoActionReason;
+import dev.primacy.api.v1.NodePrefix;
 import dev.primacy.api.v1.NodeState;
 import dev.primacy.api.v1.NodeStatus;
+import dev.primacy.api.v1.Phase;
 import dev.primacy.api.v1.Severity;
 import dev.primacy.api.v1.StatusResponse;
-import dev.primacy.core.node.Defect;
+import dev.primacy.api.v1.TroubleKind;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -28,6 +30,9 @@ import java.util.stream.Stream;
  * Makes one line for people out of a cause and the diagnostics that follow from it. Programs and
  * alerts get them all. An effect that also has another cause shows again when the first is
  * repaired.
+ *
+ * <p>It reads codes, fields and the facts of the status. The only words that count are those of a
+ * {@link QuotedError}.
  */
 public final class RootCauses {
 
@@ -95,21 +100,7 @@ public final class RootCauses {
       case "consumers_wait" -> filter(effect, COMMITS_WAIT::matches);
       case "manager_unreachable" ->
           found.stream().filter(each -> isOnSilentHost(effect, each)).toList();
-      case "failover_time_unknown" ->
-          says(effect, "must fetch WAL") ? findOnNodes(effect, "standby_not_ready") : List.of();
       case "logical_slot_not_copied" -> findOnNodes(effect, "standby_not_ready");
-      case "standby_unfit" -> findDefect(effect);
-      case "standby_not_ready", "standby_not_streaming" ->
-          StandbyDiagnostics.lacksCause(effect)
-              ? findOnNodes(
-                  effect,
-                  "volume_hung",
-                  "node_error",
-                  "no_wal_received",
-                  "server_crashed",
-                  "disk_full",
-                  "server_not_ready")
-              : List.of();
       case "node_error", "no_wal_received", "server_crashed", "server_not_ready", "task_fails" -> {
         List<Diagnostic> logins =
             effect.getCode().equals("task_fails")
@@ -117,42 +108,26 @@ public final class RootCauses {
                 : List.of();
         yield logins.isEmpty() ? findCauseOfError(effect) : logins;
       }
-      default -> List.of();
+      default -> findOnNodes(effect, effect.getPossibleCausesList().toArray(String[]::new));
     };
-  }
-
-  private List<Diagnostic> findDefect(Diagnostic unfit) {
-    if (says(unfit, "full disk")) {
-      return findOnNodes(unfit, "disk_full");
-    }
-    if (says(unfit, Defect.Kind.REFUSES_CLIENTS.description())) {
-      return findOnNodes(unfit, "standby_login_fails");
-    }
-    if (says(unfit, "damaged pages")) {
-      return findOnNodes(unfit, "checksum_failures");
-    }
-    return says(unfit, "lacks a locale") ? findOnNodes(unfit, "missing_on_host") : List.of();
   }
 
   /** Errors quote PostgreSQL or the system. One in other words keeps its own line. */
   private List<Diagnostic> findCauseOfError(Diagnostic error) {
-    if (says(error, "No space left")) {
+    if (QuotedError.NO_SPACE.isQuotedIn(error)) {
       return findOnNodes(error, "disk_full");
     }
-    if (says(error, "Read-only file system")) {
+    if (QuotedError.READ_ONLY_VOLUME.isQuotedIn(error)) {
       return findOnNodes(error, "volume_hung");
     }
-    if (NODE_ERROR.matches(error) && says(error, "accepts no connections yet")) {
+    if (hasTroubleKind(error, TroubleKind.TROUBLE_KIND_STANDBY_NOT_OPEN)) {
       return findForEach(
           error.getNodesList(),
           filter(error, each -> each.getCode().equals("no_wal_received") && !isRefusedLogin(each)));
     }
     if (isRefusedLogin(error)) {
       List<Diagnostic> role =
-          filter(
-              error,
-              each ->
-                  NODE_ERROR.matches(each) && explainsLogin(each, error) && !isRefusedLogin(each));
+          filter(error, each -> explainsLogin(each, error) && !isRefusedLogin(each));
       return !role.isEmpty() || NODE_ERROR.matches(error)
           ? role
           : findForEach(
@@ -162,7 +137,8 @@ public final class RootCauses {
     return error.getCode().equals("task_fails")
         ? findForEach(
             error.getNodesList(),
-            findStandbys(error, node -> isAway(node) || says(error, "onnection")))
+            findStandbys(
+                error, node -> isAway(node) || QuotedError.CONNECTION_FAILED.isQuotedIn(error)))
         : List.of();
   }
 
@@ -190,21 +166,21 @@ public final class RootCauses {
     };
   }
 
-  private static boolean explainsLogin(Diagnostic role, Diagnostic refusal) {
-    return says(role, ": the role ")
-        && (says(refusal, "password authentication failed")
-            ? says(role, "does not have the password") || says(role, "expire")
-            : says(refusal, "not permitted to log in") && says(role, "log in"));
+  private boolean explainsLogin(Diagnostic role, Diagnostic refusal) {
+    return hasTroubleKind(role, TroubleKind.TROUBLE_KIND_REPLICATION_ROLE_LOCKED)
+        && QuotedError.ROLE_REFUSED.isQuotedIn(refusal);
   }
 
   private static boolean isRefusedLogin(Diagnostic error) {
-    return Stream.of(
-            "password authentication failed", "not permitted to log in", "no pg_hba.conf entry")
-        .anyMatch(words -> says(error, words));
+    return QuotedError.ROLE_REFUSED.isQuotedIn(error)
+        || QuotedError.NO_CLIENT_RULE.isQuotedIn(error);
   }
 
-  private static boolean says(Diagnostic diagnostic, String words) {
-    return diagnostic.getMessage().contains(words);
+  private boolean hasTroubleKind(Diagnostic error, TroubleKind kind) {
+    return NODE_ERROR.matches(error)
+        && findCluster(error).getNodesList().stream()
+            .filter(node -> error.getNodesList().contains(node.getName()))
+            .anyMatch(node -> node.getDetails().getTroubleKind() == kind);
   }
 
   private static boolean lacksOnlyStandbys(ClusterStatus cluster) {
@@ -287,14 +263,32 @@ public final class RootCauses {
   }
 
   /** Returns the worst effect without its own reason, for which the cause has better words. */
-  private static Optional<String> findHeadline(List<Diagnostic> effects) {
+  private Optional<String> findHeadline(List<Diagnostic> effects) {
     return effects.stream()
         .filter(each -> HEADLINES.contains(each.getCode()))
         .min(Comparator.comparingInt(each -> HEADLINES.indexOf(each.getCode())))
-        .map(worst ->
-            worst
-                .getMessage()
-                .replaceFirst(", because .*|(?<=take over): .*", "")
-                .replaceFirst(": [^;]*; ", ", but "));
+        .map(this::describeWithoutReason);
+  }
+
+  private String describeWithoutReason(Diagnostic effect) {
+    ClusterStatus cluster = findCluster(effect);
+    return switch (effect.getCode()) {
+      case "commits_wait" -> StalledCommitDiagnostics.describeEffect(cluster);
+      case "failover_impossible" ->
+          cluster.getWaiting() == NoActionReason.NO_ACTION_REASON_NOBODY_COULD_REPLACE_IT
+              ? effect.getMessage()
+              : TakeoverDiagnostics.describeStop(cluster.getPrimary());
+      case "failover_in_doubt" -> TakeoverDiagnostics.describeDoubt(cluster);
+      case "standby_not_ready" ->
+          cluster.getPhase() == Phase.PHASE_FOLLOWING
+              ? effect.getMessage()
+              : formatSubject(effect) + StandbyDiagnostics.CANNOT_TAKE_OVER;
+      case "standby_unfit" -> formatSubject(effect) + FitnessDiagnostics.LAST_RESORT;
+      default -> effect.getMessage();
+    };
+  }
+
+  private static String formatSubject(Diagnostic effect) {
+    return Diagnostics.formatPrefix(NodePrefix.NODE_PREFIX_SUBJECT, effect.getNodesList());
   }
 }

@@ -6,6 +6,7 @@ import static dev.primacy.api.v1.Severity.SEVERITY_WARNING;
 
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Diagnostic;
+import dev.primacy.api.v1.NodePrefix;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
@@ -35,7 +36,7 @@ public record ServerDiagnostics(String cluster, String node, ServerFinding findi
     return kinds.stream().anyMatch(kind -> formatCode(kind).equals(diagnostic.getCode()));
   }
 
-  static String formatCode(ServerFindingKind kind) {
+  public static String formatCode(ServerFindingKind kind) {
     return ApiEnums.toMetricLabel(kind).replace("server_finding_kind_", "");
   }
 
@@ -128,12 +129,13 @@ public record ServerDiagnostics(String cluster, String node, ServerFinding findi
   }
 
   private Diagnostic buildDiagnostic(String message, String remedy) {
-    return Diagnostic.newBuilder()
-        .setCode(formatCode(finding.getKind()))
-        .setSeverity(finding.getWarning() ? SEVERITY_WARNING : SEVERITY_PROBLEM)
-        .addNodes(node)
-        .setMessage(node + ": " + message)
-        .setRemedy(remedy)
-        .build();
+    Diagnostic withoutNode =
+        Diagnostic.newBuilder()
+            .setCode(formatCode(finding.getKind()))
+            .setSeverity(finding.getWarning() ? SEVERITY_WARNING : SEVERITY_PROBLEM)
+            .setMessage(message)
+            .setRemedy(remedy)
+            .build();
+    return Diagnostics.addNodePrefix(withoutNode, NodePrefix.NODE_PREFIX_LABEL, node);
   }
 }

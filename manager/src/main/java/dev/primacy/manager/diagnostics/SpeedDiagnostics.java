@@ -63,14 +63,14 @@ public record SpeedDiagnostics(ClusterView view) {
               "on %s, %s".formatted(node, figures),
               "either end may be at fault, so this causes no failover; have the network repaired");
       case BUSY ->
-          DiagnosticCode.NODE_SLOW.createFor(
+          DiagnosticCode.NODE_SLOW.createWithSubject(
               node.name(),
-              "%s is busy: %s".formatted(node, figures),
+              "is busy: " + figures,
               "load causes no failover; if it lasts, find its source, or raise the host's limits");
       default ->
-          DiagnosticCode.NODE_SLOW.createFor(
+          DiagnosticCode.NODE_SLOW.createWithSubject(
               node.name(),
-              "%s is slow: %s".formatted(node, figures),
+              "is slow: " + figures,
               "its load is unknown, so this causes no failover; if it has little, have it repaired");
     };
   }

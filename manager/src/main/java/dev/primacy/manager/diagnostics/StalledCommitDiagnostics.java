@@ -18,15 +18,25 @@ import dev.primacy.wire.EnumMapping;
 /** Explains to operators that commits hang, which standbys are missing, and what to do. */
 final class StalledCommitDiagnostics {
 
+  private static final String NOTHING_LOST = "no acknowledged commit is lost, and reads continue";
+
   private StalledCommitDiagnostics() {}
 
   static Diagnostic create(ClusterStatus cluster) {
     return COMMITS_WAIT.create(
-        "writes have been waiting for %s: %s; no acknowledged commit is lost, and reads continue"
-            .formatted(
-                Amounts.formatMillis(cluster.getCommitWait().getMillis()),
-                describeMissingStandbys(cluster)),
+        "%s: %s; %s"
+            .formatted(describeWait(cluster), describeMissingStandbys(cluster), NOTHING_LOST),
         PrimaryDiagnostics.addLastResort(describeRemedy(cluster), cluster));
+  }
+
+  /** Returns the message without the missing standbys. */
+  static String describeEffect(ClusterStatus cluster) {
+    return describeWait(cluster) + ", but " + NOTHING_LOST;
+  }
+
+  private static String describeWait(ClusterStatus cluster) {
+    return "writes have been waiting for "
+        + Amounts.formatMillis(cluster.getCommitWait().getMillis());
   }
 
   static String formatFallbackCommand(ClusterStatus cluster) {

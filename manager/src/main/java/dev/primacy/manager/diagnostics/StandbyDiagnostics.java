@@ -29,9 +29,8 @@ import java.util.Set;
 
 /** Says why a standby could not replace the primary now. */
 record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
+  static final String CANNOT_TAKE_OVER = "cannot take over";
   private static final String SEE_LOG = "see its PostgreSQL log";
-  private static final String REPAIR_STORAGE = "repair its storage";
-  private static final String REMOVE_ERROR = "remove the cause of that error";
 
   static Optional<Diagnostic> find(ClusterStatus cluster, NodeStatus node) {
     String name = node.getName();
@@ -70,16 +69,25 @@ record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
           standby
               .findDelay()
               .orElse(
-                  STANDBY_NOT_STREAMING.createFor(name, name + " does not receive WAL", SEE_LOG)));
+                  markAsSymptom(
+                      STANDBY_NOT_STREAMING.createWithSubject(
+                          name, "does not receive WAL", SEE_LOG))));
     }
     return isObstacle(node.getTakeoverObstacle())
         ? Optional.of(standby.explainObstacle())
         : Optional.empty();
   }
 
-  /** Whether the diagnostic names only a symptom, of which the agent may know the cause. */
-  static boolean lacksCause(Diagnostic found) {
-    return Set.of(SEE_LOG, REPAIR_STORAGE, REMOVE_ERROR).contains(found.getRemedy());
+  /** The agent may know the cause. */
+  private static Diagnostic markAsSymptom(Diagnostic found) {
+    return Diagnostics.addPossibleCauses(
+        found,
+        "volume_hung",
+        "node_error",
+        "no_wal_received",
+        "server_crashed",
+        "disk_full",
+        "server_not_ready");
   }
 
   /** What the operator has chosen is no obstacle. */
@@ -107,15 +115,15 @@ record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
 
   private Diagnostic explainSecondPrimary() {
     if (cluster.getPhase() == Phase.PHASE_FOLLOWING) {
-      return UNEXPECTED_PRIMARY.createFor(
+      return UNEXPECTED_PRIMARY.createWithSubject(
           node.getName(),
-          node.getName() + " runs as a primary, although this is a standby cluster",
+          "runs as a primary, although this is a standby cluster",
           "keep applications away from it; its agent stops it, unless it is paused");
     }
-    return UNEXPECTED_PRIMARY.createFor(
+    return UNEXPECTED_PRIMARY.createWithSubject(
         node.getName(),
-        "%s cannot take over: it runs as a primary, although the managers chose %s"
-            .formatted(node.getName(), cluster.getPrimary()),
+        "%s: it runs as a primary, although the managers chose %s"
+            .formatted(CANNOT_TAKE_OVER, cluster.getPrimary()),
         (PauseDiagnostics.isPaused(cluster)
                 ? "see: primacy resume %s --dry-run"
                 : "see: primacy explain %s")
@@ -126,18 +134,14 @@ record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
     return switch (node.getTakeoverObstacle()) {
       case TAKEOVER_OBSTACLE_AGENT_SILENT -> explainMissingReport();
       case TAKEOVER_OBSTACLE_VOLUME_HUNG ->
-          buildDiagnostic("one of its volumes takes no writes", REPAIR_STORAGE);
+          buildSymptom("one of its volumes takes no writes", "repair its storage");
       case TAKEOVER_OBSTACLE_BEING_REBUILT ->
           node.getTrouble().isEmpty()
               ? buildDiagnostic("its data is being replaced", "wait until that is done")
-              : buildDiagnostic(
-                  "its rebuild is held up by the error that its agent reports", REMOVE_ERROR);
-      case TAKEOVER_OBSTACLE_SERVER_NOT_RUNNING ->
-          buildDiagnostic(
-              node.getState() == NODE_STATE_UNRESPONSIVE
-                  ? "its PostgreSQL server does not answer"
-                  : "its PostgreSQL server is not running (%s)".formatted(formatState()),
-              PauseDiagnostics.isPaused(cluster) ? "end the pause, or start it by hand" : SEE_LOG);
+              : buildSymptom(
+                  "its rebuild is held up by the error that its agent reports",
+                  "remove the cause of that error");
+      case TAKEOVER_OBSTACLE_SERVER_NOT_RUNNING -> explainStoppedServer();
       case TAKEOVER_OBSTACLE_NOT_STREAMING ->
           node.getState() == NODE_STATE_CATCHING_UP
               ? buildDiagnostic("it still fetches older WAL", "wait until it has caught up")
@@ -176,12 +180,21 @@ record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
             "its agent is silent", "start it on its host: systemctl start primacy-agent");
   }
 
+  private Diagnostic explainStoppedServer() {
+    String symptom =
+        node.getState() == NODE_STATE_UNRESPONSIVE
+            ? "its PostgreSQL server does not answer"
+            : "its PostgreSQL server is not running (%s)".formatted(formatState());
+    return PauseDiagnostics.isPaused(cluster)
+        ? buildDiagnostic(symptom, "end the pause, or start it by hand")
+        : buildSymptom(symptom, SEE_LOG);
+  }
+
   private Diagnostic explainMissingStream() {
-    return buildDiagnostic(
-        "it does not receive WAL from " + describeUpstream(),
-        node.getReplayBacklogBytes() > 0 && WriteGapDiagnostics.findReplay(node).isPresent()
-            ? "it connects only when it has replayed its WAL"
-            : SEE_LOG);
+    String symptom = "it does not receive WAL from " + describeUpstream();
+    return node.getReplayBacklogBytes() > 0 && WriteGapDiagnostics.findReplay(node).isPresent()
+        ? buildDiagnostic(symptom, "it connects only when it has replayed its WAL")
+        : buildSymptom(symptom, SEE_LOG);
   }
 
   /**
@@ -194,9 +207,9 @@ record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
       return Optional.empty();
     }
     return Optional.of(
-        DELAYED_STANDBY_REPLAYS.createFor(
+        DELAYED_STANDBY_REPLAYS.createWithSubject(
             node.getName(),
-            node.getName() + " receives no WAL until it has replayed what it has",
+            "receives no WAL until it has replayed what it has",
             "it connects by itself within its recovery_min_apply_delay of "
                 + Amounts.formatMillis(pace.getDelayMillis())));
   }
@@ -214,12 +227,14 @@ record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
     return EnumMapping.toWords(node.getState());
   }
 
+  private Diagnostic buildSymptom(String symptom, String remedy) {
+    return markAsSymptom(buildDiagnostic(symptom, remedy));
+  }
+
   private Diagnostic buildDiagnostic(String cause, String remedy) {
-    return STANDBY_NOT_READY.createFor(
-        node.getName(),
-        node.getName()
-            + (cluster.getPhase() == Phase.PHASE_FOLLOWING ? ": " : " cannot take over: ")
-            + cause,
-        remedy);
+    return cluster.getPhase() == Phase.PHASE_FOLLOWING
+        ? STANDBY_NOT_READY.createWithLabel(node.getName(), cause, remedy)
+        : STANDBY_NOT_READY.createWithSubject(
+            node.getName(), CANNOT_TAKE_OVER + ": " + cause, remedy);
   }
 }

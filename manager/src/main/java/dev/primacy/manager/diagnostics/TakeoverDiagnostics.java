@@ -58,10 +58,18 @@ final class TakeoverDiagnostics {
     if (needsDisconnectedStandby(cluster)) {
       found.add(
           DiagnosticCode.FAILOVER_IN_DOUBT.create(
-              "if %s fails now, writes may stop, because a new primary would need a standby that receives no WAL now"
-                  .formatted(cluster.getPrimary()),
+              describeDoubt(cluster)
+                  + ", because a new primary would need a standby that receives no WAL now",
               "repair that standby"));
     }
+  }
+
+  static String describeDoubt(ClusterStatus cluster) {
+    return "if %s fails now, writes may stop".formatted(cluster.getPrimary());
+  }
+
+  static String describeStop(String failing) {
+    return "if %s fails now, writes stop until it is back".formatted(failing);
   }
 
   /** The forecast assumes that each running standby can connect to a new primary. */
@@ -172,9 +180,7 @@ final class TakeoverDiagnostics {
   }
 
   private static Diagnostic buildDiagnostic(String failing, String cause, String remedy) {
-    return FAILOVER_IMPOSSIBLE.create(
-        "if %s fails now, writes stop until it is back, because %s".formatted(failing, cause),
-        remedy);
+    return FAILOVER_IMPOSSIBLE.create(describeStop(failing) + ", because " + cause, remedy);
   }
 
   private static String describeFenceRemedy(ClusterStatus cluster) {

@@ -67,16 +67,22 @@ public final class WriteGapDiagnostics {
       return code.create(message, "see: primacy explain " + cluster.getName());
     }
     Optional<Diagnostic> replay = findSlowestNode(cluster).flatMap(WriteGapDiagnostics::findReplay);
-    return code.createFor(
-        gap.getSlowest(),
-        message
-            + ", because "
-            + replay.map(Diagnostic::getMessage).orElse(gap.getSlowest() + " must fetch WAL first"),
-        replay
-            .map(Diagnostic::getRemedy)
-            .filter(remedy -> !remedy.isEmpty())
-            .orElse(
-                "repair it if it does not stream; otherwise let it catch up, or add a faster standby"));
+    Diagnostic found =
+        code.createFor(
+            gap.getSlowest(),
+            message
+                + ", because "
+                + replay
+                    .map(Diagnostic::getMessage)
+                    .orElse(gap.getSlowest() + " must fetch WAL first"),
+            replay
+                .map(Diagnostic::getRemedy)
+                .filter(remedy -> !remedy.isEmpty())
+                .orElse(
+                    "repair it if it does not stream; otherwise let it catch up, or add a faster standby"));
+    return code == FAILOVER_TIME_UNKNOWN && replay.isEmpty()
+        ? Diagnostics.addPossibleCauses(found, DiagnosticCode.STANDBY_NOT_READY.label())
+        : found;
   }
 
   static String describeShortGap(ClusterStatus cluster) {
@@ -135,9 +141,8 @@ public final class WriteGapDiagnostics {
 
   private static Optional<Diagnostic> buildDiagnostic(NodeStatus node, String pace, String remedy) {
     String has =
-        " has %s of WAL to replay".formatted(Amounts.formatBytes(node.getReplayBacklogBytes()));
-    return Optional.of(
-        REPLAY_BEHIND.createFor(node.getName(), node.getName() + has + pace, remedy));
+        "has %s of WAL to replay".formatted(Amounts.formatBytes(node.getReplayBacklogBytes()));
+    return Optional.of(REPLAY_BEHIND.createWithSubject(node.getName(), has + pace, remedy));
   }
 
   private static String describeLoss(ClusterStatus cluster) {

@@ -34,10 +34,9 @@ final class ZoneDiagnostics {
     if (cluster.getPolicy().getOtherZone()) {
       for (String node : listNodesWithoutZone(cluster)) {
         found.add(
-            ZONE_MISSING.createFor(
+            ZONE_MISSING.createWithSubject(
                 node,
-                node
-                    + " has no zone, so no commit may wait for it, and as the primary it could not commit",
+                "has no zone, so no commit may wait for it, and as the primary it could not commit",
                 "set agent.tags.zone on its host, then: primacy reload " + cluster.getName()));
       }
     }

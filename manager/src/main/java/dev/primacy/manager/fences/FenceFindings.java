@@ -78,20 +78,20 @@ public final class FenceFindings {
       if (device.isEmpty()) {
         if (lease.filter(LeaseTerms::needsWatchdog).isPresent()
             && !view.hostFences().hasCommand(node)) {
-          add(
-              FENCE_UNUSABLE,
-              node,
-              "%s has no usable watchdog, so a failover needs an operator if its host falls silent while commits wait for no standby"
-                  .formatted(node),
-              "set agent.watchdog in its file, or failover.fence=lease");
+          found.add(
+              FENCE_UNUSABLE.createWithSubject(
+                  node.name(),
+                  "has no usable watchdog, so a failover needs an operator if its host falls silent while commits wait for no standby",
+                  "set agent.watchdog in its file, or failover.fence=lease"));
         }
       } else if (lease.isEmpty()) {
-        add(
-            view.state().policy().required() > 0 ? FENCE_READY : FENCE_IN_DOUBT,
-            node,
-            "%s: the watchdog %s is never armed, because this cluster uses no lease (docs/guides/fencing.md)"
-                .formatted(node, device),
-            "");
+        found.add(
+            (view.state().policy().required() > 0 ? FENCE_READY : FENCE_IN_DOUBT)
+                .createWithLabel(
+                    node.name(),
+                    "the watchdog %s is never armed, because this cluster uses no lease (docs/guides/fencing.md)"
+                        .formatted(device),
+                    ""));
       } else {
         add(
             FENCE_READY,
@@ -184,11 +184,11 @@ public final class FenceFindings {
     for (NodeId node : view.state().nodes().ids()) {
       SortedMap<ManagerId, FenceTest> byManager = byNode.remove(node.name());
       if (byManager == null) {
-        add(
-            FENCE_IN_DOUBT,
-            node,
-            node + " has no fence command, unlike other nodes",
-            "add it to manager.fences");
+        found.add(
+            FENCE_IN_DOUBT.createWithSubject(
+                node.name(),
+                "has no fence command, unlike other nodes",
+                "add it to manager.fences"));
       } else {
         addTests(node, tests.keySet(), byManager);
       }

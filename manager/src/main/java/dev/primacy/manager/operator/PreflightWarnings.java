@@ -13,6 +13,7 @@ import dev.primacy.api.v1.ActivityFound;
 import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.ServerActivity;
 import dev.primacy.api.v1.ServerDetails;
+import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.ServerInventory;
 import dev.primacy.core.cluster.AsyncFallbackPolicy;
 import dev.primacy.core.cluster.ClusterState;
@@ -21,6 +22,7 @@ import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.manager.diagnostics.DiagnosticCode;
+import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.manager.diagnostics.ServerDiagnostics;
 import dev.primacy.monitor.ActivityInspector;
 import java.time.Duration;
@@ -117,14 +119,13 @@ final class PreflightWarnings {
       add(
           NOT_INSPECTED,
           node.node(),
-          "%s was not checked: %s".formatted(node.node(), node.error()),
+          "was not checked: " + node.error(),
           "if that repeats, see PostgreSQL's log on that host");
     } else if (node.found().isEmpty()) {
       add(
           NOT_INSPECTED,
           node.node(),
-          "%s was not checked, because its agent or its PostgreSQL did not answer in time"
-              .formatted(node.node()),
+          "was not checked, because its agent or its PostgreSQL did not answer in time",
           "try again in a moment");
     }
   }
@@ -163,8 +164,8 @@ final class PreflightWarnings {
       add(
           SLOTS_MISSING,
           target,
-          "%s lacks the replication slots %s, or the WAL that they need; as primary, it could not serve their readers"
-              .formatted(target, String.join(", ", lost)),
+          "lacks the replication slots %s, or the WAL that they need; as primary, it could not serve their readers"
+              .formatted(String.join(", ", lost)),
           "let the readers catch up");
     }
   }
@@ -197,11 +198,11 @@ final class PreflightWarnings {
 
   private void addIfIncomplete(Inspected node) {
     if (inventory(node).getIncomplete()) {
-      add(
-          NOT_INSPECTED,
-          node.node(),
-          "not all databases of %s could be checked in time".formatted(node.node()),
-          "try again in a moment");
+      warnings.add(
+          NOT_INSPECTED.createFor(
+              node.node().name(),
+              "not all databases of %s could be checked in time".formatted(node.node()),
+              "try again in a moment"));
     }
   }
 
@@ -211,12 +212,19 @@ final class PreflightWarnings {
         .forEach((name, value) -> {
           String other = there.getSettingsOrDefault(name, value);
           if (!other.equals(value)) {
-            add(
-                SETTINGS_DIFFER,
-                standby.node(),
-                "%s: %s is '%s', but '%s' on the primary %s"
-                    .formatted(standby.node(), name, other, value, primary.node()),
-                "make it the same on both hosts");
+            Diagnostic differs =
+                SETTINGS_DIFFER.createWithLabel(
+                    standby.node().name(),
+                    "%s is '%s', but '%s' on the primary %s"
+                        .formatted(name, other, value, primary.node()),
+                    "make it the same on both hosts");
+            warnings.add(
+                name.equals("archive_mode")
+                    ? Diagnostics.addPossibleCauses(
+                        differs,
+                        ServerDiagnostics.formatCode(
+                            ServerFindingKind.SERVER_FINDING_KIND_ARCHIVER_OFF))
+                    : differs);
           }
         });
     List<String> rules =
@@ -227,8 +235,8 @@ final class PreflightWarnings {
       add(
           SETTINGS_DIFFER,
           standby.node(),
-          "%s lacks client rules (hba) of the primary %s, so it may refuse its clients: %s"
-              .formatted(standby.node(), primary.node(), formatFirstFew(rules)),
+          "lacks client rules (hba) of the primary %s, so it may refuse its clients: %s"
+              .formatted(primary.node(), formatFirstFew(rules)),
           "give both hosts the same rules");
     }
   }
@@ -240,15 +248,14 @@ final class PreflightWarnings {
         add(
             WRITES_AT_RISK,
             id,
-            id
-                + " has acknowledge: false, but commits wait for it until another standby can replace it",
+            "has acknowledge: false, but commits wait for it until another standby can replace it",
             "");
       }
       if (view.isDelayed(id) && view.canAcknowledge(id) && view.state().policy().required() > 0) {
         add(
             WRITES_AT_RISK,
             id,
-            id + " gives up its recovery_min_apply_delay for a moment if writes wait for it",
+            "gives up its recovery_min_apply_delay for a moment if writes wait for it",
             "to forbid that, give it the tag acknowledge: false");
       }
     }
@@ -302,7 +309,7 @@ final class PreflightWarnings {
     warnings.add(code.create(message, remedy));
   }
 
-  private void add(DiagnosticCode code, NodeId node, String message, String remedy) {
-    warnings.add(code.createFor(node.name(), message, remedy));
+  private void add(DiagnosticCode code, NodeId node, String predicate, String remedy) {
+    warnings.add(code.createWithSubject(node.name(), predicate, remedy));
   }
 }

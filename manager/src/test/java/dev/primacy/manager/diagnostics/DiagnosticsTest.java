@@ -1,5 +1,6 @@
 package dev.primacy.manager.diagnostics;
 
+import dev.primacy.api.v1.TroubleKind;
 import static dev.primacy.api.v1.NodeState.NODE_STATE_CONNECTING;
 import static dev.primacy.api.v1.NodeState.NODE_STATE_DOWN;
 import static dev.primacy.api.v1.NodeState.NODE_STATE_DUPLICATE;
@@ -284,7 +285,9 @@ final class DiagnosticsTest {
     cluster
         .setLastResort("fall back")
         .getNodesBuilder(0)
-        .setTrouble("the role r does not have the password");
+        .setTrouble("the role r has changed")
+        .getDetailsBuilder()
+        .setTroubleKind(TroubleKind.TROUBLE_KIND_REPLICATION_ROLE_LOCKED);
     for (int i = 1; i <= 2; i++) {
       NodeStatus.Builder node = disconnect(i, refusal).setTrouble(refusal);
       addProblem(node, ServerFindingKind.SERVER_FINDING_KIND_TASK_FAILS, refusal);
@@ -326,9 +329,27 @@ final class DiagnosticsTest {
   @Test
   void aStandbyThatDoesNotOpenIsExplainedByItsReceiversError() {
     disconnect(2, "requested WAL segment has already been removed")
-        .setTrouble("PostgreSQL accepts no connections yet: it still replays WAL");
+        .setTrouble("any words").getDetailsBuilder().setTroubleKind(TroubleKind.TROUBLE_KIND_STANDBY_NOT_OPEN);
 
     assertThat(summarize()).map(Diagnostic::getCode).containsExactly("no_wal_received");
+  }
+
+  @Test
+  void aCauseOfTwoStandbysIsOneLineThatNamesBoth() {
+    var _ = disconnect(1, "no route to host");
+    var _ = disconnect(2, "no route to host");
+
+    assertThat(summarize())
+        .map(Diagnostic::getMessage)
+        .containsExactly("each of n2 and n3 cannot take over; n2, n3: no route to host");
+  }
+
+  @Test
+  void aLockedRoleExplainsThatStandbysMayNotLogIn() {
+    cluster.getNodesBuilder(0).setTrouble("any words").getDetailsBuilder().setTroubleKind(TroubleKind.TROUBLE_KIND_REPLICATION_ROLE_LOCKED);
+    var _ = disconnect(2, "FATAL: role \"r\" is not permitted to log in");
+
+    assertThat(summarize()).map(Diagnostic::getCode).containsExactly("node_error");
   }
 
   @Test

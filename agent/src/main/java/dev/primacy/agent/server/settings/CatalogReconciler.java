@@ -83,6 +83,7 @@ public final class CatalogReconciler implements AutoCloseable {
   private final AtomicInteger promotions = new AtomicInteger();
   private volatile @Nullable SuperuserSession session;
   private volatile Optional<String> trouble = Optional.empty();
+  private volatile boolean isRoleLocked;
   private volatile long incarnation;
   private volatile Optional<Boolean> remoteApply = Optional.empty();
   private int failures; // one check at a time uses it
@@ -114,6 +115,13 @@ public final class CatalogReconciler implements AutoCloseable {
   /** Returns what the last check of this primary has found, in words for operators. */
   public Optional<String> findTrouble(Turn turn) {
     return turn.primary().flatMap(_ -> trouble);
+  }
+
+  /**
+   * Returns whether this trouble is the last check's, and concerns the replication role's login.
+   */
+  public boolean isOfLockedRole(String reported) {
+    return isRoleLocked && trouble.equals(Optional.of(reported));
   }
 
   /** Takes back the findings if the server is no longer the primary. */
@@ -171,6 +179,7 @@ public final class CatalogReconciler implements AutoCloseable {
     } catch (SQLException | IOException e) {
       closeSession();
       if (++failures >= FAILURES) {
+        isRoleLocked = false;
         trouble =
             Optional.of(
                 "what Primacy needs in the database cannot be checked or restored, and a failover"
@@ -223,6 +232,7 @@ public final class CatalogReconciler implements AutoCloseable {
     if (!all.equals(trouble)) {
       all.ifPresent(words -> LOGGER.warn("{}", words));
     }
+    isRoleLocked = role.isLocked();
     trouble = all;
   }
 

@@ -43,6 +43,7 @@ final class ReplicationLoginCheck {
   private boolean fits;
   // Stays set until the role has the password, because the attempt may fail.
   private boolean isNewFile;
+  private boolean isLocked;
 
   /**
    * @param member a role without the right to replicate that can act as this one
@@ -62,6 +63,7 @@ final class ReplicationLoginCheck {
 
   /** Passes a new password on to the role. Returns what is wrong with the role, and what to do. */
   Optional<String> review(SuperuserSession session) throws SQLException, IOException {
+    isLocked = false;
     String role = SqlText.quoteIdentifier(name);
     Found found = find(session).orElse(null);
     if (found == null) {
@@ -79,6 +81,7 @@ final class ReplicationLoginCheck {
     String password = HostOwnedFiles.readPassword(file);
     if (!matchesPassword(found.hash(), password)) {
       if (!isNewFile || !found.replicates() || password.isEmpty()) {
+        isLocked = true;
         return describeLockout(
             "does not have the password in %s (if the role's is right, write it into that file on every host)"
                 .formatted(file),
@@ -91,11 +94,17 @@ final class ReplicationLoginCheck {
     if (!found.replicates()) {
       return describeLockout("may not replicate", "alter role " + role + " replication");
     }
+    isLocked = !found.lacks().isEmpty();
     return found.lacks().isEmpty()
         ? Optional.empty()
         : describeLockout(
             "is locked, limited, or expires within 30 days",
             "alter role " + role + " " + found.lacks());
+  }
+
+  /** Returns whether the last review has found another password, a lock, a limit or an expiry. */
+  boolean isLocked() {
+    return isLocked;
   }
 
   // Without the SET, the remedy would wait for the standbys that it is to let in.

@@ -6,6 +6,7 @@ import dev.primacy.agent.local.OrdinaryUser;
 import dev.primacy.agent.local.TestCluster;
 import dev.primacy.agent.local.TestServer;
 import dev.primacy.agent.replication.copy.CopySource;
+import dev.primacy.api.v1.TroubleKind;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.node.LocalEffect.Detach;
@@ -237,6 +238,8 @@ public class CatalogReconcilerIT {
     TestCluster.attach(standby, third, 14);
     TestCluster.await()
         .until(() -> third.facts().trouble().filter(t -> t.contains("\\password")).isPresent());
+    assertThat(third.details().getTroubleKind())
+        .isEqualTo(TroubleKind.TROUBLE_KIND_REPLICATION_ROLE_LOCKED);
     assertThat(ScramSecret.matches(third.sql(HASH), "pass:replication")).isTrue();
   }
 
