@@ -2,6 +2,7 @@ package dev.primacy.postgres;
 
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.FailureText;
+import dev.primacy.os.NoSpaceException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -59,7 +60,7 @@ public record WalOriginals(LocalInstance instance) {
       DurableFiles.deleteTree(all.resolve(Long.toString(old)));
     }
     if (Files.getFileStore(all).getUsableSpace() < (1 + SPARE_FILES) * Files.size(file)) {
-      throw new IOException("the disk of " + all + " is nearly full");
+      throw new NoSpaceException("the disk of " + all + " is nearly full");
     }
     Path directory = all.resolve(Long.toString(numbers.isEmpty() ? 1 : numbers.getLast() + 1));
     Path copy = Files.createDirectory(directory).resolve(file.getFileName());

@@ -12,6 +12,7 @@ import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.FailureText;
+import dev.primacy.os.NoSpaceException;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.WalOriginals;
 import dev.primacy.postgres.datadir.ControlData;
@@ -96,7 +97,7 @@ final class ArchiveReplay {
     try {
       return prepare().then(this::replay);
     } catch (IOException e) {
-      return EffectOutcome.failed(FailureText.describe(e));
+      return EffectOutcome.failed(FailureText.describe(e), e);
     }
   }
 
@@ -198,7 +199,7 @@ final class ArchiveReplay {
       var _ = deadline.await(RETRY, () -> !lacksSpace());
     }
     Deadline limit = deadline.limitTo(patience);
-    while (fetch(name) instanceof EffectOutcome.Failed(String reason)) {
+    while (fetch(name) instanceof EffectOutcome.Failed(String reason, var cause)) {
       progress.accept(
           Copying.newBuilder()
               .setMethod(
@@ -210,7 +211,9 @@ final class ArchiveReplay {
         if (!deadline.hasPassed()) {
           var _ = primary.identifySystem(); // throws if the primary is the one that fails
         }
-        throw new IOException(reason);
+        throw cause == EffectOutcome.Cause.NO_SPACE
+            ? new NoSpaceException(reason)
+            : new IOException(reason);
       }
     }
   }
@@ -222,9 +225,10 @@ final class ArchiveReplay {
 
   private EffectOutcome fetch(String name) throws IOException {
     if (lacksSpace()) {
-      return EffectOutcome.failed(
+      return new EffectOutcome.Failed(
           "the disk of %s is nearly full"
-              .formatted(CopySpace.lacksSpace(data.path(), 0) ? data.path() : data.walDirectory()));
+              .formatted(CopySpace.lacksSpace(data.path(), 0) ? data.path() : data.walDirectory()),
+          EffectOutcome.Cause.NO_SPACE);
     }
     if (fetchFromPrimary(name)) {
       return EffectOutcome.DONE;

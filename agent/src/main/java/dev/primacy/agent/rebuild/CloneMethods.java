@@ -139,7 +139,7 @@ final class CloneMethods {
     } catch (IOException | NumberFormatException e) {
       outcome = EffectOutcome.failed(FailureText.describe(e));
     }
-    if (!(outcome instanceof EffectOutcome.Failed(String reason))) {
+    if (!(outcome instanceof EffectOutcome.Failed(String reason, _))) {
       LOGGER.info("this node has received its data from {}", way);
       unproven.add(way);
       return true;

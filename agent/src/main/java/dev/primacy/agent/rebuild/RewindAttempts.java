@@ -29,7 +29,7 @@ final class RewindAttempts {
           "connection|could not connect|could not (send|receive) data|SSL SYSCALL|could not translate host|replication stream was terminated|canceling statement");
 
   private static final Pattern NO_SPACE =
-      Pattern.compile("No space left on device|Disk quota exceeded|is nearly full");
+      Pattern.compile("No space left on device|Disk quota exceeded");
   // An attempt costs the primary a checkpoint. But a raised quota does not show as free space.
   private static final Duration LONGEST_SPACE_WAIT = Duration.ofMinutes(5);
   private static final long FREED_BYTES = 16L << 20;
@@ -69,7 +69,7 @@ final class RewindAttempts {
   }
 
   /** Records a failed attempt, and returns it as operators should see it. */
-  EffectOutcome recordFailure(String reason, boolean isTransient, List<Disk> disks) {
+  EffectOutcome recordFailure(EffectOutcome.Failed attempt, boolean isTransient, List<Disk> disks) {
     failed = true;
     // A rewind needs only a few small files in the state directory.
     List<Disk> suspects =
@@ -78,7 +78,7 @@ final class RewindAttempts {
             .toList();
     Optional<String> shortage =
         DiskSpace.describeFull(suspects)
-            .or(() -> Optional.of(reason).filter(NO_SPACE.asPredicate()));
+            .or(() -> Optional.of(attempt.reason()).filter(_ -> lacksSpace(attempt)));
     if (shortage.isPresent()) {
       String message =
           shortage.get()
@@ -88,7 +88,12 @@ final class RewindAttempts {
     }
     errors += isTransient ? 0 : 1;
     givenUp = givenUp || errors >= MOST_ERRORS;
-    return EffectOutcome.failed(reason);
+    return attempt;
+  }
+
+  private static boolean lacksSpace(EffectOutcome.Failed attempt) {
+    return attempt.cause() == EffectOutcome.Cause.NO_SPACE
+        || NO_SPACE.matcher(attempt.reason()).find();
   }
 
   boolean waitsForSpace() {
@@ -113,8 +118,8 @@ final class RewindAttempts {
         || TRANSIENT_STATE.matcher(String.valueOf(e.getSQLState())).matches();
   }
 
-  static boolean isTransient(String reason) {
-    return reason.matches("(?s)pg_(rewind|receivewal) failed.*")
-        && TRANSIENT_MESSAGE.matcher(reason).find();
+  static boolean isTransient(EffectOutcome.Failed attempt) {
+    return attempt.cause() == EffectOutcome.Cause.PROGRAM
+        && TRANSIENT_MESSAGE.matcher(attempt.reason()).find();
   }
 }

@@ -236,14 +236,15 @@ public final class StandbyRebuilder {
       if (rewinder.isImpossible()) {
         attempts.giveUp();
       } else if (outcome instanceof EffectOutcome.Failed failed) {
-        return recordFailure(
-            failed.reason(), deadline.hasPassed() || RewindAttempts.isTransient(failed.reason()));
+        return recordFailure(failed, deadline.hasPassed() || RewindAttempts.isTransient(failed));
       }
       return outcome;
     } catch (SQLException e) {
-      return recordFailure(String.valueOf(e.getMessage()), RewindAttempts.isTransient(e));
+      return recordFailure(
+          EffectOutcome.failed(String.valueOf(e.getMessage()), e), RewindAttempts.isTransient(e));
     } catch (IOException e) {
-      return recordFailure(String.valueOf(e.getMessage()), deadline.hasPassed());
+      return recordFailure(
+          EffectOutcome.failed(String.valueOf(e.getMessage()), e), deadline.hasPassed());
     } finally {
       if (instance.directory().inspectContents() instanceof DataDirectory.Contents.Data) {
         instance.replacementPaths().journal().delete();
@@ -252,10 +253,10 @@ public final class StandbyRebuilder {
     }
   }
 
-  private EffectOutcome recordFailure(String reason, boolean isTransient)
+  private EffectOutcome recordFailure(EffectOutcome.Failed attempt, boolean isTransient)
       throws IOException, SQLException {
     EffectOutcome failure =
-        attempts.recordFailure(reason, isTransient, DiskSpace.measureWithState(instance.config()));
+        attempts.recordFailure(attempt, isTransient, DiskSpace.measureWithState(instance.config()));
     return runWithoutLock(() -> {
       // The slot would fill the primary's pg_wal, which the rewind copies.
       if (attempts.waitsForSpace() && WalArchive.of(instance).isConfigured()) {
@@ -324,7 +325,7 @@ public final class StandbyRebuilder {
     } catch (IOException | SQLException e) {
       copied = EffectOutcome.failed(FailureText.describe(e));
     }
-    if (copied instanceof EffectOutcome.Failed(String reason) && !deadline.hasPassed()) {
+    if (copied instanceof EffectOutcome.Failed(String reason, _) && !deadline.hasPassed()) {
       LOGGER.info("this node is rewound, because it cannot be cloned now: {}", reason);
     }
     return copied instanceof EffectOutcome.Done;

@@ -76,7 +76,7 @@ final class WalQuarantine {
       DurableFiles.write(draft.resolve("README"), formatReadme(divergence));
     } catch (IOException e) {
       DurableFiles.deleteTree(draft);
-      return EffectOutcome.failed("cannot save the diverged WAL: " + e.getMessage());
+      return EffectOutcome.failed("cannot save the diverged WAL: " + e.getMessage(), e);
     }
     DurableFiles.move(draft, kept);
     deleteOlder(all);

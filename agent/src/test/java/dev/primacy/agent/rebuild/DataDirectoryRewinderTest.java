@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.Disk;
 import dev.primacy.core.wal.Lsn;
+import dev.primacy.os.NoSpaceException;
+import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.wal.HistoryFiles;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -25,11 +27,11 @@ final class DataDirectoryRewinderTest {
   void aFullDiskIsNoLostConnection() {
     assertThat(
             RewindAttempts.isTransient(
-                "pg_receivewal failed: No space left on device / error: disconnected"))
+                failProgram("No space left on device / error: disconnected")))
         .isFalse();
     assertThat(
             RewindAttempts.isTransient(
-                "pg_receivewal failed: server closed the connection unexpectedly / error: disconnected"))
+                failProgram("server closed the connection unexpectedly / error: disconnected")))
         .isTrue();
   }
 
@@ -39,14 +41,25 @@ final class DataDirectoryRewinderTest {
     RewindAttempts attempts = new RewindAttempts();
     for (int i = 0; i < 4; i++) {
       attempts.begin(7);
-      var _ =
-          attempts.recordFailure(
-              "pg_receivewal failed: No space left on device", false, List.of(disk));
+      var _ = attempts.recordFailure(failProgram("No space left on device"), false, List.of(disk));
     }
     assertThat(attempts.isPending(true, false)).isTrue();
     assertThat(attempts.findSpaceWait(7, List.of(disk))).isPresent();
     assertThat(attempts.findSpaceWait(8, List.of(disk))).isEmpty();
     assertThat(attempts.findSpaceWait(7, List.of(disk.toBuilder().setFreeBytes(6L << 30).build())))
         .isEmpty();
+  }
+
+  @Test
+  void aWriteThatWasNotTriedForLackOfSpaceWaitsForSpaceToo() {
+    RewindAttempts attempts = new RewindAttempts();
+    var _ =
+        attempts.recordFailure(
+            EffectOutcome.failed("any words", new NoSpaceException("")), false, List.of());
+    assertThat(attempts.waitsForSpace()).isTrue();
+  }
+
+  private static EffectOutcome.Failed failProgram(String output) {
+    return new EffectOutcome.Failed(output, EffectOutcome.Cause.PROGRAM);
   }
 }

@@ -1,5 +1,6 @@
 package dev.primacy.postgres.process;
 
+import dev.primacy.os.NoSpaceException;
 import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -25,7 +26,16 @@ public sealed interface EffectOutcome {
     }
   }
 
-  record Failed(String reason) implements EffectOutcome {
+  /** What a failure is due to, as far as a decision depends on it. */
+  enum Cause {
+    /** A program has ended with an error, which the reason quotes. */
+    PROGRAM,
+    /** A write was not tried, because the disk is nearly full. */
+    NO_SPACE,
+    OTHER
+  }
+
+  record Failed(String reason, Cause cause) implements EffectOutcome {
     @Override
     public EffectOutcome then(Attempt next) {
       return this;
@@ -33,15 +43,20 @@ public sealed interface EffectOutcome {
   }
 
   static EffectOutcome failed(String reason) {
-    return new Failed(reason);
+    return new Failed(reason, Cause.OTHER);
+  }
+
+  static Failed failed(String reason, Exception cause) {
+    return new Failed(reason, cause instanceof NoSpaceException ? Cause.NO_SPACE : Cause.OTHER);
   }
 
   static EffectOutcome of(ProgramRunner.Ended program) {
-    return program.failure().map(EffectOutcome::failed).orElse(DONE);
+    Cause cause = program.exitCode().isPresent() ? Cause.PROGRAM : Cause.OTHER;
+    return program.failure().<EffectOutcome>map(reason -> new Failed(reason, cause)).orElse(DONE);
   }
 
   /** Converts the result of a wait: done, or failed with the reason {@code otherwise}. */
   static EffectOutcome doneIf(boolean done, String otherwise) {
-    return done ? DONE : new Failed(otherwise);
+    return done ? DONE : failed(otherwise);
   }
 }

@@ -5,6 +5,7 @@ import dev.primacy.api.v1.Disk;
 import dev.primacy.core.units.Amounts;
 import dev.primacy.monitor.DiskSpace;
 import dev.primacy.os.Deadline;
+import dev.primacy.os.NoSpaceException;
 import dev.primacy.postgres.process.EffectOutcome;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
@@ -58,7 +59,7 @@ public final class CopySpace {
   public static void require(Path place, long bytes) throws IOException {
     long missing = bytes - measureUsableBytes(place);
     if (missing > 0) {
-      throw new IOException(
+      throw new NoSpaceException(
           "the disk of %s is nearly full, and needs %s more"
               .formatted(place, Amounts.formatBytes(missing)));
     }
