@@ -134,6 +134,7 @@ public final class PoolerAdapter implements AutoCloseable {
           pooler.hasClientsToHold()
               ? PoolerReport.newBuilder()
                   .setFailedFor(newest.get().getPauseFor())
+                  .setCannotPause(true)
                   .addWarnings(problem)
               : buildReportWithoutHold(problem).toBuilder();
       send(report.setProblem(describeFailure(e)).build());

@@ -20,7 +20,6 @@ public final class OwnedParameters {
 
   private static final String SOCKETS = "unix_socket_directories";
   private static final String LISTEN = "listen_addresses";
-  private static final String REMOVE = "remove the line";
   // One for a standby, and two for a clone.
   private static final int FEWEST_WAL_SENDERS = 3;
 
@@ -63,7 +62,9 @@ public final class OwnedParameters {
                 new Refusal(
                     name,
                     "is set by Primacy itself" + (own.isEmpty() ? "" : ", to '" + own + "'"),
-                    KEYS.containsKey(name) ? REMOVE + ", or change " + KEYS.get(name) : REMOVE));
+                    KEYS.containsKey(name)
+                        ? Refusal.REMOVE_OR + "change " + KEYS.get(name)
+                        : Refusal.REMOVE));
           }
         });
     return conflicts;
@@ -150,7 +151,8 @@ public final class OwnedParameters {
             && value.equals("conf.d")
             && !Files.exists(config.dataDir().resolve(value));
     return isRelativeInclude(name, value) && !isDebians
-        ? Optional.of(new Refusal(name, "is a relative path", "write the whole path, or " + REMOVE))
+        ? Optional.of(
+            new Refusal(name, "is a relative path", "write the whole path, or " + Refusal.REMOVE))
         : Optional.empty();
   }
 

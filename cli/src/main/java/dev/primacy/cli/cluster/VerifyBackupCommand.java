@@ -63,6 +63,7 @@ final class VerifyBackupCommand extends FormattedCommand {
   private String cluster = "";
   private Verification latest = Verification.getDefaultInstance();
   private String said = "";
+  private String saidStep = "";
   private Deadline nextLine = Deadline.after(Duration.ZERO);
   private Deadline silence = Deadline.after(LONGEST_SILENCE);
 
@@ -180,21 +181,24 @@ final class VerifyBackupCommand extends FormattedCommand {
     GetVerificationRequest request =
         GetVerificationRequest.newBuilder().setCluster(cluster).setId(latest.getId()).build();
     String progress = "its agent does not report the verification";
+    String step = progress;
     try {
       GetVerificationResponse answer =
           managers.queryLeader(operator -> operator.getVerification(request));
       if (answer.hasVerification()) {
         latest = answer.getVerification();
         progress = latest.getMessage();
+        step = latest.getStep().isEmpty() ? progress : latest.getStep();
         silence = Deadline.after(LONGEST_SILENCE);
       }
     } catch (CommandFailure e) {
-      progress = "the progress is unknown: " + e.getMessage();
+      step = "the progress is unknown";
+      progress = step + ": " + e.getMessage();
     }
     if (latest.getPhase() != VERIFICATION_PHASE_RUNNING) {
       return Optional.of(latest);
     }
-    printProgress(progress);
+    printProgress(step, progress);
     if (silence.hasPassed()) {
       throw buildFailure(
           Exit.STILL_RUNNING,
@@ -204,12 +208,12 @@ final class VerifyBackupCommand extends FormattedCommand {
     return Optional.empty();
   }
 
-  /** Prints each new step at once. The figures behind its colon change for hours. */
-  private void printProgress(String progress) {
-    boolean isNewStep = !said.startsWith(progress.split(":", 2)[0]);
-    if (isNewStep || (nextLine.hasPassed() && !progress.equals(said))) {
+  /** Prints each new step at once. Its figures change for hours. */
+  private void printProgress(String step, String progress) {
+    if (!step.equals(saidStep) || (nextLine.hasPassed() && !progress.equals(said))) {
       context.printMessage(latest.getNode() + ": " + progress);
       said = progress;
+      saidStep = step;
       nextLine = Deadline.after(BETWEEN_LINES);
     }
   }

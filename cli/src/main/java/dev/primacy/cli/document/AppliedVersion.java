@@ -30,8 +30,10 @@ record AppliedVersion(ManagerClient managers, String cluster, long version) {
           SERVER_FINDING_KIND_UNREADABLE_SETTING,
           SERVER_FINDING_KIND_UNREADABLE_RULE);
 
-  /** Returns a line for each node that does not use the version, unless a note says it is away. */
-  List<String> await(List<String> notes) {
+  /**
+   * Returns a line for each node that does not use the version, unless it is known to be silent.
+   */
+  List<String> await(List<String> silentNodes) {
     try {
       ClusterStatus status =
           new AwaitedStatus(managers, cluster, LIMIT)
@@ -40,17 +42,13 @@ record AppliedVersion(ManagerClient managers, String cluster, long version) {
                   now -> now.getNodesList().stream().noneMatch(this::isExpected));
       return status.getDiagnosticsList().stream()
           .filter(each -> ServerDiagnostics.hasKind(each, NOT_APPLIED))
-          .filter(each -> !each.getNodesList().stream().allMatch(node -> isAway(node, notes)))
+          .filter(each -> !silentNodes.containsAll(each.getNodesList()))
           .map(Diagnostics::describe)
           .toList();
     } catch (CommandFailure e) {
       return List.of(
           "the change is made; to see which nodes have applied it: primacy status " + cluster);
     }
-  }
-
-  private static boolean isAway(String node, List<String> notes) {
-    return notes.stream().anyMatch(note -> note.startsWith(node + " does not answer"));
   }
 
   private boolean isExpected(NodeStatus node) {

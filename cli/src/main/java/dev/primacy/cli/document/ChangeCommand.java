@@ -78,7 +78,7 @@ abstract class ChangeCommand extends FormattedCommand {
     ChangeConfigurationResponse made = send(managers, request.build());
     List<String> late =
         new AppliedVersion(managers, made.getCluster(), made.getVersion())
-            .await(made.getNotesList());
+            .await(made.getSilentNodesList());
     printResult(made, asks ? List.of() : describeChange(made));
     late.forEach(context::printMessage);
   }

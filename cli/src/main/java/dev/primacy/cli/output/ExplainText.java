@@ -40,7 +40,8 @@ import java.util.stream.Stream;
  */
 public final class ExplainText {
 
-  private static final Pattern ADVICE_TO_EXPLAIN = Pattern.compile("; [^;]*: primacy explain[^;]*");
+  // A clause that recommends this very command.
+  private static final Pattern ADVICE_TO_EXPLAIN = Pattern.compile("; [^;]*primacy explain[^;]*");
 
   private final TerminalCapabilities style;
   private final List<String> lines = new ArrayList<>();

@@ -4,6 +4,7 @@ import dev.primacy.cli.config.ConfigurationProblem;
 import dev.primacy.cli.config.HostConfiguration;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.Names;
+import dev.primacy.postgres.config.ParameterCheck.Refusal;
 import dev.primacy.postgres.datadir.TestedVersions;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -353,8 +354,8 @@ final class HostImport {
             problem.key().substring(prefix.length()),
             sentence
                 .replaceFirst("(?s)\": \".*\"", "\"")
-                .replace("remove the line, or ", "if you need it, ")
-                .replace("; remove the line", ""));
+                .replace(Refusal.REMOVE_OR, "if you need it, ")
+                .replace("; " + Refusal.REMOVE, ""));
       } else if (problem.key().equals(POSTGRES + "bin_dir")) {
         remarks.addDifference(
             "postgresql.bin_dir",

@@ -84,12 +84,10 @@ public final class PoolerStreams extends PoolerServiceGrpc.PoolerServiceImplBase
   public List<Diagnostic> listSwitchoverWarnings(ClusterId cluster) {
     List<Diagnostic> warnings = new ArrayList<>();
     for (Adapter adapter : listLiveAdapters(cluster)) {
-      boolean cannotPause =
-          !adapter.report.getProblem().isEmpty() && adapter.report.getPausedFor() == 0;
       for (String text : adapter.report.getWarningsList()) {
         String message = adapter.report.getName() + ": " + text;
         warnings.add(
-            cannotPause && text.contains(adapter.report.getProblem())
+            adapter.report.getCannotPause()
                 ? POOLER_CANNOT_PAUSE.create(message, "repair the pooler, or stop its adapter")
                 : POOLER_DROPS_CLIENTS.create(message, ""));
       }

@@ -25,13 +25,18 @@ import java.util.stream.Stream;
  * @param problems why nodes cannot use it
  * @param notes what else the operator should know
  * @param unreachedSources the new hosts of the other site to which nodes cannot log in
+ * @param silentNodes the nodes that have not checked it
  */
-record ChecksByNodes(List<String> problems, List<String> notes, List<String> unreachedSources) {
+record ChecksByNodes(
+    List<String> problems,
+    List<String> notes,
+    List<String> unreachedSources,
+    List<String> silentNodes) {
 
   static ChecksByNodes of(ClusterView view, ClusterConfiguration next, AgentStreams agents) {
     ClusterState state = view.state();
     if (next.postgres().equals(state.configuration().postgres())) {
-      return new ChecksByNodes(List.of(), List.of(), List.of());
+      return new ChecksByNodes(List.of(), List.of(), List.of(), List.of());
     }
     Set<NodeId> connected = agents.listConnectedNodes(state.id());
     List<NodeId> asked =
@@ -47,6 +52,7 @@ record ChecksByNodes(List<String> problems, List<String> notes, List<String> unr
       return new ChecksByNodes(
           List.of("no node has checked the change in time; repeat the command"),
           List.of(),
+          List.of(),
           List.of());
     }
 
@@ -60,10 +66,13 @@ record ChecksByNodes(List<String> problems, List<String> notes, List<String> unr
                     .map(names ->
                         "a restart is needed for %s: primacy restart %s --rolling"
                             .formatted(names, state.id()))));
-    state.nodes().ids().stream()
-        .filter(node -> !answers.containsKey(node))
-        .forEach(node ->
-            notes.add(node + " does not answer; it checks and applies the change when it is back"));
+    List<String> silent =
+        state.nodes().ids().stream()
+            .filter(node -> !answers.containsKey(node))
+            .map(NodeId::name)
+            .toList();
+    silent.forEach(node ->
+        notes.add(node + " does not answer; it checks and applies the change when it is back"));
     Optional<String> senders =
         ConfigurationKeys.adviseOnWalSenders(
             next.postgres().parameters(), state.nodes().size() - 1);
@@ -75,7 +84,8 @@ record ChecksByNodes(List<String> problems, List<String> notes, List<String> unr
     return new ChecksByNodes(
         groupByText(answers, a -> a.getProblemsList().stream()),
         notes,
-        groupByText(answers, a -> a.getUnreachedSourcesList().stream()));
+        groupByText(answers, a -> a.getUnreachedSourcesList().stream()),
+        silent);
   }
 
   /** Returns each text once, with all nodes that have said it. */

@@ -3,6 +3,7 @@ package dev.primacy.manager.rpc;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import dev.primacy.api.v1.AdoptResponse;
+import dev.primacy.api.v1.AdoptionOutcome;
 import dev.primacy.api.v1.ChangeConfigurationRequest;
 import dev.primacy.api.v1.ConfigurationSetting;
 import dev.primacy.api.v1.DeleteClusterResponse;
@@ -114,7 +115,9 @@ final class RequestText {
   static String formatAnswer(Message answer) {
     return switch (answer) {
       case AdoptResponse adoption ->
-          EnumMapping.toWords(adoption.getOutcome()).replace("under way", "begun");
+          adoption.getOutcome() == AdoptionOutcome.ADOPTION_OUTCOME_UNDER_WAY
+              ? "begun"
+              : EnumMapping.toWords(adoption.getOutcome());
       case ReleaseResponse release -> release.getChanged() ? "released" : "nothing to do";
       case SwitchoverResponse switchover when switchover.getPrewarmRequest() != 0 ->
           "prewarming " + switchover.getTo() + " first";

@@ -27,7 +27,13 @@ import java.util.regex.Pattern;
 public final class ParameterCheck {
 
   /** What PostgreSQL says about one parameter, and what to do. */
-  public record Refusal(String parameter, String reason, String hint) {}
+  public record Refusal(String parameter, String reason, String hint) {
+    /** The advice that an import leaves out, because it has removed the line already. */
+    public static final String REMOVE = "remove the line";
+
+    /** The same, before another remedy. */
+    public static final String REMOVE_OR = REMOVE + ", or ";
+  }
 
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final Pattern COMPLAINT =
@@ -91,14 +97,14 @@ public final class ParameterCheck {
     }
     if (!refusal.reason().startsWith("unrecognized")) {
       return name.startsWith("lc_")
-          ? "install this locale, or remove the line"
+          ? "install this locale, or " + Refusal.REMOVE
           : "correct the value";
     }
     if (SUCCESSORS.containsKey(name)) {
       return "PostgreSQL has replaced it by " + SUCCESSORS.get(name);
     }
     if (REMOVED.matcher(name).matches()) {
-      return "PostgreSQL no longer has it; remove the line";
+      return "PostgreSQL no longer has it; " + Refusal.REMOVE;
     }
     return SpellingSuggestion.findClosest(name, names)
         .map(close -> "did you mean " + close + "?")

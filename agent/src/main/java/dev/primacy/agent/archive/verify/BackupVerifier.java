@@ -115,9 +115,10 @@ public final class BackupVerifier implements AutoCloseable {
     known = mergeNewest(known.toBuilder().setOwn(run).build(), known);
   }
 
-  private synchronized void publishProgress(String message) {
+  private synchronized void publishProgress(String step, String figures) {
+    String message = figures.isEmpty() ? step : step + ": " + figures;
     if (known.getOwn().getPhase() == VERIFICATION_PHASE_RUNNING) {
-      publish(known.getOwn().toBuilder().setMessage(message).build());
+      publish(known.getOwn().toBuilder().setStep(step).setMessage(message).build());
     }
   }
 
@@ -136,7 +137,7 @@ public final class BackupVerifier implements AutoCloseable {
     } finally {
       cancelled.ifPresent(
           why -> run.setPhase(VERIFICATION_PHASE_CANCELLED).setMessage(why).clearOutput());
-      publishProgress("removing the copy");
+      publishProgress("removing the copy", "");
       removeCopy(run);
       finish(run.setTotalMillis(TrialRestore.millisSince(began)));
     }

@@ -14,7 +14,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,7 +57,8 @@ final class CopyServer {
     this.copy = copy;
   }
 
-  ReplayLog replay(TargetCommits.Commit target, Consumer<String> progress, Deadline deadline)
+  ReplayLog replay(
+      TargetCommits.Commit target, BiConsumer<String, String> progress, Deadline deadline)
       throws IOException {
     configure(target, deadline);
     ReplayLog log = new ReplayLog(target);
@@ -65,7 +66,7 @@ final class CopyServer {
         Deadline.after(
             deadline.remaining(),
             () -> {
-              progress.accept(log.describeProgress());
+              progress.accept("replaying the archive", log.describeProgress());
               return (deadline.isCancelled() || log.isStalled()) && hasIgnoredQuit();
             });
     ShellCommand.Ended ended =

@@ -77,7 +77,7 @@ final class ReplayLog {
   }
 
   synchronized String describeProgress() {
-    return "replaying the archive: %sup to WAL file %s"
+    return "%sup to WAL file %s"
         .formatted(segment.isEmpty() ? "" : "at " + segment + ", ", target.walFile());
   }
 

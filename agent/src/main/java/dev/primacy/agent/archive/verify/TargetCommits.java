@@ -18,7 +18,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 
 /** Makes the commit that a copy has to reach, and waits until the archive has it. */
 final class TargetCommits {
@@ -31,7 +31,7 @@ final class TargetCommits {
   private static final String NO_RIGHT = "42501";
 
   private final BackupVerifier.Host host;
-  private final Consumer<String> progress;
+  private final BiConsumer<String, String> progress;
   private final Deadline deadline;
 
   /**
@@ -46,7 +46,7 @@ final class TargetCommits {
     }
   }
 
-  TargetCommits(BackupVerifier.Host host, Consumer<String> progress, Deadline deadline) {
+  TargetCommits(BackupVerifier.Host host, BiConsumer<String, String> progress, Deadline deadline) {
     this.host = host;
     this.progress = progress;
     this.deadline = deadline;
@@ -55,9 +55,9 @@ final class TargetCommits {
   /** Returns a new commit that the archive has. After a change of primary it makes another one. */
   Commit commitAndAwaitArchive() throws VerificationFailure, IOException {
     while (true) {
-      progress.accept("making a commit on the primary");
+      progress.accept("making a commit on the primary", "");
       Commit commit = runOnPrimary(TargetCommits::commit);
-      progress.accept("waiting until the archive has that commit: WAL file " + commit.walFile());
+      progress.accept("waiting until the archive has that commit", "WAL file " + commit.walFile());
       if (awaitArchive(commit)) {
         return commit;
       }
@@ -98,8 +98,9 @@ final class TargetCommits {
       }
       if (System.nanoTime() - began > USUAL_WAIT.toNanos()) {
         progress.accept(
-            "waiting for up to %s until the archive has WAL file %s: %s"
-                .formatted(Units.formatTime(limit), commit.walFile(), explainNotArchived(commit)));
+            "waiting for up to %s until the archive has WAL file %s"
+                .formatted(Units.formatTime(limit), commit.walFile()),
+            explainNotArchived(commit));
       }
       backOff(began);
     }

@@ -17,8 +17,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 
 /** The steps of one verification. The caller removes the copy. */
 final class TrialRestore {
@@ -34,14 +34,15 @@ final class TrialRestore {
   private final BackupVerifier.Host host;
   private final LocalServerSettings config;
   private final ScratchCopy copy;
-  private final Consumer<String> progress;
+  private final BiConsumer<String, String> progress;
   private final Deadline deadline;
   private final TargetCommits commits;
   private volatile long reserve;
   private volatile boolean wasDiskFull;
   private volatile long restoredBytes;
 
-  TrialRestore(BackupVerifier.Host host, BooleanSupplier cancelled, Consumer<String> progress) {
+  TrialRestore(
+      BackupVerifier.Host host, BooleanSupplier cancelled, BiConsumer<String, String> progress) {
     this.host = host;
     this.config = host.config().get();
     this.copy = new ScratchCopy(host.directory());
@@ -151,7 +152,8 @@ final class TrialRestore {
             () -> {
               sizes.start(BETWEEN_SIZES, this::measureCopy);
               progress.accept(
-                  "restoring the newest backup: %s of about %s"
+                  "restoring the newest backup",
+                  "%s of about %s"
                       .formatted(
                           Amounts.formatBytes(restoredBytes), Amounts.formatBytes(expected)));
               return deadline.isCancelled();
