@@ -2,6 +2,7 @@
 """Decides for the playbook patch whether a host may be rebooted, and whether it is back. It runs on the operator's machine."""
 
 import json
+import re
 import shlex
 import subprocess
 import time
@@ -191,7 +192,7 @@ class Step:
         accepted = [f"--accept={code}" for code in self.host.accept]
         answer = self.run("switchover", "--from", self.host.node, "--to", target, *accepted, "--yes", "--wait", str(max(self.host.seconds, 600)), "--output", "json")
         if answer.returncode:
-            messages = [line for line in answer.stderr.splitlines() if not line.endswith("s so far)")]
+            messages = [line for line in answer.stderr.splitlines() if not re.search(r"\(\d+ s [^()]*\)$", line)]  # without the lines of progress
             raise Problem(" ".join(messages[-3:]) + ".")
         self.epoch = int(json.loads(answer.stdout)["epoch"])
         self.wait(self.require_whole)

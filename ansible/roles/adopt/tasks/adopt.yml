@@ -15,7 +15,7 @@
     cmd: "{{ primacy_command }} adopt {{ primacy_cluster }} --timeout 60 {{ '--yes' if primacy_adopts else '--dry-run' }}"
   environment: "{{ primacy_environment }}"
   register: primacy_adoption
-  changed_when: primacy_adopts and primacy_adoption.rc == 0 and 'nothing was done' not in primacy_adoption.stdout
+  changed_when: primacy_adopts and primacy_adoption.rc == 0 and primacy_is_unmanaged
   failed_when: false
   check_mode: false
   delegate_to: localhost

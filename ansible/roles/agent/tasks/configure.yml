@@ -17,7 +17,7 @@
   block:
     - name: Show what the inventory would change
       ansible.builtin.debug:
-        msg: "{{ (primacy_change['diff'] if ansible_diff_mode else [primacy_change.summary | replace('only checked: ', '')])
+        msg: "{{ (primacy_change['diff'] if ansible_diff_mode else [primacy_change.summary | regex_replace('^[^:]*: ', '')])
           + primacy_change['warnings'] + primacy_change.notes }}"
 
     - name: Keep what was changed outside the inventory

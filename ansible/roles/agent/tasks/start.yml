@@ -9,7 +9,10 @@
       $document
       END
         ) && exit
-        case "$? $said" in *'there is already a cluster'*) exit 0 ;; [34]' '*) ;; *) break ;; esac
+        case $? in
+          3 | 4) ;;
+          *) {{ primacy_command }} config show {{ primacy_cluster }} >/dev/null 2>&1 && exit 0; break ;;
+        esac
       done
       echo "$said" >&2
       exit 1

@@ -1,11 +1,21 @@
 ---
+- name: List the managers
+  ansible.builtin.command:
+    cmd: "{{ primacy_command }} status --output json"
+  environment: "{{ primacy_environment }}"
+  register: primacy_group
+  changed_when: false
+  failed_when: false
+  check_mode: false
+  delegate_to: localhost
+  become: false
+
 - name: Remove the manager from the group
   ansible.builtin.command:
     cmd: "{{ primacy_command }} managers remove {{ primacy_name }}"
     creates: /never
   environment: "{{ primacy_environment }}"
-  register: primacy_removed
-  changed_when: "'nothing was done' not in primacy_removed.stdout"
+  changed_when: primacy_name in (primacy_group.stdout | default('{}', true) | from_json).managers | default([]) | map(attribute='id') | list
   delegate_to: localhost
   become: false
 

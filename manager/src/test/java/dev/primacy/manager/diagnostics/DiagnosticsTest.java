@@ -1,6 +1,5 @@
 package dev.primacy.manager.diagnostics;
 
-import dev.primacy.api.v1.TroubleKind;
 import static dev.primacy.api.v1.NodeState.NODE_STATE_CONNECTING;
 import static dev.primacy.api.v1.NodeState.NODE_STATE_DOWN;
 import static dev.primacy.api.v1.NodeState.NODE_STATE_DUPLICATE;
@@ -21,6 +20,7 @@ import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.Severity;
 import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.api.v1.TakeoverObstacle;
+import dev.primacy.api.v1.TroubleKind;
 import dev.primacy.api.v1.Verdict;
 import dev.primacy.manager.rpc.LimitedAnswers;
 import dev.primacy.tls.CertificateLimits;
@@ -70,13 +70,13 @@ final class DiagnosticsTest {
     return diagnose().stream().map(Diagnostic::getCode).toList();
   }
 
-  /** The playbook's summary looks for these words. */
+  /** The playbook's summary looks for this command. */
   @Test
   void aMissingStartupCacheIsOnlyAWarning() {
     status.getManagersBuilder(0).setLacksStartupCache(true);
     assertThat(diagnose())
         .noneMatch(Diagnostics::isProblem)
-        .anyMatch(each -> each.getMessage().contains("m1 runs without its start-up cache"));
+        .anyMatch(each -> each.getRemedy().contains("primacy rehearse"));
   }
 
   @Test
@@ -329,7 +329,9 @@ final class DiagnosticsTest {
   @Test
   void aStandbyThatDoesNotOpenIsExplainedByItsReceiversError() {
     disconnect(2, "requested WAL segment has already been removed")
-        .setTrouble("any words").getDetailsBuilder().setTroubleKind(TroubleKind.TROUBLE_KIND_STANDBY_NOT_OPEN);
+        .setTrouble("any words")
+        .getDetailsBuilder()
+        .setTroubleKind(TroubleKind.TROUBLE_KIND_STANDBY_NOT_OPEN);
 
     assertThat(summarize()).map(Diagnostic::getCode).containsExactly("no_wal_received");
   }
@@ -346,7 +348,11 @@ final class DiagnosticsTest {
 
   @Test
   void aLockedRoleExplainsThatStandbysMayNotLogIn() {
-    cluster.getNodesBuilder(0).setTrouble("any words").getDetailsBuilder().setTroubleKind(TroubleKind.TROUBLE_KIND_REPLICATION_ROLE_LOCKED);
+    cluster
+        .getNodesBuilder(0)
+        .setTrouble("any words")
+        .getDetailsBuilder()
+        .setTroubleKind(TroubleKind.TROUBLE_KIND_REPLICATION_ROLE_LOCKED);
     var _ = disconnect(2, "FATAL: role \"r\" is not permitted to log in");
 
     assertThat(summarize()).map(Diagnostic::getCode).containsExactly("node_error");
