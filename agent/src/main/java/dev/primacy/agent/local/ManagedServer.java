@@ -36,8 +36,9 @@ import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.upkeep.ConninfoPlan;
+import dev.primacy.core.upkeep.RepairPlan;
 import dev.primacy.core.upkeep.ReplayPlan;
-import dev.primacy.core.upkeep.Schedule;
 import dev.primacy.core.upkeep.SettingsPlan;
 import dev.primacy.core.upkeep.StreamPlan;
 import dev.primacy.core.upkeep.Turn;
@@ -167,12 +168,12 @@ final class ManagedServer implements AutoCloseable {
     repairs.add(new ShutdownPlan(Safeguards.ALL), shutdown);
     repairs.add(new SettingsPlan(Safeguards.ALL), settings);
     repairs.add(new ReplayPlan(Safeguards.ALL), replay);
-    ipAddress.addTo(repairs);
-    repairs.addCheck(new SourceArchive(instance)::refresh);
+    repairs.add(new ConninfoPlan(), ipAddress);
+    repairs.add(RepairPlan.SOURCE_ARCHIVE, new SourceArchive(instance));
     repairs.add(new StreamPlan(), new StreamGuard(instance, collector));
     login.addTo(repairs);
     catalog.addTo(repairs);
-    hostSettings.addTo(repairs);
+    repairs.add(hostSettings::buildPlan, hostSettings);
     slots.addTo(repairs);
     unlogged.addTo(repairs);
 
@@ -186,9 +187,8 @@ final class ManagedServer implements AutoCloseable {
 
     // An adopted standby gets its settings when it is detached.
     urgentRepairs = new UpkeepRunner(instance.gate());
-    urgentRepairs.addCheck(
-        turn -> Schedule.EACH_TURN.onlyIf(turn.primary().isPresent()),
-        turn -> urgentRepairs.runRound(new SettingsPlan(Safeguards.ALL), settings, turn));
+    urgentRepairs.addIf(
+        turn -> turn.primary().isPresent(), new SettingsPlan(Safeguards.ALL), settings);
     urgentRepairs.add(new ReplayPlan(Safeguards.ALL), replay);
     slots.addTo(urgentRepairs);
   }

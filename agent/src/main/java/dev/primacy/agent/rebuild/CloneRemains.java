@@ -1,5 +1,8 @@
 package dev.primacy.agent.rebuild;
 
+import dev.primacy.core.upkeep.RepairPlan;
+import dev.primacy.core.upkeep.Subject;
+import dev.primacy.core.upkeep.Turn;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.datadir.AgentFile;
@@ -9,9 +12,24 @@ import dev.primacy.postgres.disk.DataMover;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The files that an abandoned clone or rewind has left. They can be as large as the database. */
-record CloneRemains(LocalInstance instance) {
+record CloneRemains(LocalInstance instance) implements Subject<Boolean, RepairPlan.Repair> {
+  private static final Logger LOGGER = LoggerFactory.getLogger(CloneRemains.class);
+
+  @Override
+  public Boolean read(Turn turn) throws IOException {
+    return exist();
+  }
+
+  @Override
+  public void apply(RepairPlan.Repair repair) throws IOException {
+    delete();
+    LOGGER.info("the files that an unfinished clone or rewind had left were deleted");
+  }
+
   boolean exist() throws IOException {
     ReplacementPaths paths = instance.replacementPaths();
     return Files.exists(paths.cloneDirectory())

@@ -18,7 +18,7 @@ import dev.primacy.core.node.RebuildCosts;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.units.Amounts;
 import dev.primacy.core.upkeep.ChangeKind;
-import dev.primacy.core.upkeep.Schedule;
+import dev.primacy.core.upkeep.RepairPlan;
 import dev.primacy.core.upkeep.UpkeepRunner;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.monitor.DiskSpace;
@@ -54,7 +54,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class StandbyRebuilder {
   private static final Logger LOGGER = LoggerFactory.getLogger(StandbyRebuilder.class);
-  private static final Duration CLEANUP_INTERVAL = Duration.ofMinutes(1);
 
   private static final Duration INTERVAL = Duration.ofMillis(20);
   private static final Duration STALL = Duration.ofSeconds(10);
@@ -131,18 +130,7 @@ public final class StandbyRebuilder {
    * effects.
    */
   public void addTo(UpkeepRunner upkeep) {
-    CloneRemains remains = new CloneRemains(instance);
-    upkeep.addCheck(
-        turn ->
-            Schedule.every(CLEANUP_INTERVAL)
-                .onlyIf(turn.goal() instanceof Goal.BeStandby || turn.goal().followsOtherSite())
-                .onlyIf(turn.standby().filter(ObservedServer.Standby::receiving).isPresent()),
-        _ -> {
-          if (remains.exist() && instance.gate().run(ChangeKind.ROLE, remains::delete)) {
-            LOGGER.info("the files that an unfinished clone or rewind had left were deleted");
-          }
-        },
-        new TaskWorker(cleanup));
+    upkeep.add(RepairPlan.CLONE_REMAINS, new CloneRemains(instance), new TaskWorker(cleanup));
   }
 
   /** The cleanup would delete the new copy too. */

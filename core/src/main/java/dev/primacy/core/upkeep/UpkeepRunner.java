@@ -6,6 +6,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class UpkeepRunner {
   /**
-   * Work without a plan, which the simulator does not run. If it changes anything, it asks the gate
-   * itself.
+   * Work without a plan, which the simulator does not run. It must not change the server. {@code
+   * ArchitectureTest} lists the exceptions, which ask the gate themselves.
    */
   @FunctionalInterface
   public interface Check {
@@ -32,12 +33,36 @@ public final class UpkeepRunner {
 
   /** Adds a plan whose rounds end within the turn. */
   public <F, C extends Change> void add(Plan<F, C> plan, Subject<F, C> subject) {
-    addCheck(plan::schedule, turn -> runRound(plan, subject, turn));
+    add(_ -> plan, subject);
   }
 
   /** Adds a plan for whose rounds no turn waits. */
   public <F, C extends Change> void add(Plan<F, C> plan, Subject<F, C> subject, Worker worker) {
-    addCheck(plan::schedule, turn -> runRound(plan, subject, turn), worker);
+    add(_ -> plan, subject, worker);
+  }
+
+  /** Adds a plan that depends on the agent's memory, and so is built again for each use. */
+  public <F, C extends Change> void add(Function<Turn, Plan<F, C>> plans, Subject<F, C> subject) {
+    addCheck(
+        turn -> plans.apply(turn).schedule(turn),
+        turn -> runRound(plans.apply(turn), subject, turn));
+  }
+
+  /** Adds such a plan with a worker, whose thread also builds it. */
+  public <F, C extends Change> void add(
+      Function<Turn, Plan<F, C>> plans, Subject<F, C> subject, Worker worker) {
+    addCheck(
+        turn -> plans.apply(turn).schedule(turn),
+        turn -> runRound(plans.apply(turn), subject, turn),
+        worker);
+  }
+
+  /** Adds a plan whose rounds begin only while the condition holds, and end within the turn. */
+  public <F, C extends Change> void addIf(
+      Predicate<Turn> condition, Plan<F, C> plan, Subject<F, C> subject) {
+    addCheck(
+        turn -> plan.schedule(turn).onlyIf(condition.test(turn)),
+        turn -> runRound(plan, subject, turn));
   }
 
   /** Adds a check that is cheap enough for each turn. */
@@ -75,7 +100,7 @@ public final class UpkeepRunner {
     return Optional.empty();
   }
 
-  /** Reads, decides and acts once. */
+  /** Reads, decides and acts once. It uses no timer, so any thread may call it. */
   public <F, C extends Change> void runRound(Plan<F, C> plan, Subject<F, C> subject, Turn turn)
       throws Exception {
     for (C change : plan.decide(subject.read(turn), turn)) {

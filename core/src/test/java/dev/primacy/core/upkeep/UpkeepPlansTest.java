@@ -4,14 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.given.FactsBuilder;
 import dev.primacy.core.given.PrimaryBuilder;
 import dev.primacy.core.given.StandbyBuilder;
+import dev.primacy.core.given.Texts;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.wal.Lineage;
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.MaxWalEndToFollow;
 import dev.primacy.core.wal.Timeline;
 import java.util.List;
 import java.util.Map;
@@ -150,6 +155,86 @@ class UpkeepPlansTest {
     assertThat(run(new AnalyzePlan(enabled), tables, server, goal)).isEqualTo(changes);
   }
 
+  @ParameterizedTest(name = "{0}")
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          # case                       | server  | goal    | adds verification | streams | changes
+          a stream is not interrupted  | standby | managed | false             | true    | ''
+          except to verify its server  | standby | managed | true              | true    | Write
+          the standby does not stream  | standby | managed | false             | false   | Write
+          it is left alone in a pause  | standby | paused  | true              | false   | ''
+          a primary needs no upstream  | primary | managed | true              | false   | ''
+          """)
+  void updatesConninfo(
+      String name, String server, String goal, boolean verifies, boolean streams, String changes) {
+    var facts = Optional.of(new ConninfoPlan.Facts("host=a", verifies, streams));
+    assertThat(run(new ConninfoPlan(), facts, server, goal)).as(name).isEqualTo(changes);
+  }
+
+  @ParameterizedTest(name = "{0}")
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          # case                         | server   | goal    | kept at    | changes
+          no files are kept              | primary  | managed | none       | ''
+          a promotion has restored them  | primary  | managed | 0/100      | reindex and release
+          the next promotion needs them  | at 0/100 | managed | 0/100      | Keep
+          another primary has written    | at 0/100 | managed | 0/FF       | release
+          nothing can restore them       | at 0/100 | managed | incomplete | release
+          the server is stopped          | down     | managed | 0/FF       | Keep
+          the server gives no answer     | silent   | managed | 0/FF       | Keep
+          they are left alone in a pause | primary  | paused  | 0/100      | ''
+          """)
+  void releasesUnloggedFiles(String name, String server, String goal, String kept, String changes) {
+    var facts =
+        new UnloggedFilesPlan.Facts(
+            !kept.equals("none"), Optional.of(kept).filter(at -> at.contains("/")).map(Lsn::parse));
+    assertThat(run(new UnloggedFilesPlan(), facts, server, goal)).as(name).isEqualTo(changes);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          # plan         | server   | goal          | change
+          source archive | standby  | follow source | SETTINGS
+          source archive | detached | follow source | ''
+          source archive | standby  | managed       | ''
+          password file  | detached | managed       | SETTINGS
+          password file  | standby  | paused        | ''
+          password file  | primary  | managed       | ''
+          clone remains  | standby  | be standby    | ROLE
+          clone remains  | standby  | follow source | ROLE
+          clone remains  | detached | be standby    | ''
+          clone remains  | standby  | managed       | ''
+          host settings  | primary  | managed       | SETTINGS
+          host settings  | primary  | paused        | ''
+          host settings  | silent   | managed       | ''
+          released files | primary  | managed       | UNLOGGED_TABLES
+          released files | primary  | paused        | ''
+          kept files     | primary  | managed       | ''
+          """)
+  void repairsOnlyWhatNeedsIt(String name, String server, String goal, String change) {
+    RepairPlan plan =
+        switch (name) {
+          case "source archive" -> RepairPlan.SOURCE_ARCHIVE;
+          case "password file" -> RepairPlan.PASSWORD_FILE;
+          case "clone remains" -> RepairPlan.CLONE_REMAINS;
+          case "host settings" -> RepairPlan.ofHostSettings(true, 0);
+          case "released files" ->
+              RepairPlan.ofUnloggedFiles(
+                  Optional.of(new UnloggedFilesPlan.Release(Optional.empty(), true)));
+          case "kept files" -> RepairPlan.ofUnloggedFiles(Optional.empty());
+          default -> throw new IllegalArgumentException(name);
+        };
+    assertThat(run(plan, true, server, goal)).isEqualTo(change);
+    assertThat(run(plan, false, server, goal)).isEmpty();
+  }
+
   /** Returns the changes that the schedule and the gate let through. */
   private static <F> String run(Plan<F, ?> plan, F facts, String server, String goal) {
     Turn turn =
@@ -170,6 +255,7 @@ class UpkeepPlansTest {
       case "primary" -> PrimaryBuilder.aPrimary().build();
       case "standby" -> StandbyBuilder.aStandby().streamingFrom("a:5432", "b_1").build();
       case "detached" -> StandbyBuilder.aStandby().build();
+      case "at 0/100" -> StandbyBuilder.aStandby().replayed(0x100).build();
       case "unsettled" -> StandbyBuilder.aStandby().unsettled().build();
       case "delayed" -> StandbyBuilder.aStandby().delayed().build();
       case "down" -> new ObservedServer.Down(false);
@@ -192,6 +278,12 @@ class UpkeepPlansTest {
               DurabilityRule.NONE_REQUIRED,
               1,
               false);
+      case "be standby" ->
+          new Goal.BeStandby(
+              "a:5432",
+              new SyncStandbyGrant(Texts.node("b"), 1),
+              new MaxWalEndToFollow(Lineage.FIRST, Optional.empty()));
+      case "follow source" -> new Goal.FollowSource(List.of("a:5432"), true);
       case "catch up" -> new Goal.CatchUp(Optional.empty());
       case "paused" -> new Goal.Paused(Goal.Paused.Serving.WRITES);
       case "paused standby" -> new Goal.Paused(Goal.Paused.Serving.READS);
@@ -213,6 +305,9 @@ class UpkeepPlansTest {
       case SettingsChange.Write write -> "write " + write.settings();
       case SettingsChange.Reload _ -> "reload";
       case AnalyzePlan.Recount recount -> "table " + recount.table().oid();
+      case RepairPlan.Repair repair -> repair.kind().name();
+      case UnloggedFilesPlan.Release release ->
+          release.onPrimary() ? "reindex and release" : "release";
       case ReplayPlan.Step step -> step.name();
       default -> change.getClass().getSimpleName();
     };

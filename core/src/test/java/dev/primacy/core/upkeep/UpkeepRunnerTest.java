@@ -3,6 +3,8 @@ package dev.primacy.core.upkeep;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.primacy.core.given.FactsBuilder;
+import dev.primacy.core.given.PrimaryBuilder;
 import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
@@ -163,8 +165,48 @@ class UpkeepRunnerTest {
     assertThat(made).containsExactly(ChangeKind.SETTINGS, ChangeKind.NOTES);
   }
 
+  @Test
+  void hostSettingsAreReviewedSoonAfterAReloadAndAtOnceAfterAChange() {
+    runner.add(
+        turn -> RepairPlan.ofHostSettings(toMillis(turn) == 6000, rounds.isEmpty() ? 0 : 1),
+        new RecordedRepair());
+    runOnPrimaryAt(0, 300, 400, 699, 700, 5699, 5700, 5999, 6000);
+    assertThat(rounds).containsExactly(300L, 700L, 5700L, 6000L);
+  }
+
+  @Test
+  void aPlanWithAConditionKeepsItsOwnSchedule() {
+    runner.addIf(
+        turn -> toMillis(turn) >= 500, RepairPlan.ofHostSettings(false, 0), new RecordedRepair());
+    runOnPrimaryAt(0, 300, 500, 501, 5500);
+    assertThat(rounds).containsExactly(500L, 5500L);
+  }
+
+  private final class RecordedRepair implements Subject<Boolean, RepairPlan.Repair> {
+    @Override
+    public Boolean read(Turn turn) {
+      return true;
+    }
+
+    @Override
+    public void apply(RepairPlan.Repair repair) {
+      record(repair.turn());
+    }
+  }
+
+  private void runOnPrimaryAt(long... millis) {
+    LocalFacts facts = FactsBuilder.facts(PrimaryBuilder.aPrimary().build()).build();
+    for (long at : millis) {
+      runner.run(new Turn(facts, new Goal.Detached(), turnAt(at).now(), false));
+    }
+  }
+
+  private static long toMillis(Turn turn) {
+    return turn.now().nanos() / 1_000_000;
+  }
+
   private void record(Turn turn) {
-    rounds.add(turn.now().nanos() / 1_000_000);
+    rounds.add(toMillis(turn));
   }
 
   private void runAt(long... millis) {

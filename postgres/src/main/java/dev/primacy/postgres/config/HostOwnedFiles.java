@@ -166,11 +166,18 @@ public final class HostOwnedFiles {
    */
   public boolean refreshPassFile() throws IOException {
     Files.createDirectories(config.stateDir());
+    return DurableFiles.writeIfChanged(config.passFile(), formatPassFile());
+  }
+
+  /** Whether {@link #refreshPassFile} would write the file. */
+  public boolean isPassFileOutdated() throws IOException {
+    return !Optional.of(formatPassFile()).equals(DurableFiles.read(config.passFile()));
+  }
+
+  private String formatPassFile() throws IOException {
     LocalServerSettings.Login login = config.replication();
-    return DurableFiles.writeIfChanged(
-        config.passFile(),
-        "*:*:*:%s:%s\n"
-            .formatted(escapeField(login.user()), escapeField(readPassword(login.passwordFile()))));
+    return "*:*:*:%s:%s\n"
+        .formatted(escapeField(login.user()), escapeField(readPassword(login.passwordFile())));
   }
 
   public static String readPassword(Path file) throws IOException {

@@ -2,8 +2,8 @@ package dev.primacy.agent.server.lifecycle;
 
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.ObservedServer.Upstream;
-import dev.primacy.core.order.Goal;
-import dev.primacy.core.upkeep.ChangeKind;
+import dev.primacy.core.upkeep.RepairPlan;
+import dev.primacy.core.upkeep.Subject;
 import dev.primacy.core.upkeep.Turn;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
@@ -15,11 +15,10 @@ import dev.primacy.postgres.session.ActivityViews;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 
 /** Gives the standby leader its {@code restore_command}, while {@code source.archive} is set. */
-public record SourceArchive(LocalInstance instance) {
+public record SourceArchive(LocalInstance instance) implements Subject<Boolean, RepairPlan.Repair> {
   private static final String RETRY_INTERVAL = "wal_retrieve_retry_interval";
 
   /** Returns the settings that differ from those of a detached standby. */
@@ -44,24 +43,33 @@ public record SourceArchive(LocalInstance instance) {
     return "'" + text.replace("'", "'\"'\"'") + "'";
   }
 
-  /** Applies a changed configuration while the node follows the source. */
-  public void refresh(Turn turn) throws IOException, SQLException {
-    Optional<Upstream> upstream = turn.standby().flatMap(ObservedServer.Standby::upstream);
-    if (turn.goal() instanceof Goal.FollowSource && upstream.isPresent()) {
-      instance.gate().run(ChangeKind.SETTINGS, () -> writeSettings(upstream.get()));
-    }
+  @Override
+  public Boolean read(Turn turn) throws IOException {
+    Map<String, String> wanted = buildWantedSettings(turn);
+    return !instance
+        .directory()
+        .readAutoConf()
+        .settings()
+        .entrySet()
+        .containsAll(wanted.entrySet());
   }
 
-  private void writeSettings(Upstream upstream) throws IOException, SQLException {
+  @Override
+  public void apply(RepairPlan.Repair repair) throws IOException, SQLException {
+    EffectOutcome _ =
+        new SettingsWriter(instance)
+            .writeAndReload(
+                buildWantedSettings(repair.turn()),
+                Deadline.after(instance.config().times().observation()));
+  }
+
+  private Map<String, String> buildWantedSettings(Turn turn) {
     Map<String, String> wanted =
         OwnedSettings.buildDetachedSettings(instance.config(), Integer.MAX_VALUE);
     wanted.keySet().retainAll(Set.of(OwnedSettings.RESTORE_COMMAND, RETRY_INTERVAL));
-    wanted.putAll(buildSettings(upstream));
-    if (!instance.directory().readAutoConf().settings().entrySet().containsAll(wanted.entrySet())) {
-      EffectOutcome _ =
-          new SettingsWriter(instance)
-              .writeAndReload(wanted, Deadline.after(instance.config().times().observation()));
-    }
+    wanted.putAll(
+        buildSettings(turn.standby().flatMap(ObservedServer.Standby::upstream).orElseThrow()));
+    return wanted;
   }
 
   /** Terminates the last command of a detached standby. */

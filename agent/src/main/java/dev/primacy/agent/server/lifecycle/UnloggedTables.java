@@ -2,9 +2,10 @@ package dev.primacy.agent.server.lifecycle;
 
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNLOGGED_TABLES;
 
-import dev.primacy.core.node.ObservedServer;
-import dev.primacy.core.upkeep.ChangeKind;
-import dev.primacy.core.upkeep.Schedule;
+import dev.primacy.core.upkeep.RepairPlan;
+import dev.primacy.core.upkeep.Subject;
+import dev.primacy.core.upkeep.Turn;
+import dev.primacy.core.upkeep.UnloggedFilesPlan;
 import dev.primacy.core.upkeep.UpkeepRunner;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
@@ -13,7 +14,6 @@ import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.SettingsWriter;
 import dev.primacy.postgres.disk.UnloggedFiles;
-import dev.primacy.postgres.gate.ChangeGate;
 import dev.primacy.postgres.gate.TaskWorker;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
@@ -29,14 +29,14 @@ import org.slf4j.LoggerFactory;
  * Keeps the unlogged tables and sequences of a primary that was stopped cleanly, if it is promoted
  * again at the same WAL end. In every other case PostgreSQL empties them (decision 0046).
  */
-public final class UnloggedTables {
+public final class UnloggedTables
+    implements Subject<UnloggedFilesPlan.Facts, UnloggedFilesPlan.Step> {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(UnloggedTables.class);
   private static final String SUBJECT = "unlogged tables";
   private static final String SETTING = "recovery_end_command";
   // A value from ALTER SYSTEM is saved behind this, as a comment for the shell.
   private static final String BEFORE_SAVED = UnloggedFiles.COMMAND + " #";
-  private static final Duration AFTER_FAILURE = Duration.ofSeconds(30);
   private static final int MAX_INDEXES_AT_ONCE = 1000;
   private static final String DATABASES =
       "select oid, datname from pg_database where datconnlimit <> -2";
@@ -50,10 +50,7 @@ public final class UnloggedTables {
 
   private final LocalInstance instance;
   private final UnloggedFiles files;
-  private volatile Optional<Unneeded> unneeded = Optional.empty();
-
-  /** Files that are restored or outdated, and the WAL end at which they were kept. */
-  private record Unneeded(Optional<Lsn> kept, boolean onPrimary) {}
+  private volatile Optional<UnloggedFilesPlan.Release> released = Optional.empty();
 
   public UnloggedTables(LocalInstance instance) {
     this.instance = instance;
@@ -104,47 +101,61 @@ public final class UnloggedTables {
 
   /** Frees the space of files that are restored or outdated. */
   public void addTo(UpkeepRunner upkeep) {
-    ChangeGate gate = instance.gate();
-    upkeep.addCheck(turn ->
-        unneeded =
-            gate.call(ChangeKind.UNLOGGED_TABLES, () -> prepareCleanUp(turn.server()))
-                .orElse(Optional.empty()));
-    upkeep.addCheck(
-        _ -> Schedule.every(AFTER_FAILURE).anewWhen(unneeded).onlyIf(unneeded.isPresent()),
-        _ -> gate.run(ChangeKind.UNLOGGED_TABLES, () -> unneeded.ifPresent(this::cleanUp)),
+    upkeep.add(new UnloggedFilesPlan(), this);
+    upkeep.add(
+        _ -> RepairPlan.ofUnloggedFiles(released),
+        new ReleasedFiles(),
         new TaskWorker("unlogged-tables"));
   }
 
-  private Optional<Unneeded> prepareCleanUp(ObservedServer server)
-      throws IOException, SQLException {
-    if (!files.hasLinks()) {
-      instance.findings().publish(SUBJECT, List.of());
-      return Optional.empty();
-    }
-    Optional<Lsn> kept = files.readWalEnd();
-    boolean isPrimary = server instanceof ObservedServer.Primary;
-    if (isPrimary
-        || (server instanceof ObservedServer.Standby standby
-            && standby.replayed().isAfter(kept.orElse(Lsn.ZERO)))) {
-      // The server syncs a file for this, which may take longer than an observation allows.
-      instance.setQueryTimeout(instance.config().times().effect());
-      try {
-        removeCommand();
-      } finally {
-        instance.setQueryTimeout(instance.config().times().observation());
+  @Override
+  public UnloggedFilesPlan.Facts read(Turn turn) throws IOException {
+    if (!turn.isPaused()) {
+      if (files.hasLinks()) {
+        return new UnloggedFilesPlan.Facts(true, files.readWalEnd());
       }
-      return Optional.of(new Unneeded(kept, isPrimary));
+      instance.findings().publish(SUBJECT, List.of());
     }
-    return Optional.empty();
+    released = Optional.empty(); // after a pause, the plan must release the files again
+    return new UnloggedFilesPlan.Facts(false, Optional.empty());
   }
 
-  private void cleanUp(Unneeded found) {
+  @Override
+  public void apply(UnloggedFilesPlan.Step step) throws IOException, SQLException {
+    switch (step) {
+      case UnloggedFilesPlan.Keep _ -> released = Optional.empty();
+      case UnloggedFilesPlan.Release release -> {
+        // The server syncs a file for this, which may take longer than an observation allows.
+        instance.setQueryTimeout(instance.config().times().effect());
+        try {
+          removeCommand();
+        } finally {
+          instance.setQueryTimeout(instance.config().times().observation());
+        }
+        released = Optional.of(release);
+      }
+    }
+  }
+
+  private final class ReleasedFiles implements Subject<Boolean, RepairPlan.Repair> {
+    @Override
+    public Boolean read(Turn turn) {
+      return released.isPresent();
+    }
+
+    @Override
+    public void apply(RepairPlan.Repair repair) {
+      released.ifPresent(UnloggedTables.this::cleanUp);
+    }
+  }
+
+  private void cleanUp(UnloggedFilesPlan.Release found) {
     try {
       if (found.onPrimary()) {
         rebuildIndexes();
       }
       synchronized (this) {
-        if (files.readWalEnd().equals(found.kept())) { // otherwise it was stopped again meanwhile
+        if (files.readWalEnd().equals(found.walEnd())) { // otherwise it was stopped again meanwhile
           files.discard();
         }
       }

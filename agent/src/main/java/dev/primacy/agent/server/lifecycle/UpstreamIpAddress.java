@@ -1,9 +1,9 @@
 package dev.primacy.agent.server.lifecycle;
 
 import dev.primacy.core.id.Address;
-import dev.primacy.core.upkeep.ChangeKind;
-import dev.primacy.core.upkeep.Schedule;
-import dev.primacy.core.upkeep.UpkeepRunner;
+import dev.primacy.core.upkeep.ConninfoPlan;
+import dev.primacy.core.upkeep.Subject;
+import dev.primacy.core.upkeep.Turn;
 import dev.primacy.monitor.HostNames;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
@@ -14,7 +14,6 @@ import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.session.ConnInfo;
 import java.io.IOException;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 
@@ -23,9 +22,9 @@ import java.util.Optional;
  * up a name. A receiver cannot be ended while it waits for a name server, and a failover waits for
  * its end: 10 s with the resolver's defaults. Also keeps the TLS options there up to date.
  */
-public final class UpstreamIpAddress {
+public final class UpstreamIpAddress
+    implements Subject<Optional<ConninfoPlan.Facts>, ConninfoPlan.Write> {
   private static final String KEY = "hostaddr";
-  private static final Duration INTERVAL = Duration.ofSeconds(1);
 
   private final LocalInstance instance;
   private final HostNames names;
@@ -54,38 +53,41 @@ public final class UpstreamIpAddress {
         .orElse(conninfo);
   }
 
-  /** Keeps a standby's connection string up to date. */
-  public void addTo(UpkeepRunner upkeep) {
-    upkeep.addCheck(
-        turn -> Schedule.every(INTERVAL).onlyIf(turn.standby().isPresent()),
-        _ -> instance.gate().run(ChangeKind.SETTINGS, this::refresh));
-  }
-
   /**
-   * Follows the name to a new address, but does not interrupt a stream for it. Only a stream that
-   * is not verified yet, and should be, begins again. It reads the file, not the loaded setting, so
-   * that it never undoes the first half of a detachment.
+   * Reads the file, not the loaded setting, so that the plan never undoes the first half of a
+   * detachment.
    */
-  private void refresh() throws IOException, SQLException {
+  @Override
+  public Optional<ConninfoPlan.Facts> read(Turn turn) throws IOException, SQLException {
+    if (turn.isPaused()) {
+      return Optional.empty();
+    }
     String text =
         instance.directory().readAutoConf().getValue(OwnedSettings.PRIMARY_CONNINFO).orElse("");
     Optional<Address> upstream =
         ConnInfo.parseUpstream(text).flatMap(u -> Address.parse(u.address()));
     if (upstream.isEmpty() || ConnInfo.hasSecret(text)) {
-      return;
+      return Optional.empty();
     }
     ConnInfo written = ConnInfo.parse(text);
     ConnInfo wanted =
         addHostAddress(written, upstream.get(), names.getCachedAndRefresh(upstream.get()))
             .withAll(instance.config().buildLibpqOptions(upstream.get()));
-    if (!wanted.equals(written)
-        && ((verifiesCertificate(wanted) && !verifiesCertificate(written))
-            || !instance.readState().isStreaming())) {
-      EffectOutcome _ =
-          new SettingsWriter(instance)
-              .writeAndReload(
-                  Map.of(OwnedSettings.PRIMARY_CONNINFO, wanted.format()),
-                  Deadline.after(instance.config().times().observation()));
-    }
+    return wanted.equals(written)
+        ? Optional.empty()
+        : Optional.of(
+            new ConninfoPlan.Facts(
+                wanted.format(),
+                verifiesCertificate(wanted) && !verifiesCertificate(written),
+                instance.readState().isStreaming()));
+  }
+
+  @Override
+  public void apply(ConninfoPlan.Write change) throws IOException, SQLException {
+    EffectOutcome _ =
+        new SettingsWriter(instance)
+            .writeAndReload(
+                Map.of(OwnedSettings.PRIMARY_CONNINFO, change.conninfo()),
+                Deadline.after(instance.config().times().observation()));
   }
 }

@@ -4,15 +4,15 @@ import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.ObservedServer.Upstream;
-import dev.primacy.core.upkeep.ChangeKind;
+import dev.primacy.core.upkeep.RepairPlan;
 import dev.primacy.core.upkeep.Schedule;
+import dev.primacy.core.upkeep.Subject;
 import dev.primacy.core.upkeep.Turn;
 import dev.primacy.core.upkeep.UpkeepRunner;
 import dev.primacy.os.FailureText;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.config.HostOwnedFiles;
 import dev.primacy.postgres.datadir.LocalServerSettings;
-import dev.primacy.postgres.gate.ChangeGate;
 import dev.primacy.postgres.gate.TaskWorker;
 import java.io.IOException;
 import java.sql.Connection;
@@ -28,9 +28,8 @@ import java.util.Optional;
  *
  * <p>Also passes a new password to the WAL receiver, which reads it at each attempt to connect.
  */
-public final class UpstreamLogin {
+public final class UpstreamLogin implements Subject<Boolean, RepairPlan.Repair> {
 
-  private static final Duration FILE_INTERVAL = Duration.ofSeconds(1);
   private static final Duration INTERVAL = Duration.ofSeconds(30);
   private static final Duration INTERVAL_AFTER_REFUSAL = Duration.ofSeconds(5);
 
@@ -40,22 +39,18 @@ public final class UpstreamLogin {
   private static final String WRONG_PASSWORD = "28P01";
 
   private final LocalServerSettings config;
-  private final ChangeGate gate;
   private volatile Optional<String> refusal = Optional.empty();
   private volatile Optional<Upstream> tested = Optional.empty();
   private int passwordChanges;
 
   public UpstreamLogin(LocalInstance instance) {
     this.config = instance.config();
-    this.gate = instance.gate();
   }
 
   /** Keeps a standby's password file up to date, and tests its login in the background. */
   public void addTo(UpkeepRunner upkeep) {
     upkeep.addCheck(turn -> turn.standby().ifPresent(this::recordUpstream));
-    upkeep.addCheck(
-        turn -> Schedule.every(FILE_INTERVAL).onlyIf(applies(turn)),
-        _ -> gate.run(ChangeKind.SETTINGS, this::refreshPassFile));
+    upkeep.add(RepairPlan.PASSWORD_FILE, this);
     upkeep.addCheck(
         turn ->
             Schedule.every(refusal.isPresent() ? INTERVAL_AFTER_REFUSAL : INTERVAL)
@@ -82,7 +77,13 @@ public final class UpstreamLogin {
     }
   }
 
-  private void refreshPassFile() throws IOException {
+  @Override
+  public Boolean read(Turn turn) throws IOException {
+    return new HostOwnedFiles(config).isPassFileOutdated();
+  }
+
+  @Override
+  public void apply(RepairPlan.Repair repair) throws IOException {
     if (new HostOwnedFiles(config).refreshPassFile()) {
       passwordChanges++;
     }

@@ -6,10 +6,9 @@ import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_HOST_FILE
 import dev.primacy.agent.server.systemd.FormerUnits;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.core.node.LocalFacts;
-import dev.primacy.core.upkeep.ChangeKind;
-import dev.primacy.core.upkeep.Schedule;
+import dev.primacy.core.upkeep.RepairPlan;
+import dev.primacy.core.upkeep.Subject;
 import dev.primacy.core.upkeep.Turn;
-import dev.primacy.core.upkeep.UpkeepRunner;
 import dev.primacy.postgres.IdleBackoff;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.SettingsWriter;
@@ -40,11 +39,7 @@ import org.jspecify.annotations.Nullable;
  * Applies changes of this host's configuration file to the running server, by reloads and never by
  * a restart, and collects the findings for operators, such as settings that still differ.
  */
-public final class HostSettingsWatch {
-
-  private static final Duration INTERVAL = Duration.ofSeconds(5);
-  // By then each process has loaded the changed files.
-  private static final Duration AFTER_RELOAD = Duration.ofMillis(300);
+public final class HostSettingsWatch implements Subject<Boolean, RepairPlan.Repair> {
 
   // PostgreSQL 15 does not know reserved_connections. Counting all processes is much cheaper than
   // reading the view.
@@ -99,23 +94,27 @@ public final class HostSettingsWatch {
     refused = problem;
   }
 
-  /** Brings the running server up to date from time to time. In a pause, it is only reviewed. */
-  public void addTo(UpkeepRunner upkeep) {
-    upkeep.addCheck(
-        this::schedule,
-        turn -> {
-          if (!instance.gate().run(ChangeKind.SETTINGS, () -> reconcile(turn.facts()))) {
-            reviewPaused(turn.facts());
-          }
-        });
+  /** Returns the plan for this turn. A known change must wait for the end of a pause. */
+  public RepairPlan buildPlan(Turn turn) {
+    return RepairPlan.ofHostSettings(
+        !isReviewed(turn.facts()) || (!turn.isPaused() && isOutdated()), reloadCount);
   }
 
-  private Schedule schedule(Turn turn) {
-    Schedule schedule =
-        !isReviewed(turn.facts()) || (!turn.isPaused() && isOutdated())
-            ? Schedule.EACH_TURN.anewWhen(reloadCount)
-            : Schedule.every(INTERVAL).anewWhen(reloadCount, AFTER_RELOAD);
-    return schedule.onlyIf(turn.answers());
+  /**
+   * In a pause, the server is only reviewed. Otherwise each round repairs, because only the repair
+   * finds out which files differ.
+   */
+  @Override
+  public Boolean read(Turn turn) throws SQLException, IOException {
+    if (turn.isPaused()) {
+      reviewPaused(turn.facts());
+    }
+    return !turn.isPaused();
+  }
+
+  @Override
+  public void apply(RepairPlan.Repair repair) throws SQLException, IOException {
+    reconcile(repair.turn().facts());
   }
 
   private boolean isOutdated() {
