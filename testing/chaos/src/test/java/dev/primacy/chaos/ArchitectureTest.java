@@ -1,5 +1,6 @@
 package dev.primacy.chaos;
 
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -12,6 +13,8 @@ import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.architecture.ModuleArrows;
 import dev.primacy.architecture.WallClocks;
+import dev.primacy.core.upkeep.Subject;
+import dev.primacy.core.upkeep.UpkeepRunner;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.ProgramRunner;
@@ -22,6 +25,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -141,6 +146,50 @@ final class ArchitectureTest {
             "AcknowledgedCommitProbe",
             "EpochMarkerTable");
     assertThat(routes.findUngated(Agent.class)).isEmpty();
+  }
+
+  @Test
+  void aCheckDoesNotChangeTheServer() {
+    ChangeRoutes routes =
+        new ChangeRoutes(
+            PRODUCTION,
+            "ProgramRunner",
+            "ShellCommand",
+            // They write only the agent's own state, and scratch copies.
+            "ChecksumWatch",
+            "WalArchive",
+            "TrialFetch",
+            "ArchivedHistories");
+    Map<String, String> changing = new TreeMap<>();
+    for (JavaClass type : PRODUCTION.that(resideInAPackage("dev.primacy.agent.."))) {
+      routes.findAllFromLambdas(type, UpkeepRunner.Check.class).stream()
+          .findFirst()
+          .ifPresent(route -> changing.put(type.getSimpleName(), route));
+    }
+    assertThat(changing)
+        .as("a change needs a Plan; decision 0055 has the reasons for these exceptions")
+        .containsOnlyKeys(
+            // Within one round, each reads again after a change, and the result decides the next.
+            "SlotKeeper",
+            "LogicalSlotWatch",
+            "BacklogKeeper",
+            "TimelineWatch",
+            "CatalogReconciler",
+            // It runs the AnalyzePlan once for each database.
+            "AutovacuumCounters",
+            // It writes only the state directory. The host's settings bring that to the server.
+            "TlsWatch");
+    // The search would not find a check that is a class.
+    assertThat(PRODUCTION.get(UpkeepRunner.Check.class).getAllSubclasses()).isEmpty();
+  }
+
+  @Test
+  void aSubjectChangesNothingWhileItReads() {
+    ChangeRoutes routes = new ChangeRoutes(PRODUCTION, "ProgramRunner");
+    assertThat(PRODUCTION.get(Subject.class).getAllSubclasses())
+        .filteredOn(resideInAPackage("dev.primacy.agent.."))
+        .isNotEmpty()
+        .allSatisfy(subject -> assertThat(routes.findAll(subject.reflect(), "read")).isEmpty());
   }
 
   @Test

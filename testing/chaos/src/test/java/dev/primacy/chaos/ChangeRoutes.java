@@ -14,6 +14,7 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.lang.classfile.ClassFile;
 import java.lang.classfile.CodeElement;
+import java.lang.classfile.CodeModel;
 import java.lang.classfile.MethodModel;
 import java.lang.classfile.instruction.ConstantInstruction;
 import java.lang.classfile.instruction.InvokeDynamicInstruction;
@@ -107,6 +108,24 @@ final class ChangeRoutes {
     return find(start, method::equals, true);
   }
 
+  /**
+   * Returns the routes from the lambdas of this type that the class creates, also those through the
+   * gate.
+   */
+  List<String> findAllFromLambdas(JavaClass creator, Class<?> type) {
+    Deque<Route> open = new ArrayDeque<>();
+    for (MethodModel model : parse(creator.getName())) {
+      for (CodeElement element : model.code().map(CodeModel::elementList).orElse(List.of())) {
+        if (element instanceof InvokeDynamicInstruction lambda
+            && formatName(lambda.typeSymbol().returnType()).equals(type.getName())) {
+          listBodies(lambda)
+              .forEach(body -> open.add(new Route(new Visit(body, false), body.name())));
+        }
+      }
+    }
+    return search(open, true);
+  }
+
   private List<String> find(Class<?> start, Predicate<String> names, boolean alsoGated) {
     Deque<Route> open = new ArrayDeque<>();
     for (MethodModel model : parse(start.getName())) {
@@ -120,6 +139,10 @@ final class ChangeRoutes {
     if (open.isEmpty()) {
       throw new IllegalArgumentException("no such method in " + start);
     }
+    return search(open, alsoGated);
+  }
+
+  private List<String> search(Deque<Route> open, boolean alsoGated) {
     Set<Visit> seen = new HashSet<>();
     List<String> found = new ArrayList<>();
     for (Route route = open.poll(); route != null; route = open.poll()) {
@@ -174,18 +197,25 @@ final class ChangeRoutes {
                 gated));
       } else if (element instanceof InvokeDynamicInstruction lambda) {
         String type = formatName(lambda.typeSymbol().returnType());
-        for (Object argument : lambda.bootstrapArgs()) {
-          if (argument instanceof DirectMethodHandleDesc body) {
-            open.add(
-                route.extend(
-                    new Method(
-                        formatName(body.owner()), body.methodName(), body.lookupDescriptor()),
-                    GATED.contains(type) || (gated && !spawns && !BACKGROUND.contains(type))));
-          }
+        for (Method body : listBodies(lambda)) {
+          open.add(
+              route.extend(
+                  body, GATED.contains(type) || (gated && !spawns && !BACKGROUND.contains(type))));
         }
       }
       harmlessArgument = hasText(element, HARMLESS_SQL);
     }
+  }
+
+  private static List<Method> listBodies(InvokeDynamicInstruction lambda) {
+    List<Method> bodies = new ArrayList<>();
+    for (Object argument : lambda.bootstrapArgs()) {
+      if (argument instanceof DirectMethodHandleDesc body) {
+        bodies.add(
+            new Method(formatName(body.owner()), body.methodName(), body.lookupDescriptor()));
+      }
+    }
+    return bodies;
   }
 
   private static boolean hasText(CodeElement element, Pattern pattern) {
