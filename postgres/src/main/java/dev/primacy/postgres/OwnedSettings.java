@@ -29,7 +29,6 @@ public final class OwnedSettings {
   public static final String COMMIT = "synchronous_commit";
   private static final String FULL_PAGES = "full_page_writes";
 
-  private static final int FIRST_WITH_SYNCFS = 14;
 
   private static final int LAST_WITH_TRIGGER_FILE = 15;
 
@@ -87,10 +86,8 @@ public final class OwnedSettings {
     // later.
     settings.put("wal_retrieve_retry_interval", "100ms");
     settings.put("wal_receiver_status_interval", "1s");
-    if (majorVersion >= FIRST_WITH_SYNCFS) {
-      // Otherwise a start after a crash syncs each file, which takes ten times as long.
-      settings.put("recovery_init_sync_method", "syncfs");
-    }
+    // Otherwise a start after a crash syncs each file, which takes ten times as long.
+    settings.put("recovery_init_sync_method", "syncfs");
     return settings;
   }
 

@@ -140,12 +140,7 @@ public final class TrialStart {
     all.putAll(new HostOwnedFiles(config).buildSettings());
     all.put("ssl", "off"); // the start checks the certificate, which other files may name
     ProgramRunner.Ended ended = runPostgres(all, "-C", "shared_memory_size");
-    // PostgreSQL 14 cannot compute it.
-    Optional<String> refusal =
-        ended
-            .failure()
-            .map(failure -> extractError(ended).orElse(failure))
-            .filter(text -> !text.contains("shared_memory_size"));
+    Optional<String> refusal = ended.failure().map(failure -> extractError(ended).orElse(failure));
     if (refusal.isPresent() && reportAndRemoveCause(refusal.get())) {
       checkSizes();
       return;

@@ -36,6 +36,7 @@ public final class SessionOptions {
           "statement_timeout=0",
           "lock_timeout=0",
           "idle_in_transaction_session_timeout=0",
+          "idle_session_timeout=0",
           "exit_on_error=off",
           // How statements and results are written. The driver sets DateStyle and the encoding.
           "standard_conforming_strings=on",
@@ -103,9 +104,6 @@ public final class SessionOptions {
   // A server refuses a login with a setting that it does not know.
   private static List<String> forEveryRole(int version) {
     List<String> settings = new ArrayList<>(FOR_EVERY_ROLE);
-    if (version >= 14) {
-      settings.add("idle_session_timeout=0");
-    }
     if (version >= 17) {
       settings.add("transaction_timeout=0");
     }

@@ -30,7 +30,6 @@ record ArchiverStatistics(
     SET
   }
 
-  // PostgreSQL 13 does not list its archiver, and archive_library is new in 15.
   private static final String QUERY =
       """
       select mode, mode = 'always' or (mode = 'on' and not pg_is_in_recovery()) as active,
@@ -45,9 +44,7 @@ record ArchiverStatistics(
         case when last_failed_time > greatest(started, last_archived_time)
           then last_failed_wal else '' end as failed_file,
         failed_count,
-        case when current_setting('server_version_num')::int < 140000 then 1
-          else (select coalesce(max(pid), 0) from %s a where backend_type = 'archiver')
-          end as pid
+        (select coalesce(max(pid), 0) from %s a where backend_type = 'archiver') as pid
       from pg_stat_archiver, current_setting('archive_mode') mode,
         current_setting('archive_command') command, pg_postmaster_start_time() started
       """
