@@ -22,13 +22,14 @@ import java.util.List;
 import java.util.Map;
 
 /** Says what this host's disks mean for a later rewind or clone. */
-final class DiskStep implements HostStep {
+final class DiskStep {
 
   private static final Duration LONGEST_COUNT = Duration.ofSeconds(2);
   private static final int MOST_NAMES = 10;
 
-  @Override
-  public void addToPlan(LocalServerSettings config, AdoptionPlan plan) throws IOException {
+  private DiskStep() {}
+
+  static void addToPlan(LocalServerSettings config, AdoptionPlan plan) throws IOException {
     DataDirectory data = config.directory();
     DataDirectory.Contents contents = data.inspectContents();
     if (contents instanceof DataDirectory.Contents.Foreign) {

@@ -1,5 +1,6 @@
 package dev.primacy.agent.adoption;
 
+import dev.primacy.agent.adoption.othertools.OtherTools;
 import dev.primacy.agent.server.settings.ReceivedConfiguration;
 import dev.primacy.api.v1.NodeAdoptionPlan;
 import dev.primacy.api.v1.PlanAdoption;
@@ -137,10 +138,14 @@ public record ServerAdoption(
     }
   }
 
+  /** Plans what every host needs, also one whose data are missing or discarded. It only reads. */
   private void planHostSteps(AdoptionPlan plan) throws IOException {
-    for (HostStep step : HostSteps.all()) {
-      step.addToPlan(instance.config(), plan);
-    }
+    LocalServerSettings config = instance.config();
+    OtherTools tools = new OtherTools(config.dataDir());
+    tools.find().forEach(tool -> plan.addObstacle(tool.problem(), tool.remedy()));
+    tools.describeManualCheck().ifPresent(plan::addNote);
+    DiskStep.addToPlan(config, plan);
+    SystemdStep.addToPlan(config, plan);
   }
 
   private void planClone(AdoptionPlan plan, Optional<Address> primary) throws IOException {

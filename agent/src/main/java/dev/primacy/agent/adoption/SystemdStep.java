@@ -20,15 +20,16 @@ import java.util.TreeSet;
  * Keeps systemd from starting the server beside the agent. After a failover, a boot or {@code
  * Restart=} could otherwise start the old primary, also in the middle of its rewind.
  */
-final class SystemdStep implements HostStep {
+final class SystemdStep {
 
   private static final Duration FOR_ANSWER = Duration.ofSeconds(15);
   // The package's file names the usual state directory.
   private static final String DROP_IN = "/usr/share/primacy/former-unit.conf";
   private static final Path USUAL_STATE = Path.of("/var/lib/primacy/agent");
 
-  @Override
-  public void addToPlan(LocalServerSettings config, AdoptionPlan plan) throws IOException {
+  private SystemdStep() {}
+
+  static void addToPlan(LocalServerSettings config, AdoptionPlan plan) throws IOException {
     FormerUnits former = new FormerUnits(config);
     SortedSet<String> units = new TreeSet<>();
     for (DebianCluster cluster : DebianCluster.of(config.dataDir())) {
