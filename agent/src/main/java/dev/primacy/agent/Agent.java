@@ -25,6 +25,7 @@ import dev.primacy.agent.managers.RefusalsByManagers;
 import dev.primacy.api.ConnectionSecurity;
 import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.ActivityFound;
+import dev.primacy.api.v1.AgentMessage;
 import dev.primacy.api.v1.Hello;
 import dev.primacy.api.v1.KeptRecord;
 import dev.primacy.api.v1.ManagerMessage;
@@ -201,18 +202,18 @@ public final class Agent implements AutoCloseable {
     volumeReporter =
         new VolumeReporter(
             server,
-            message -> sendToAll(link -> link.send(message)),
+            this::send,
             storageWaits,
             () -> onVolumeStall(onIteration));
     serverWatch = new ServerWatch(postgres, settings.cluster().name());
     peerProber =
         new PeerProber(
-            answered -> sendToAll(link -> link.sendProbeResult(answered)),
+            answered -> send(AgentMessage.newBuilder().setAnswered(answered)),
             server::refusesCertificateOf,
             metrics);
     configurationResponder =
         new HostRequestResponder(
-            server, readHostFile, answer -> sendToAll(link -> link.send(answer)));
+            server, readHostFile, this::send);
     server.setOwnNode(settings.node());
     server.prepareTls();
     InstrumentedLocalServer measured = new InstrumentedLocalServer(server, metrics);
@@ -295,7 +296,7 @@ public final class Agent implements AutoCloseable {
         found.toBuilder()
             .setClientProbe(ApiEnums.CLIENT_PROBE_STATE.write(clientProbe.state()))
             .build();
-    sendToAll(link -> link.sendActivity(answer));
+    send(AgentMessage.newBuilder().setInspected(answer));
   }
 
   /**
@@ -337,8 +338,7 @@ public final class Agent implements AutoCloseable {
             Duration.ofSeconds(1),
             Duration.ofSeconds(CERTIFICATE_SECONDS),
             () ->
-                sendToAll(link ->
-                    link.sendCertificateStatus(ConnectionSecurity.readCertificateStatus(own))));
+                send(AgentMessage.newBuilder().setCertificate(ConnectionSecurity.readCertificateStatus(own))));
   }
 
   private void setCertificateGauge(GaugeReadings page) {
@@ -584,8 +584,8 @@ public final class Agent implements AutoCloseable {
     loop.post(new AgentEvent.OrderReceived(order));
   }
 
-  private void sendToAll(Consumer<ManagerLink> message) {
-    links.all().forEach(message);
+  private void send(AgentMessage.Builder message) {
+    links.all().forEach(link -> link.send(message));
   }
 
   private void onReportsReceived(ReportsReceived confirmation) {
@@ -673,7 +673,7 @@ public final class Agent implements AutoCloseable {
   private void sendRecord(TellRecord question) {
     KeptRecord.Builder answer = KeptRecord.newBuilder().setQuestion(question.getQuestion());
     lastReport.ifPresent(latest -> answer.setRecord(latest.report().memory().record().text()));
-    sendToAll(link -> link.sendRecord(answer.build()));
+    send(AgentMessage.newBuilder().setRecord(answer));
   }
 
   private void onRefusal(Address manager, Refusal refusal) {
@@ -706,7 +706,7 @@ public final class Agent implements AutoCloseable {
     promiseResponder.onReport(report, primary);
     lastReport = Optional.of(new AgentGauges.TimedReport(report, details, System.nanoTime()));
     var message = MessageLimits.truncate(ReportMapper.write(report, details));
-    sendToAll(link -> link.sendReport(message));
+    links.all().forEach(link -> link.sendReport(message));
     role.onReport(report);
   }
 

@@ -1,20 +1,16 @@
 package dev.primacy.agent.managers;
 
 import dev.primacy.api.Refusal;
-import dev.primacy.api.v1.ActivityFound;
 import dev.primacy.api.v1.AgentMessage;
 import dev.primacy.api.v1.AgentReport;
 import dev.primacy.api.v1.AgentServiceGrpc;
-import dev.primacy.api.v1.CertificateStatus;
 import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.HandOverRequest;
 import dev.primacy.api.v1.HandoverServiceGrpc;
 import dev.primacy.api.v1.Hello;
-import dev.primacy.api.v1.KeptRecord;
 import dev.primacy.api.v1.ManagerMessage;
 import dev.primacy.api.v1.ManagerRole;
 import dev.primacy.api.v1.OperatorServiceGrpc;
-import dev.primacy.api.v1.PeerProbed;
 import dev.primacy.api.v1.ReportsReceived;
 import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.StatusResponse;
@@ -152,26 +148,8 @@ public final class ManagerLink implements AutoCloseable {
     }
   }
 
-  /** Sends the result of a peer probe. If the manager cannot take it now, it will ask again. */
-  public synchronized void sendProbeResult(PeerProbed answered) {
-    send(AgentMessage.newBuilder().setAnswered(answered));
-  }
 
-  /** Sends the activity found on this server. Only the manager that asked for it uses it. */
-  public synchronized void sendActivity(ActivityFound inspected) {
-    send(AgentMessage.newBuilder().setInspected(inspected));
-  }
-
-  /** Sends the agent's copy of the cluster's record. Only the manager that asked for it uses it. */
-  public synchronized void sendRecord(KeptRecord record) {
-    send(AgentMessage.newBuilder().setRecord(record));
-  }
-
-  /** Tells the manager how long the certificate of this agent is still valid. */
-  public synchronized void sendCertificateStatus(CertificateStatus certificate) {
-    send(AgentMessage.newBuilder().setCertificate(certificate));
-  }
-
+  /** Sends a message if the manager can take it now. A manager that lacks an answer asks again. */
   public synchronized void send(AgentMessage.Builder message) {
     if (stream != null) {
       stream.sendIfReady(MessageLimits.truncate(message.build()));
@@ -359,19 +337,7 @@ public final class ManagerLink implements AutoCloseable {
       if (message.hasWelcome()) {
         onWelcome(this, message.getWelcome().getManager());
       }
-      if (message.hasAsk()
-          || message.hasInspect()
-          || message.hasTellRecord()
-          || message.hasRestart()
-          || message.hasCheck()
-          || message.hasReload()
-          || message.hasPlan()
-          || message.hasVerify()
-          || message.hasPrewarm()
-          || message.hasCancelVerification()
-          || message.hasOrder()) {
-        questions.accept(message);
-      }
+      questions.accept(message);
       if (message.hasHeard()) {
         onReportsReceived.accept(message.getHeard());
       }
