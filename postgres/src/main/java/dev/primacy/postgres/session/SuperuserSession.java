@@ -10,7 +10,6 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -206,9 +205,7 @@ public final class SuperuserSession implements AutoCloseable {
    */
   public Connection connection() throws SQLException {
     if (isLoggingDisabled) {
-      try (Statement statement = connection.createStatement()) {
-        statement.execute(SessionOptions.END_POLLS);
-      }
+      Queries.execute(connection, SessionOptions.END_POLLS);
       isLoggingDisabled = false;
     }
     return connection;
@@ -221,9 +218,7 @@ public final class SuperuserSession implements AutoCloseable {
         && !isLoggingDisabled
         && connection.getAutoCommit()
         && connection.unwrap(BaseConnection.class).getTransactionState() == TransactionState.IDLE) {
-      try (Statement statement = connection.createStatement()) {
-        statement.execute(SessionOptions.BEGIN_POLLS);
-      }
+      Queries.execute(connection, SessionOptions.BEGIN_POLLS);
       isLoggingDisabled = true;
     }
     return connection;
@@ -250,9 +245,7 @@ public final class SuperuserSession implements AutoCloseable {
   }
 
   public void execute(String sql) throws SQLException {
-    try (Statement statement = connection().createStatement()) {
-      statement.execute(sql);
-    }
+    Queries.execute(connection(), sql);
   }
 
   /**

@@ -12,7 +12,6 @@ import dev.primacy.postgres.session.ConnInfo;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -91,10 +90,7 @@ record ReleasedSecrets(LocalServerSettings config) {
         file.startsWith(config.stateDir()) ? String.valueOf(file.getFileName()) : toFileName(file);
     Path copy = directory().resolve(name);
     if (Files.exists(file)) {
-      Files.createDirectories(
-          directory(),
-          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-      DurableFiles.syncDirectory(DurableFiles.parentOf(directory()));
+      DurableFiles.createPrivateDirectories(directory());
       DurableFiles.write(copy, Files.readAllBytes(file));
     }
     return copy.toString();

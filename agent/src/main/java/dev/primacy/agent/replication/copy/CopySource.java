@@ -357,9 +357,8 @@ public final class CopySource {
 
   /** Writes and flushes one WAL record on the source, so that its flush position moves on. */
   public void advanceWal() throws SQLException, IOException {
-    try (Connection connection = connect();
-        Statement statement = connection.createStatement()) {
-      statement.execute("select pg_logical_emit_message(true, 'primacy', 'rewind')");
+    try (Connection connection = connect()) {
+      Queries.execute(connection, "select pg_logical_emit_message(true, 'primacy', 'rewind')");
     }
   }
 

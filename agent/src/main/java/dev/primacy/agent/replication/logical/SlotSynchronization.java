@@ -7,12 +7,12 @@ import dev.primacy.os.Deadline;
 import dev.primacy.os.linux.Libc;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.session.ActivityViews;
+import dev.primacy.postgres.session.Queries;
 import dev.primacy.postgres.session.SqlText;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -117,8 +117,8 @@ final class SlotSynchronization implements AutoCloseable {
       return;
     }
     listWorkerPids(session).forEach(pid -> Libc.kill(pid, Libc.SIGHUP));
-    try (Statement statement = primary.createStatement()) {
-      statement.execute("select pg_log_standby_snapshot()");
+    try {
+      Queries.execute(primary, "select pg_log_standby_snapshot()");
     } catch (SQLException e) {
       LOGGER.debug("the copies wait for the primary's own records", e);
     }

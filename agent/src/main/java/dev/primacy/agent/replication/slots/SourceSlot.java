@@ -4,6 +4,7 @@ import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.postgres.datadir.LocalServerSettings;
+import dev.primacy.postgres.session.Queries;
 import dev.primacy.postgres.session.SlotFeedback;
 import dev.primacy.postgres.session.SqlText;
 import java.io.IOException;
@@ -68,9 +69,7 @@ record SourceSlot(LocalServerSettings config, Address server) {
   }
 
   private void drop(Connection connection) throws SQLException {
-    try (Statement statement = connection.createStatement()) {
-      statement.execute("DROP_REPLICATION_SLOT " + quoteName());
-    }
+    Queries.execute(connection, "DROP_REPLICATION_SLOT " + quoteName());
   }
 
   private String quoteName() {

@@ -79,19 +79,14 @@ final class UpstreamSlots implements AutoCloseable {
     try (PreparedStatement server =
             open.prepareStatement(
                 "select redo_lsn, %s, current_setting('archive_mode') <> 'off', %s from pg_control_checkpoint() where pg_is_in_recovery() = ?"
-                    .formatted(OwnDatabase.isDatabaseOf(open) ? NOTES : "null", FINGERPRINT));
-        PreparedStatement slots = open.prepareStatement(SlotReader.ALL)) {
+                    .formatted(OwnDatabase.isDatabaseOf(open) ? NOTES : "null", FINGERPRINT))) {
       open.setNetworkTimeout(Runnable::run, ANSWER_MILLIS);
       server.setBoolean(1, isStandby);
       ResultSet row = server.executeQuery();
       if (!row.next()) {
         return Optional.empty();
       }
-      List<Slot> found = new ArrayList<>();
-      ResultSet rows = slots.executeQuery();
-      while (rows.next()) {
-        found.add(SlotReader.readSlot(rows));
-      }
+      List<Slot> found = Queries.queryAll(open, SlotReader.ALL, SlotReader::readSlot);
       byte[] notes = row.getBytes(2);
       List<String> known =
           new ArrayList<>(
