@@ -80,7 +80,7 @@ public final class ManagerLink implements AutoCloseable {
   private Optional<String> name = Optional.empty();
 
   /**
-   * @param questions receives each message that contains a request, and each order before {@code
+   * @param questions receives each message, to answer its requests, and so each order before {@code
    *     orders} does
    * @param onReportsReceived receives each confirmation of the manager that it receives this
    *     agent's reports and knows a leader
