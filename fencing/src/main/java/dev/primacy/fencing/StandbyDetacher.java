@@ -41,8 +41,7 @@ public final class StandbyDetacher {
   public EffectOutcome detach(Deadline deadline) throws SQLException, IOException {
     SettingsWriter settings = new SettingsWriter(instance);
     Map<String, String> table =
-        OwnedSettings.buildDetachedSettings(
-            instance.config(), instance.directory().readMajorVersion());
+        OwnedSettings.buildDetachedSettings(instance.config());
     // It has no effect without an upstream, and changing it twice would slow a failover down.
     table.remove(OwnedSettings.PRIMARY_SLOT);
     Optional<Postmaster> running = instance.findPostmaster();

@@ -83,7 +83,7 @@ public final class OwnedParameters {
   }
 
   private static Map<String, String> listOwnedSettings(LocalServerSettings config) {
-    Map<String, String> owned = OwnedSettings.buildDetachedSettings(config, Integer.MAX_VALUE);
+    Map<String, String> owned = OwnedSettings.buildDetachedSettings(config);
     owned.putAll(OwnedSettings.buildCommandLineSettings(config, Integer.MAX_VALUE));
     owned.putAll(new HostOwnedFiles(config).buildRequiredSettings());
     owned.remove("full_page_writes");

@@ -74,8 +74,7 @@ public final class OwnedSettings {
    * Returns all owned settings for a server without an order to be primary: no upstream, and the
    * sentinel as durability rule.
    */
-  public static SortedMap<String, String> buildDetachedSettings(
-      LocalServerSettings config, int majorVersion) {
+  public static SortedMap<String, String> buildDetachedSettings(LocalServerSettings config) {
     SortedMap<String, String> settings = buildConstantSettings(config);
     settings.put(STANDBY_NAMES, DurabilityRule.SENTINEL);
     settings.put(PRIMARY_CONNINFO, "");

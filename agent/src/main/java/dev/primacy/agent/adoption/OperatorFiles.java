@@ -70,7 +70,7 @@ final class OperatorFiles {
     all.replaceAll((name, _) -> found.getValue(name));
     all.keySet()
         .removeAll(
-            OwnedSettings.buildDetachedSettings(config, config.directory().readMajorVersion())
+            OwnedSettings.buildDetachedSettings(config)
                 .keySet());
     all.keySet()
         .removeIf(name ->

@@ -36,8 +36,7 @@ record ReplicationSettings(FoundServer server, FoundSettings found, AdoptionPlan
   /** Returns the owned settings whose value is always the same. */
   private SortedMap<String, String> listFixedSettings() throws IOException {
     SortedMap<String, String> all =
-        OwnedSettings.buildDetachedSettings(
-            server.config(), server.config().directory().readMajorVersion());
+        OwnedSettings.buildDetachedSettings(server.config());
     all.keySet().removeAll(CHANGING);
     all.put(
         OwnedSettings.COMMIT,

@@ -27,7 +27,7 @@ record PlainSettings(LocalServerSettings config) {
     Map<String, String> present = directory.readAutoConf().settings();
 
     Set<String> removed = new TreeSet<>();
-    OwnedSettings.buildDetachedSettings(config, directory.readMajorVersion())
+    OwnedSettings.buildDetachedSettings(config)
         .forEach((name, value) -> {
           if (value.equals(present.get(name)) && !KEPT.contains(name)) {
             removed.add(name);

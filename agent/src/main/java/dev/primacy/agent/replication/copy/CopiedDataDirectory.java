@@ -37,7 +37,7 @@ public record CopiedDataDirectory(DataDirectory directory) {
     DurableFiles.write(
         directory.autoConfFile(),
         InheritedFiles.chooseAlterSystemSettings(directory, edited)
-            .with(OwnedSettings.buildDetachedSettings(config, directory.readMajorVersion()))
+            .with(OwnedSettings.buildDetachedSettings(config))
             .format());
     new StandbyNote(directory).write();
     new HostOwnedFiles(config).writeInto(directory.path(), edited);

@@ -115,7 +115,7 @@ public final class ClusterBootstrapper {
     DurableFiles.write(
         made.autoConfFile(),
         made.readAutoConf()
-            .with(OwnedSettings.buildDetachedSettings(config, made.readMajorVersion()))
+            .with(OwnedSettings.buildDetachedSettings(config))
             .format());
     // The rules that initdb writes would let in every user of this host.
     DurableFiles.delete(draft.resolve("pg_hba.conf"));

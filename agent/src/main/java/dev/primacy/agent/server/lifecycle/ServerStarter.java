@@ -93,7 +93,7 @@ public final class ServerStarter {
     files.refreshPassFile();
     new SettingsWriter(instance)
         .write(
-            OwnedSettings.buildDetachedSettings(instance.config(), directory.readMajorVersion()));
+            OwnedSettings.buildDetachedSettings(instance.config()));
     directory.putStandbySignal();
     new InterruptedPromotion(instance).deleteOwnHistoryFiles(deadline);
     // These files were prepared for a promotion that did not happen. The server would take them for

@@ -65,7 +65,7 @@ public record SourceArchive(LocalInstance instance) implements Subject<Boolean, 
 
   private Map<String, String> buildWantedSettings(Turn turn) {
     Map<String, String> wanted =
-        OwnedSettings.buildDetachedSettings(instance.config(), Integer.MAX_VALUE);
+        OwnedSettings.buildDetachedSettings(instance.config());
     wanted.keySet().retainAll(Set.of(OwnedSettings.RESTORE_COMMAND, RETRY_INTERVAL));
     wanted.putAll(
         buildSettings(turn.standby().flatMap(ObservedServer.Standby::upstream).orElseThrow()));

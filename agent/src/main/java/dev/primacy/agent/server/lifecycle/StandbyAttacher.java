@@ -162,8 +162,7 @@ public final class StandbyAttacher {
   private SortedMap<String, String> buildSettings(Attach effect, String conninfo)
       throws IOException {
     SortedMap<String, String> settings =
-        OwnedSettings.buildDetachedSettings(
-            instance.config(), instance.directory().readMajorVersion());
+        OwnedSettings.buildDetachedSettings(instance.config());
     settings.put(OwnedSettings.PRIMARY_CONNINFO, conninfo);
     settings.putAll(new SourceArchive(instance).buildSettings(effect.upstream()));
     return settings;
