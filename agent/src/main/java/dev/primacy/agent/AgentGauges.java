@@ -20,7 +20,11 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Sets the agent's metrics from its last report, each time the metrics page is requested. */
-final class AgentGauges implements Consumer<GaugeReadings> {
+record AgentGauges(
+      Supplier<Optional<TimedReport>> last,
+      Supplier<Optional<InstrumentedLocalServer.Running>> running,
+      BooleanSupplier cloneGivenUp,
+      Supplier<List<ManagerLink>> links) implements Consumer<GaugeReadings> {
 
   /**
    * A report.
@@ -31,22 +35,6 @@ final class AgentGauges implements Consumer<GaugeReadings> {
 
   private static final double NANOS = 1e9;
   private static final double MILLIS = 1000;
-
-  private final Supplier<Optional<TimedReport>> last;
-  private final Supplier<Optional<InstrumentedLocalServer.Running>> running;
-  private final BooleanSupplier cloneGivenUp;
-  private final Supplier<List<ManagerLink>> links;
-
-  AgentGauges(
-      Supplier<Optional<TimedReport>> last,
-      Supplier<Optional<InstrumentedLocalServer.Running>> running,
-      BooleanSupplier cloneGivenUp,
-      Supplier<List<ManagerLink>> links) {
-    this.last = last;
-    this.running = running;
-    this.cloneGivenUp = cloneGivenUp;
-    this.links = links;
-  }
 
   @Override
   public void accept(GaugeReadings page) {

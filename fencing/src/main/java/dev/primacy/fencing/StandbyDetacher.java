@@ -26,17 +26,9 @@ import java.util.Optional;
  * continued to acknowledge the old primary's commits. So the settings are changed first, and then
  * the receiver is terminated by a signal.
  */
-public final class StandbyDetacher {
+public record StandbyDetacher(LocalInstance instance, IncarnationObservations observations) {
 
   private static final Duration INTERVAL = Duration.ofMillis(1);
-
-  private final LocalInstance instance;
-  private final IncarnationObservations observations;
-
-  public StandbyDetacher(LocalInstance instance, IncarnationObservations observations) {
-    this.instance = instance;
-    this.observations = observations;
-  }
 
   public EffectOutcome detach(Deadline deadline) throws SQLException, IOException {
     SettingsWriter settings = new SettingsWriter(instance);

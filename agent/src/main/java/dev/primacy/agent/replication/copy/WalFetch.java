@@ -21,17 +21,9 @@ import java.util.List;
  * point where the copy is consistent. Without it the server would accept sessions only after it
  * streams, but the agent must observe it before it may stream.
  */
-public final class WalFetch {
+public record WalFetch(LocalServerSettings config, Address source) {
 
   private static final String PARTIAL = ".partial";
-
-  private final LocalServerSettings config;
-  private final Address source;
-
-  public WalFetch(LocalServerSettings config, Address source) {
-    this.config = config;
-    this.source = source;
-  }
 
   /**
    * Fetches the WAL into {@code copy}. The caller must sync it.

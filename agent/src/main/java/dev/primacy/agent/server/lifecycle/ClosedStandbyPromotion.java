@@ -20,16 +20,10 @@ import java.util.Optional;
  * <p>The server keeps the rule that nobody can satisfy until it is primary. So it acknowledges no
  * commit before the agent has loaded the ordered rule over a connection, and has proven it.
  */
-public final class ClosedStandbyPromotion {
+public record ClosedStandbyPromotion(LocalInstance instance) {
 
   private static final Duration INTERVAL = Duration.ofMillis(20);
   private static final Duration LIMIT = Duration.ofMinutes(30);
-
-  private final LocalInstance instance;
-
-  public ClosedStandbyPromotion(LocalInstance instance) {
-    this.instance = instance;
-  }
 
   public EffectOutcome run(Promote effect, Position end) throws SQLException, IOException {
     StandbyPromoter promoter = new StandbyPromoter(instance);

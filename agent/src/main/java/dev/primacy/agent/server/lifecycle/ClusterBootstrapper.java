@@ -32,15 +32,7 @@ import java.util.OptionalLong;
  * Creates the first primary of a new cluster. It can continue an interrupted attempt. It never
  * touches data that existed before.
  */
-public final class ClusterBootstrapper {
-
-  private final LocalInstance instance;
-  private final IncarnationObservations observations;
-
-  public ClusterBootstrapper(LocalInstance instance, IncarnationObservations observations) {
-    this.instance = instance;
-    this.observations = observations;
-  }
+public record ClusterBootstrapper(LocalInstance instance, IncarnationObservations observations) {
 
   public EffectOutcome run(long token, Deadline deadline) throws SQLException, IOException {
     DataDirectory directory = instance.directory();

@@ -24,13 +24,7 @@ import java.util.Optional;
  * that it does not have, and PostgreSQL 15 panics. Without the record, PostgreSQL asks for all the
  * WAL that it lacks. The server must be stopped for this; the agent then starts it again.
  */
-final class IncompleteWalRecordRemover {
-
-  private final LocalInstance instance;
-
-  IncompleteWalRecordRemover(LocalInstance instance) {
-    this.instance = instance;
-  }
+record IncompleteWalRecordRemover(LocalInstance instance) {
 
   /**
    * Returns where such a record begins; empty if there is none, or if the end of the server's WAL

@@ -32,20 +32,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** Starts the PostgreSQL server in a separate session, so that it outlives the agent. */
-public final class ServerStarter {
+public record ServerStarter(LocalInstance instance, IncarnationObservations observations) {
 
   // An old primary starts while applications return. More frequent polls would take their
   // processor.
   private static final Duration INTERVAL = Duration.ofMillis(10);
   private static final Duration POSTMASTER_TIMEOUT = Duration.ofSeconds(1);
-
-  private final LocalInstance instance;
-  private final IncarnationObservations observations;
-
-  public ServerStarter(LocalInstance instance, IncarnationObservations observations) {
-    this.instance = instance;
-    this.observations = observations;
-  }
 
   /**
    * Starts the server as a standby without an upstream, with the sentinel as durability rule, even

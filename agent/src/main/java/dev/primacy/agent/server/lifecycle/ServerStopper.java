@@ -19,16 +19,10 @@ import java.util.Optional;
  * memory. A busy backend can outlive a killed postmaster. In a test, it committed and was
  * acknowledged 53 s later.
  */
-public final class ServerStopper {
+public record ServerStopper(LocalInstance instance) {
 
   private static final Duration INTERVAL = Duration.ofMillis(1);
   private static final int MANY_PROCESSES = 100;
-
-  private final LocalInstance instance;
-
-  public ServerStopper(LocalInstance instance) {
-    this.instance = instance;
-  }
 
   public EffectOutcome stop(Deadline deadline) throws SQLException, IOException {
     if (instance.isVolumeStalled()) {

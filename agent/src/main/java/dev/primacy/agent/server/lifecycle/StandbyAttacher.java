@@ -35,18 +35,8 @@ import java.util.SortedMap;
  * once the server has loaded the new upstream. It does not wait for the connection, because that
  * would delay the agent's next order; later observations show it.
  */
-public final class StandbyAttacher {
-
-  private final LocalInstance instance;
-  private final UpstreamIpAddress ipAddress;
-  private final Optional<String> slot;
-
-  public StandbyAttacher(
+public record StandbyAttacher(
       LocalInstance instance, UpstreamIpAddress ipAddress, Optional<String> slot) {
-    this.slot = slot;
-    this.ipAddress = ipAddress;
-    this.instance = instance;
-  }
 
   public EffectOutcome attach(
       Attach effect, IncarnationObservations observations, Deadline deadline)

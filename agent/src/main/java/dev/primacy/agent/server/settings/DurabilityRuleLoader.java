@@ -35,7 +35,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * nothing, because each walsender releases waiting commits by its own copy of the rule. And after
  * an empty rule, backends do not wait until the checkpointer has set a shared flag.
  */
-public final class DurabilityRuleLoader {
+public record DurabilityRuleLoader(LocalInstance instance) {
 
   private static final Duration INTERVAL = Duration.ofMillis(1);
   private static final Duration COMMIT_TIMEOUT = Duration.ofMillis(500);
@@ -65,12 +65,6 @@ public final class DurabilityRuleLoader {
 
   private static final String WAITERS =
       "select count(*) from %s a where wait_event = 'SyncRep'".formatted(ActivityViews.NOT_IDLE);
-
-  private final LocalInstance instance;
-
-  public DurabilityRuleLoader(LocalInstance instance) {
-    this.instance = instance;
-  }
 
   /**
    * One row of {@code pg_stat_replication}. It shows which rule the walsender itself has loaded.
