@@ -62,7 +62,7 @@ final class OperatorFiles {
   }
 
   /** Returns the settings that are in force without a file, and that the next start would lose. */
-  private SortedMap<String, String> findInheritedSettings() throws IOException {
+  private SortedMap<String, String> findInheritedSettings() {
     SortedMap<String, String> all = new TreeMap<>(found.commandLine);
     Stream.of(HostOwnedFiles.LISTEN, HostOwnedFiles.SOCKETS)
         .filter(name -> found.findEffectiveLine(name).isEmpty())

@@ -34,7 +34,7 @@ record ReplicationSettings(FoundServer server, FoundSettings found, AdoptionPlan
   }
 
   /** Returns the owned settings whose value is always the same. */
-  private SortedMap<String, String> listFixedSettings() throws IOException {
+  private SortedMap<String, String> listFixedSettings() {
     SortedMap<String, String> all =
         OwnedSettings.buildDetachedSettings(server.config());
     all.keySet().removeAll(CHANGING);
@@ -54,7 +54,7 @@ record ReplicationSettings(FoundServer server, FoundSettings found, AdoptionPlan
    * Returns those that are harmless before the adoption. Writing them now shortens the pause of
    * writes.
    */
-  SortedMap<String, String> listHarmlessSettings() throws IOException {
+  SortedMap<String, String> listHarmlessSettings() {
     SortedMap<String, String> all = listFixedSettings();
     all.remove("restart_after_crash"); // no agent would start the server yet
     all.entrySet()
