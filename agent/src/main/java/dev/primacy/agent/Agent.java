@@ -200,20 +200,14 @@ public final class Agent implements AutoCloseable {
             () -> DiskSpace.listDirectories(postgres),
             server.gate());
     volumeReporter =
-        new VolumeReporter(
-            server,
-            this::send,
-            storageWaits,
-            () -> onVolumeStall(onIteration));
+        new VolumeReporter(server, this::send, storageWaits, () -> onVolumeStall(onIteration));
     serverWatch = new ServerWatch(postgres, settings.cluster().name());
     peerProber =
         new PeerProber(
             answered -> send(AgentMessage.newBuilder().setAnswered(answered)),
             server::refusesCertificateOf,
             metrics);
-    configurationResponder =
-        new HostRequestResponder(
-            server, readHostFile, this::send);
+    configurationResponder = new HostRequestResponder(server, readHostFile, this::send);
     server.setOwnNode(settings.node());
     server.prepareTls();
     InstrumentedLocalServer measured = new InstrumentedLocalServer(server, metrics);
@@ -338,7 +332,9 @@ public final class Agent implements AutoCloseable {
             Duration.ofSeconds(1),
             Duration.ofSeconds(CERTIFICATE_SECONDS),
             () ->
-                send(AgentMessage.newBuilder().setCertificate(ConnectionSecurity.readCertificateStatus(own))));
+                send(
+                    AgentMessage.newBuilder()
+                        .setCertificate(ConnectionSecurity.readCertificateStatus(own))));
   }
 
   private void setCertificateGauge(GaugeReadings page) {

@@ -21,10 +21,11 @@ import java.util.function.Supplier;
 
 /** Sets the agent's metrics from its last report, each time the metrics page is requested. */
 record AgentGauges(
-      Supplier<Optional<TimedReport>> last,
-      Supplier<Optional<InstrumentedLocalServer.Running>> running,
-      BooleanSupplier cloneGivenUp,
-      Supplier<List<ManagerLink>> links) implements Consumer<GaugeReadings> {
+    Supplier<Optional<TimedReport>> last,
+    Supplier<Optional<InstrumentedLocalServer.Running>> running,
+    BooleanSupplier cloneGivenUp,
+    Supplier<List<ManagerLink>> links)
+    implements Consumer<GaugeReadings> {
 
   /**
    * A report.

@@ -29,7 +29,6 @@ public final class OwnedSettings {
   public static final String COMMIT = "synchronous_commit";
   private static final String FULL_PAGES = "full_page_writes";
 
-
   private static final int LAST_WITH_TRIGGER_FILE = 15;
 
   private OwnedSettings() {}

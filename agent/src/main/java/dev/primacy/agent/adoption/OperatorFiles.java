@@ -68,10 +68,7 @@ final class OperatorFiles {
         .filter(name -> found.findEffectiveLine(name).isEmpty())
         .forEach(name -> all.put(name, found.getValue(name)));
     all.replaceAll((name, _) -> found.getValue(name));
-    all.keySet()
-        .removeAll(
-            OwnedSettings.buildDetachedSettings(config)
-                .keySet());
+    all.keySet().removeAll(OwnedSettings.buildDetachedSettings(config).keySet());
     all.keySet()
         .removeIf(name ->
             name.matches(

@@ -35,8 +35,7 @@ record ReplicationSettings(FoundServer server, FoundSettings found, AdoptionPlan
 
   /** Returns the owned settings whose value is always the same. */
   private SortedMap<String, String> listFixedSettings() {
-    SortedMap<String, String> all =
-        OwnedSettings.buildDetachedSettings(server.config());
+    SortedMap<String, String> all = OwnedSettings.buildDetachedSettings(server.config());
     all.keySet().removeAll(CHANGING);
     all.put(
         OwnedSettings.COMMIT,

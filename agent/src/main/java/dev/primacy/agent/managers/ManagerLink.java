@@ -148,7 +148,6 @@ public final class ManagerLink implements AutoCloseable {
     }
   }
 
-
   /** Sends a message if the manager can take it now. A manager that lacks an answer asks again. */
   public synchronized void send(AgentMessage.Builder message) {
     if (stream != null) {

@@ -77,9 +77,9 @@ final class UpstreamSlots implements AutoCloseable {
 
   private Optional<OriginalSlots> read(Connection open) throws SQLException {
     try (PreparedStatement server =
-            open.prepareStatement(
-                "select redo_lsn, %s, current_setting('archive_mode') <> 'off', %s from pg_control_checkpoint() where pg_is_in_recovery() = ?"
-                    .formatted(OwnDatabase.isDatabaseOf(open) ? NOTES : "null", FINGERPRINT))) {
+        open.prepareStatement(
+            "select redo_lsn, %s, current_setting('archive_mode') <> 'off', %s from pg_control_checkpoint() where pg_is_in_recovery() = ?"
+                .formatted(OwnDatabase.isDatabaseOf(open) ? NOTES : "null", FINGERPRINT))) {
       open.setNetworkTimeout(Runnable::run, ANSWER_MILLIS);
       server.setBoolean(1, isStandby);
       ResultSet row = server.executeQuery();

@@ -106,9 +106,7 @@ public record ClusterBootstrapper(LocalInstance instance, IncarnationObservation
     made.writeToken(token);
     DurableFiles.write(
         made.autoConfFile(),
-        made.readAutoConf()
-            .with(OwnedSettings.buildDetachedSettings(config))
-            .format());
+        made.readAutoConf().with(OwnedSettings.buildDetachedSettings(config)).format());
     // The rules that initdb writes would let in every user of this host.
     DurableFiles.delete(draft.resolve("pg_hba.conf"));
     new HostOwnedFiles(config).writeInto(draft, EditedFiles.NONE);

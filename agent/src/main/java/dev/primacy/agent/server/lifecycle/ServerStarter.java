@@ -83,9 +83,7 @@ public record ServerStarter(LocalInstance instance, IncarnationObservations obse
     HostOwnedFiles files = new HostOwnedFiles(instance.config());
     files.refresh();
     files.refreshPassFile();
-    new SettingsWriter(instance)
-        .write(
-            OwnedSettings.buildDetachedSettings(instance.config()));
+    new SettingsWriter(instance).write(OwnedSettings.buildDetachedSettings(instance.config()));
     directory.putStandbySignal();
     new InterruptedPromotion(instance).deleteOwnHistoryFiles(deadline);
     // These files were prepared for a promotion that did not happen. The server would take them for

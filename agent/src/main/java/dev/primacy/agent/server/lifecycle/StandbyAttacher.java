@@ -36,7 +36,7 @@ import java.util.SortedMap;
  * would delay the agent's next order; later observations show it.
  */
 public record StandbyAttacher(
-      LocalInstance instance, UpstreamIpAddress ipAddress, Optional<String> slot) {
+    LocalInstance instance, UpstreamIpAddress ipAddress, Optional<String> slot) {
 
   public EffectOutcome attach(
       Attach effect, IncarnationObservations observations, Deadline deadline)
@@ -151,8 +151,7 @@ public record StandbyAttacher(
 
   private SortedMap<String, String> buildSettings(Attach effect, String conninfo)
       throws IOException {
-    SortedMap<String, String> settings =
-        OwnedSettings.buildDetachedSettings(instance.config());
+    SortedMap<String, String> settings = OwnedSettings.buildDetachedSettings(instance.config());
     settings.put(OwnedSettings.PRIMARY_CONNINFO, conninfo);
     settings.putAll(new SourceArchive(instance).buildSettings(effect.upstream()));
     return settings;
