@@ -45,7 +45,6 @@ public class LocalCluster implements AutoCloseable {
 
   // After a bulk load, the primary may have written much that no manager has seen: see ADR 0016.
   private static final long MOST_LOST_BYTES = 1L << 30;
-  protected static final Duration ANSWER = Duration.ofSeconds(2);
   private static final Duration ANY_ANSWER = Duration.ofSeconds(10);
   private static final Duration LEADER_AGREED = Duration.ofMinutes(1);
   private static final Duration POLL = Duration.ofMillis(200);

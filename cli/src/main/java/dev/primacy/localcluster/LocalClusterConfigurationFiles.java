@@ -1,19 +1,15 @@
 package dev.primacy.localcluster;
 
-import dev.primacy.certificates.PrivateCa;
 import dev.primacy.core.id.Address;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedManager;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.os.DurableFiles;
-import dev.primacy.tls.CertificateHolder;
-import dev.primacy.tls.CertificateRole;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.nio.file.attribute.UserPrincipal;
 import java.security.SecureRandom;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -26,7 +22,6 @@ public record LocalClusterConfigurationFiles(LocalClusterLayout plan) {
 
   private static final String LETTERS = "abcdefghjkmnpqrstuvwxyzABCDEFGHJKMNPQRSTUVWXYZ23456789";
   private static final int PASSWORD_LENGTH = 24;
-  private static final int CERTIFICATE_DAYS = 30;
   private static final List<String> SECRETS =
       List.of("replication", LocalClusterLayout.APPLICATION);
 
@@ -34,9 +29,6 @@ public record LocalClusterConfigurationFiles(LocalClusterLayout plan) {
   public void write() throws IOException {
     for (String name : SECRETS) {
       writeSecret(plan.secretFile(name));
-    }
-    if (plan.hasTls()) {
-      issueCertificates();
     }
     for (PlannedManager manager : plan.managers()) {
       Files.createDirectories(manager.directory());
@@ -58,23 +50,6 @@ public record LocalClusterConfigurationFiles(LocalClusterLayout plan) {
             .collect(Collectors.joining());
     Files.createDirectories(file.resolveSibling("."));
     DurableFiles.write(file, password + "\n");
-  }
-
-  private void issueCertificates() throws IOException {
-    PrivateCa ca = PrivateCa.create(plan.tlsDirectory());
-    List<CertificateHolder> holders =
-        new ArrayList<>(List.of(new CertificateHolder(CertificateRole.OPERATOR, "local")));
-    plan.managers()
-        .forEach(m -> holders.add(new CertificateHolder(CertificateRole.MANAGER, m.id().name())));
-    for (PlannedNode node : plan.nodes()) {
-      ca.issue(
-          new CertificateHolder(CertificateRole.AGENT, plan.cluster() + "/" + node.id()),
-          List.of("localhost", node.postgres().host()),
-          CERTIFICATE_DAYS);
-    }
-    for (CertificateHolder holder : holders) {
-      ca.issue(holder, List.of("localhost"), CERTIFICATE_DAYS);
-    }
   }
 
   /** Without TLS, only loopback is secure. A network that was made for the cluster is, too. */

@@ -111,7 +111,8 @@ public record LocalClusterLayout(
    *
    * @param maxFailovers how many automatic failovers in succession have no delay. By default there
    *     is practically no limit, because a local cluster is there to be broken again and again
-   * @param hasTls whether all connections are secured by certificates
+   * @param hasTls whether all connections are secured by certificates. The caller issues them into
+   *     {@link LocalClusterLayout#tlsDirectory()}
    */
   public record Spec(
       Path directory,

@@ -21,7 +21,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.stream.Stream;
 
 /** Direct access to a node's PostgreSQL server, without its agent. */
 public final class NodePostgres {
@@ -80,20 +79,6 @@ public final class NodePostgres {
             .orElseThrow(() -> new CommandFailure(Exit.FAILED, node.id() + " is not running"));
     postmaster.destroyForcibly();
     return postmaster.pid();
-  }
-
-  /** Returns the postmaster and all processes that it started; empty if it does not run. */
-  public List<ProcessHandle> listProcesses() {
-    return findPostmaster().stream()
-        .flatMap(postmaster -> Stream.concat(Stream.of(postmaster), postmaster.descendants()))
-        .toList();
-  }
-
-  /** Returns the server's processes whose title contains this word. */
-  public List<ProcessHandle> listProcesses(String kind) {
-    return listProcesses().stream()
-        .filter(process -> RunningProcesses.readTitle((int) process.pid()).contains(kind))
-        .toList();
   }
 
   void stop() {

@@ -65,15 +65,7 @@ public final class ModuleArrows {
               "tls"),
           module("pooler", "core", "api", "tls"),
           module("operatorclient", "core", "api", "tls"),
-          module(
-              "localcluster",
-              "certificates",
-              "core",
-              "api",
-              "wire",
-              "postgres",
-              "operatorclient",
-              "tls"),
+          module("localcluster", "core", "api", "wire", "postgres", "operatorclient", "tls"),
           module(
               "cli",
               "certificates",

@@ -8,6 +8,7 @@ import dev.primacy.api.v1.ResumeRequest;
 import dev.primacy.api.v1.StatusRequest;
 import dev.primacy.api.v1.SwitchoverRequest;
 import dev.primacy.api.v1.SwitchoverResponse;
+import dev.primacy.certificates.PrivateCa;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.FrozenProcesses;
@@ -19,6 +20,10 @@ import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.localcluster.RestartableProcess;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.ManagerClient;
+import dev.primacy.tls.CertificateHolder;
+import dev.primacy.tls.CertificateRole;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -32,6 +37,8 @@ import java.util.stream.Collectors;
 /** The playground's cluster, with the faults and requests that only tests and benchmarks need. */
 public final class ChaosCluster extends LocalCluster {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
+  private static final Duration ANSWER = Duration.ofSeconds(2);
+  private static final int CERTIFICATE_DAYS = 30;
 
   /**
    * Writes all files that the processes need, but starts none.
@@ -40,7 +47,33 @@ public final class ChaosCluster extends LocalCluster {
    */
   ChaosCluster(LocalClusterLayout.Spec spec, Optional<HostPlacement> placement) {
     super(spec, placement, false);
+    if (spec.hasTls()) {
+      issueCertificates(); // first, so that they get the same owner as the other files
+    }
     writeFiles();
+  }
+
+  private void issueCertificates() {
+    try {
+      PrivateCa ca = PrivateCa.create(plan().tlsDirectory());
+      List<String> local = List.of("localhost");
+      ca.issue(new CertificateHolder(CertificateRole.OPERATOR, "local"), local, CERTIFICATE_DAYS);
+      for (PlannedManager manager : plan().managers()) {
+        ca.issue(
+            new CertificateHolder(CertificateRole.MANAGER, manager.id().name()),
+            local,
+            CERTIFICATE_DAYS);
+      }
+      for (PlannedNode node : plan().nodes()) {
+        ca.issue(
+            new CertificateHolder(CertificateRole.AGENT, plan().cluster() + "/" + node.id()),
+            List.of("localhost", node.postgres().host()),
+            CERTIFICATE_DAYS);
+      }
+    } catch (IOException e) {
+      removeFiles();
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** Starts all processes and waits until the cluster is ready, with progress messages. */
@@ -166,7 +199,7 @@ public final class ChaosCluster extends LocalCluster {
 
   /** Kills the agent and all processes of its server, as if the host had crashed. */
   public void killHost(NodeId node) {
-    List<ProcessHandle> server = server(node).listProcesses();
+    List<ProcessHandle> server = ServerProcesses.list(server(node));
     processes().agent(node).kill();
     server.forEach(ProcessHandle::destroyForcibly);
   }
@@ -175,13 +208,13 @@ public final class ChaosCluster extends LocalCluster {
   public FrozenProcesses freezeHost(NodeId node) {
     List<ProcessHandle> all =
         new ArrayList<>(processes().agent(node).findProcess().stream().toList());
-    all.addAll(server(node).listProcesses());
+    all.addAll(ServerProcesses.list(server(node)));
     return FrozenProcesses.of(all);
   }
 
   /** Freezes only the PostgreSQL server. */
   public FrozenProcesses freezeServer(NodeId node) {
-    return FrozenProcesses.of(server(node).listProcesses());
+    return FrozenProcesses.of(ServerProcesses.list(server(node)));
   }
 
   /** Freezes only the agent. */

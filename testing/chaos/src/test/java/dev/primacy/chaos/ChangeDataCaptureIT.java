@@ -136,7 +136,7 @@ class ChangeDataCaptureIT {
   }
 
   private ClusterUnderTest.Repair crashWithACommitOfItsOwn(NodeId primary, long id) {
-    List<ProcessHandle> senders = cluster.server(primary).listProcesses(" streaming ");
+    List<ProcessHandle> senders = ServerProcesses.list(cluster.server(primary), " streaming ");
     senders.forEach(sender -> Libc.kill((int) sender.pid(), Libc.SIGSTOP));
     try {
       var _ =

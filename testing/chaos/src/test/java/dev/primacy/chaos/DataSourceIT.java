@@ -103,7 +103,7 @@ class DataSourceIT {
     UnansweredCommitException lost;
     try (Connection client = source.getConnection();
         FrozenProcesses _ =
-            FrozenProcesses.of(cluster.server(primary).listProcesses("walsender"))) {
+            FrozenProcesses.of(ServerProcesses.list(cluster.server(primary), "walsender"))) {
       client.setAutoCommit(false);
       String pid = select(client, "insert into orders values (1) returning pg_backend_pid()");
       FutureTask<UnansweredCommitException> commit = commitThatWaits(client);
@@ -147,7 +147,7 @@ class DataSourceIT {
             });
     for (ThrowingConsumer<Connection> commit : commits) {
       try (Connection client = source.getConnection();
-          FrozenProcesses _ = FrozenProcesses.of(server.listProcesses("walsender"))) {
+          FrozenProcesses _ = FrozenProcesses.of(ServerProcesses.list(server, "walsender"))) {
         String cancel =
             "select pg_cancel_backend(pid) from pg_stat_activity where wait_event = 'SyncRep' and pid = "
                 + select(client, "select pg_backend_pid()");

@@ -337,7 +337,7 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
 
   private void noteSharedMemory() {
     cluster().plan().nodes().stream()
-        .flatMap(node -> cluster().server(node.id()).listProcesses().stream())
+        .flatMap(node -> ServerProcesses.list(cluster().server(node.id())).stream())
         .forEach(process -> sharedMemory.note(process.pid()));
   }
 

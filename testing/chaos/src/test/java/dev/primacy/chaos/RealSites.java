@@ -217,8 +217,7 @@ final class RealSites implements AfterEachCallback {
     site.plan()
         .nodes()
         .forEach(node ->
-            site.server(node.id())
-                .listProcesses()
+            ServerProcesses.list(site.server(node.id()))
                 .forEach(process -> sharedMemory.note(process.pid())));
   }
 

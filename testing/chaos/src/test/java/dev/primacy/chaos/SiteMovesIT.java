@@ -201,7 +201,9 @@ class SiteMovesIT {
       requireSuccess(to, "site promote --yes");
       runOnPrimary(to, "psql -c 'create table given_up ()'");
     }
-    await().atMost(RealCluster.SOON).until(() -> from.server(primary).listProcesses().isEmpty());
+    await()
+        .atMost(RealCluster.SOON)
+        .until(() -> ServerProcesses.list(from.server(primary)).isEmpty());
     from.startManager(manager(from));
     RealSites.awaitReplaced(from, "kept");
 

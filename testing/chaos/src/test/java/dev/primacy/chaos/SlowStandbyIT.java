@@ -107,7 +107,7 @@ class SlowStandbyIT {
   }
 
   private FrozenProcesses freeze(String kind) {
-    List<ProcessHandle> processes = cluster.server(standby).listProcesses(kind);
+    List<ProcessHandle> processes = ServerProcesses.list(cluster.server(standby), kind);
     assertThat(processes).hasSize(1);
     return FrozenProcesses.of(processes);
   }

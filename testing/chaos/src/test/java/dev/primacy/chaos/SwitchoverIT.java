@@ -145,7 +145,8 @@ class SwitchoverIT {
   }
 
   private Optional<FrozenProcesses> freezeSleeper() {
-    FrozenProcesses frozen = FrozenProcesses.of(cluster.server(old).listProcesses("checkpointer"));
+    FrozenProcesses frozen =
+        FrozenProcesses.of(ServerProcesses.list(cluster.server(old), "checkpointer"));
     boolean isCaught = false;
     try {
       isCaught = checkpointerSleeps();
