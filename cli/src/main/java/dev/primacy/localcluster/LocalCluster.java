@@ -75,16 +75,13 @@ public class LocalCluster implements AutoCloseable {
             plan, StagedProgram.launcherPath(plan.programDirectory()), learns);
   }
 
-  /** Writes all files that the processes need, but starts none. */
-  public static LocalCluster prepare(LocalClusterLayout.Spec spec) {
-    LocalCluster cluster = new LocalCluster(spec, Optional.empty(), false);
-    cluster.writeFiles();
-    return cluster;
-  }
-
-  /** Writes all files for a cluster whose processes save a start-up cache when they end. */
-  static LocalCluster prepareForCacheTraining(LocalClusterLayout.Spec spec) {
-    LocalCluster cluster = new LocalCluster(spec, Optional.empty(), true);
+  /**
+   * Writes all files that the processes need, but starts none.
+   *
+   * @param learns whether the processes save a start-up cache when they end
+   */
+  static LocalCluster prepare(LocalClusterLayout.Spec spec, boolean learns) {
+    LocalCluster cluster = new LocalCluster(spec, Optional.empty(), learns);
     cluster.writeFiles();
     return cluster;
   }

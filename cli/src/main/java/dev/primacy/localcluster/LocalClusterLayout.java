@@ -125,19 +125,8 @@ public record LocalClusterLayout(
       int managers) {
     public static final int ANY_NUMBER = 1_000_000;
 
-    public Spec(
-        Path directory,
-        Path binDir,
-        OsUser user,
-        int nodes,
-        boolean isAsync,
-        int maxFailovers,
-        boolean hasTls) {
-      this(directory, binDir, user, nodes, isAsync, maxFailovers, hasTls, MANAGERS);
-    }
-
     public Spec(Path directory, Path binDir, OsUser user, int nodes, boolean isAsync) {
-      this(directory, binDir, user, nodes, isAsync, ANY_NUMBER, false);
+      this(directory, binDir, user, nodes, isAsync, ANY_NUMBER, false, MANAGERS);
     }
   }
 

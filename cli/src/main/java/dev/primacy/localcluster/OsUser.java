@@ -35,7 +35,8 @@ public record OsUser(String name, List<String> prefix) {
       return new OsUser(caller, List.of());
     }
     try {
-      return findUnprivilegedUser(Files.readAllLines(PASSWD), hasProgram("setpriv"));
+      return findUnprivilegedUser(
+          Files.readAllLines(PASSWD), ProgramRunner.find("setpriv").isPresent());
     } catch (IOException e) {
       throw new CommandFailure(
           Exit.CONFIGURATION, "cannot read " + PASSWD + "; run this as an ordinary user");
@@ -77,10 +78,6 @@ public record OsUser(String name, List<String> prefix) {
   /** Whether this program runs as root. */
   public static boolean isRoot() {
     return System.getProperty("user.name", "").equals("root");
-  }
-
-  private static boolean hasProgram(String name) {
-    return ProgramRunner.find(name).isPresent();
   }
 
   /** Returns the command with the words before it that run it as this user. */

@@ -60,10 +60,7 @@ public final class Playground {
       if (isStopping()) {
         throw new CommandFailure(Exit.FAILED, "stopped before anything was started");
       }
-      LocalCluster cluster =
-          isRehearsal
-              ? LocalCluster.prepareForCacheTraining(spec.get())
-              : LocalCluster.prepare(spec.get());
+      LocalCluster cluster = LocalCluster.prepare(spec.get(), isRehearsal);
       prepared = Optional.of(cluster);
       return cluster;
     } finally {

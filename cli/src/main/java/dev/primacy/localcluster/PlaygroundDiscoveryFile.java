@@ -89,14 +89,6 @@ public record PlaygroundDiscoveryFile(
     }
   }
 
-  public String user() {
-    return LocalClusterLayout.APPLICATION;
-  }
-
-  public String database() {
-    return LocalClusterLayout.APPLICATION;
-  }
-
   String format() {
     return """
     owner=%s

@@ -29,9 +29,9 @@ public final class PostgresPrograms {
   public static Optional<Path> find() {
     List<Path> packaged =
         Stream.of(
-                listBinDirs(Path.of("/usr/lib/postgresql")),
+                listBinDirs(Path.of("/usr/lib/postgresql"), ""),
                 listBinDirs(Path.of("/usr"), "pgsql-"),
-                listBinDirs(Path.of("/opt/postgresql")))
+                listBinDirs(Path.of("/opt/postgresql"), ""))
             .flatMap(List::stream)
             .map(folder -> folder.resolve("bin"))
             .filter(PostgresPrograms::isComplete)
@@ -60,10 +60,6 @@ public final class PostgresPrograms {
     return ProgramRunner.find("postgres")
         .flatMap(program -> Optional.ofNullable(program.getParent()))
         .filter(PostgresPrograms::isComplete);
-  }
-
-  private static List<Path> listBinDirs(Path folder) {
-    return listBinDirs(folder, "");
   }
 
   private static List<Path> listBinDirs(Path folder, String prefix) {

@@ -109,13 +109,8 @@ public final class ManagerClient implements AutoCloseable {
     record Unreachable<T>(String why, boolean isSilent) implements Try<T> {}
   }
 
-  /** Connects without TLS, as to a playground. */
-  public ManagerClient(List<Address> addresses, Duration timeout) {
-    this(addresses, timeout, Optional.empty());
-  }
-
   /**
-   * @param tls the operator's certificate
+   * @param tls the operator's certificate; empty for managers without TLS, as in a playground
    */
   public ManagerClient(List<Address> addresses, Duration timeout, Optional<TlsFiles> tls) {
     GrpcPreloader.await();

@@ -15,8 +15,7 @@ import java.util.stream.Stream;
  *     without TLS
  * @param cluster the cluster of commands that name none
  */
-public record ClientFile(
-    Path path, List<Address> managers, List<Path> certificates, Optional<String> cluster) {
+public record ClientFile(List<Address> managers, List<Path> certificates, Optional<String> cluster) {
 
   /** Returns the places in which commands look for a file, in this order. */
   public static List<Path> listSearchPaths(Map<String, String> environment) {
@@ -76,7 +75,7 @@ public record ClientFile(
                     : file.resolveSibling(text));
     Optional<String> cluster = readValue(top, "cluster", SettingType.NAME);
     top.reportUnknownKeys();
-    return new ClientFile(file, managers, certificates.stream().toList(), cluster);
+    return new ClientFile(managers, certificates.stream().toList(), cluster);
   }
 
   /** Reads only the keys that it needs, so that a mistake in another one stops no command. */
@@ -99,7 +98,6 @@ public record ClientFile(
             .distinct()
             .toList();
     return new ClientFile(
-        file,
         managers,
         readValue(top, "tls", SettingType.PATH)
             .map(tls -> List.of(file.resolveSibling("operator"), tls))

@@ -5,6 +5,7 @@ import dev.primacy.api.v1.Topology;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.RemoteCommand;
 import dev.primacy.cli.command.RemoteOptions.ClusterParameter;
+import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.PlaygroundDiscoveryFile;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.ConnectionString;
@@ -97,6 +98,7 @@ public final class DsnCommand extends RemoteCommand {
           "the connection string has no password, because this user may not read %s"
               .formatted(marker.passwordFile()));
     }
-    return dsn.withLogin(marker.user(), marker.database(), password.orElse(""));
+    return dsn.withLogin(
+        LocalClusterLayout.APPLICATION, LocalClusterLayout.APPLICATION, password.orElse(""));
   }
 }

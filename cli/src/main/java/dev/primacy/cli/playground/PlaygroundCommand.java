@@ -126,7 +126,8 @@ public final class PlaygroundCommand implements Runnable {
         nodes,
         async,
         Policy.Budget.DEFAULT.failovers(),
-        false);
+        false,
+        LocalClusterLayout.MANAGERS);
   }
 
   private void startAndWatch(Playground playground, LocalCluster cluster) {

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -130,7 +131,7 @@ class MovedManagersIT {
   private static void awaitFailoverPossible(String... managers) {
     List<Address> asked =
         Stream.of(managers).flatMap(manager -> Address.parse(manager).stream()).toList();
-    try (ManagerClient client = new ManagerClient(asked, RealCluster.SOON)) {
+    try (ManagerClient client = new ManagerClient(asked, RealCluster.SOON, Optional.empty())) {
       await()
           .atMost(RealCluster.RECOVERY_TIMEOUT)
           .until(() -> {

@@ -205,7 +205,8 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
                     nodes,
                     async,
                     maxFailovers,
-                    hasTls),
+                    hasTls,
+                    LocalClusterLayout.MANAGERS),
                 onNetworks));
     storageSetup.build(cluster());
     if (startsNodes) {

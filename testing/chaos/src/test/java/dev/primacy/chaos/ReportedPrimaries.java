@@ -11,6 +11,7 @@ import dev.primacy.operatorclient.ManagerClient;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -59,7 +60,7 @@ final class ReportedPrimaries implements AutoCloseable {
   }
 
   private void ask(PlannedManager manager) {
-    try (ManagerClient one = new ManagerClient(List.of(manager.api()), ANSWER)) {
+    try (ManagerClient one = new ManagerClient(List.of(manager.api()), ANSWER, Optional.empty())) {
       while (isAsking) {
         try {
           answered(one.query(o -> o.status(StatusRequest.getDefaultInstance())));

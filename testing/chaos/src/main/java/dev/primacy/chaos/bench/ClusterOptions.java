@@ -48,6 +48,7 @@ final class ClusterOptions {
         nodes,
         false,
         LocalClusterLayout.Spec.ANY_NUMBER,
-        hasTls);
+        hasTls,
+        LocalClusterLayout.MANAGERS);
   }
 }
