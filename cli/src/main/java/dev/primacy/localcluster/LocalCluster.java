@@ -22,6 +22,7 @@ import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.ConnectionString;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.operatorclient.ManagerClient;
+import dev.primacy.operatorclient.Waits;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -170,21 +171,12 @@ public class LocalCluster implements AutoCloseable {
         return status.get();
       }
       processes.requireNoneEnded();
-      sleepBetweenPolls();
+      Waits.sleep(POLL);
     }
     throw new CommandFailure(
         Exit.FAILED,
         "gave up after waiting %d s for %s; the logs are in %s"
             .formatted(limit.toSeconds(), what, plan.directory()));
-  }
-
-  private static void sleepBetweenPolls() {
-    try {
-      Thread.sleep(POLL);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new CommandFailure(Exit.FAILED, "interrupted");
-    }
   }
 
   /** Returns the current state as any manager knows it; empty while none answers. */
@@ -261,10 +253,11 @@ public class LocalCluster implements AutoCloseable {
    */
   public void startSwitchover(NodeId to) {
     long deadline = System.nanoTime() + READY.toNanos();
-    SwitchoverResponse response = requestSwitchover(to);
+    SwitchoverRequest request = buildSwitchoverRequest(to).build();
+    SwitchoverResponse response = sendChange(operator -> operator.switchover(request));
     while (isTransientRefusal(response) && deadline - System.nanoTime() > 0) {
-      sleepBetweenPolls();
-      response = requestSwitchover(to);
+      Waits.sleep(POLL);
+      response = sendChange(operator -> operator.switchover(request));
     }
     if (response.getOperation() == 0) {
       throw new CommandFailure(
@@ -294,10 +287,7 @@ public class LocalCluster implements AutoCloseable {
           .addSettings(buildSetting(ConfigurationKeys.STANDBYS, 0))
           .addSettings(buildSetting(ConfigurationKeys.MAX_DATA_LOSS, MOST_LOST_BYTES));
     }
-    try (ManagerClient patient =
-        new ManagerClient(plan.managerAddresses(), LEADER_AGREED, plan.openOperatorCertificate())) {
-      patient.sendChange(operator -> operator.createCluster(request.build()));
-    }
+    sendChange(operator -> operator.createCluster(request.build()));
   }
 
   protected final SwitchoverRequest.Builder buildSwitchoverRequest(NodeId to) {
@@ -307,11 +297,10 @@ public class LocalCluster implements AutoCloseable {
         .setRequestedBy("local cluster");
   }
 
-  private SwitchoverResponse requestSwitchover(NodeId to) {
-    SwitchoverRequest request = buildSwitchoverRequest(to).build();
+  private <T> T sendChange(Function<OperatorServiceBlockingStub, T> request) {
     try (ManagerClient patient =
         new ManagerClient(plan.managerAddresses(), LEADER_AGREED, plan.openOperatorCertificate())) {
-      return patient.sendChange(operator -> operator.switchover(request));
+      return patient.sendChange(request);
     }
   }
 

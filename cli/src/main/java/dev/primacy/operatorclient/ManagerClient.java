@@ -392,7 +392,7 @@ public final class ManagerClient implements AutoCloseable {
                 progress.print("waiting for up to %d s: %s".formatted(timeout.toSeconds(), why)));
       }
 
-      sleep(isEarly(notNow) ? LONG_INTERVAL : INTERVAL);
+      Waits.sleep(isEarly(notNow) ? LONG_INTERVAL : INTERVAL);
     }
   }
 
@@ -565,15 +565,6 @@ public final class ManagerClient implements AutoCloseable {
     // Without this, gRPC would wait longer and longer before it tries a lost manager again.
     channel.resetConnectBackoff();
     return channel;
-  }
-
-  private static void sleep(Duration time) {
-    try {
-      Thread.sleep(time);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new CommandFailure(Exit.FAILED, "interrupted");
-    }
   }
 
   @Override

@@ -1,19 +1,11 @@
 package dev.primacy.cli.config;
 
-import java.util.Comparator;
-
 /**
  * One problem of a configuration: the place, the key, what is wrong, and how to fix it.
  *
  * @param key the full path of the key; empty for the file as a whole
  */
-public record ConfigurationProblem(Place place, String key, String what, String fix)
-    implements Comparable<ConfigurationProblem> {
-
-  private static final Comparator<ConfigurationProblem> BY_PLACE =
-      Comparator.comparing(ConfigurationProblem::place)
-          .thenComparing(ConfigurationProblem::key)
-          .thenComparing(ConfigurationProblem::what);
+public record ConfigurationProblem(Place place, String key, String what, String fix) {
 
   /**
    * The place where a value is written.
@@ -21,27 +13,12 @@ public record ConfigurationProblem(Place place, String key, String what, String 
    * @param source the file or the environment variable
    * @param line counted from 1; 0 if the source has no lines
    */
-  public record Place(String source, int line, int column) implements Comparable<Place> {
-
-    private static final Comparator<Place> IN_ORDER =
-        Comparator.comparing(Place::source)
-            .thenComparingInt(Place::line)
-            .thenComparingInt(Place::column);
-
-    @Override
-    public int compareTo(Place other) {
-      return IN_ORDER.compare(this, other);
-    }
+  public record Place(String source, int line, int column) {
 
     @Override
     public String toString() {
       return line == 0 ? source : "%s:%d:%d".formatted(source, line, column);
     }
-  }
-
-  @Override
-  public int compareTo(ConfigurationProblem other) {
-    return BY_PLACE.compare(this, other);
   }
 
   @Override

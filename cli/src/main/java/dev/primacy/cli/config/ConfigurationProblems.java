@@ -1,5 +1,6 @@
 package dev.primacy.cli.config;
 
+import java.util.Comparator;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -10,7 +11,14 @@ import java.util.TreeSet;
  */
 final class ConfigurationProblems {
 
-  private final SortedSet<ConfigurationProblem> problems = new TreeSet<>();
+  private static final Comparator<ConfigurationProblem> BY_PLACE =
+      Comparator.comparing((ConfigurationProblem problem) -> problem.place().source())
+          .thenComparingInt(problem -> problem.place().line())
+          .thenComparingInt(problem -> problem.place().column())
+          .thenComparing(ConfigurationProblem::key)
+          .thenComparing(ConfigurationProblem::what);
+
+  private final SortedSet<ConfigurationProblem> problems = new TreeSet<>(BY_PLACE);
 
   void add(ConfigurationProblem.Place place, String key, String what, String fix) {
     problems.add(new ConfigurationProblem(place, key, what, fix));

@@ -9,6 +9,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 
 /**
  * The environment variables that override keys of the host's configuration file. For example,
@@ -17,9 +18,8 @@ import java.util.TreeSet;
 final class EnvironmentOverrides {
 
   private static final String PREFIX = "PRIMACY_";
-  private static final String[] OURS = {
-    "MANAGER_", "AGENT_", "AGENTS_", "TLS_", "INSECURE_", "LOG_"
-  };
+  private static final Pattern OURS =
+      Pattern.compile(PREFIX + "(MANAGER|AGENT|AGENTS|TLS|INSECURE|LOG)_");
 
   private final SortedMap<String, String> variables = new TreeMap<>();
   private final SortedSet<String> asked = new TreeSet<>();
@@ -59,7 +59,7 @@ final class EnvironmentOverrides {
    */
   void reportUnknown(ConfigurationProblems findings) {
     for (String name : variables.keySet()) {
-      if (!asked.contains(name) && isOurs(name)) {
+      if (!asked.contains(name) && OURS.matcher(name).lookingAt()) {
         String fix =
             SpellingSuggestion.findClosest(name, asked)
                 .map(close -> "did you mean " + close + "?")
@@ -71,14 +71,5 @@ final class EnvironmentOverrides {
             fix);
       }
     }
-  }
-
-  private static boolean isOurs(String name) {
-    for (String section : OURS) {
-      if (name.startsWith(PREFIX + section)) {
-        return true;
-      }
-    }
-    return false;
   }
 }

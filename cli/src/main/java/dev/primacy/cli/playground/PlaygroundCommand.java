@@ -22,6 +22,7 @@ import dev.primacy.localcluster.WriterHistory;
 import dev.primacy.manager.diagnostics.Diagnostics;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
+import dev.primacy.operatorclient.Waits;
 import dev.primacy.postgres.datadir.TestedVersions;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -183,7 +184,7 @@ public final class PlaygroundCommand implements Runnable {
             });
         delays = announceDelays(status, delays);
       }
-      sleepOneFrame();
+      Waits.sleep(FRAME);
     }
   }
 
@@ -271,14 +272,5 @@ public final class PlaygroundCommand implements Runnable {
     context.progress().recordOutput();
     context.out().println(style.replaceUnsupportedCharacters(line));
     context.out().flush();
-  }
-
-  private static void sleepOneFrame() {
-    try {
-      Thread.sleep(FRAME);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new CommandFailure(Exit.FAILED, "interrupted");
-    }
   }
 }
