@@ -82,7 +82,7 @@ final class TopologySubscription {
 
     @Override
     public void onNext(WatchTopologyResponse response) {
-      dispatch(() -> {
+      thread.execute(() -> {
         owner.onResponse(TopologySubscription.this, response);
         if (call != null) {
           call.request(1);
@@ -92,17 +92,13 @@ final class TopologySubscription {
 
     @Override
     public void onError(Throwable failure) {
-      dispatch(
+      thread.execute(
           () -> owner.onEnded(TopologySubscription.this, String.valueOf(failure.getMessage())));
     }
 
     @Override
     public void onCompleted() {
-      dispatch(() -> owner.onEnded(TopologySubscription.this, "the manager hung up"));
-    }
-
-    private void dispatch(Runnable task) {
-      thread.execute(task);
+      thread.execute(() -> owner.onEnded(TopologySubscription.this, "the manager hung up"));
     }
   }
 }
