@@ -47,15 +47,11 @@ record AgentSection(
     NodeId node = new NodeId(section.readRequired("node", SettingType.NAME));
     List<Address> managers = section.readList("managers", SettingType.ADDRESS);
     if (managers.isEmpty()) {
-      findings.add(
-          section.locate("managers"),
-          section.qualifyKey("managers"),
-          "is missing",
-          "list the gRPC address of every manager");
+      section.reportProblem("managers", "is missing", "list the gRPC address of every manager");
     }
     Path stateDir = section.readRequired("state_dir", SettingType.PATH);
     Address http = section.readOptional("http", SettingType.ADDRESS, DEFAULT_HTTP);
-    network.requireBindable(http, section.locate("http"), section.qualifyKey("http"));
+    network.requireBindable(http, section, "http");
     Optional<HealthAddress> health = readHealthAddress();
     CertificateHolder holder = new CertificateHolder(CertificateRole.AGENT, cluster + "/" + node);
     PostgresSection.Server server =
@@ -63,10 +59,7 @@ record AgentSection(
             .read(stateDir, network.certificateFile(holder));
     Path dataDir = server.config().dataDir();
     checkDirectoriesApart("state_dir", stateDir, dataDir);
-    Optional<Path> scratchDir =
-        section.has("scratch_dir")
-            ? Optional.of(section.readRequired("scratch_dir", SettingType.PATH))
-            : Optional.empty();
+    Optional<Path> scratchDir = section.readIfPresent("scratch_dir", SettingType.PATH);
     scratchDir.ifPresent(directory -> checkDirectoriesApart("scratch_dir", directory, dataDir));
     NodeSettings settings = readNodeSettings(server);
     Optional<RoleChangeCommand> onRoleChange =
@@ -128,9 +121,8 @@ record AgentSection(
   /** A clone replaces the whole data directory, but the agent's promises must survive that. */
   private void checkDirectoriesApart(String key, Path directory, Path dataDir) {
     if (!directory.equals(SettingType.PATH.placeholder()) && directory.startsWith(dataDir)) {
-      findings.add(
-          section.locate(key),
-          section.qualifyKey(key),
+      section.reportProblem(
+          key,
           "is inside the data directory, which a clone replaces",
           "choose a directory outside " + dataDir);
     }
@@ -144,9 +136,7 @@ record AgentSection(
             server.replicationAddress().toString(),
             readFlag(tags, "acknowledge"),
             readFlag(tags, "reads"),
-            tags.filter(t -> t.has("upstream"))
-                .map(t -> t.readRequired("upstream", SettingType.NAME))
-                .map(NodeId::new),
+            tags.flatMap(t -> t.readIfPresent("upstream", SettingType.NAME)).map(NodeId::new),
             tags.map(t -> t.readOptional("clone_source", SettingType.FLAG, false)).orElse(false),
             tags.map(t ->
                     t.readOptional("promotion", SettingType.PROMOTION, PromotionPriority.NEUTRAL))

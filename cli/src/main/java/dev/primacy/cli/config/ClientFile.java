@@ -15,7 +15,8 @@ import java.util.stream.Stream;
  *     without TLS
  * @param cluster the cluster of commands that name none
  */
-public record ClientFile(List<Address> managers, List<Path> certificates, Optional<String> cluster) {
+public record ClientFile(
+    List<Address> managers, List<Path> certificates, Optional<String> cluster) {
 
   /** Returns the places in which commands look for a file, in this order. */
   public static List<Path> listSearchPaths(Map<String, String> environment) {
@@ -68,12 +69,12 @@ public record ClientFile(List<Address> managers, List<Path> certificates, Option
   private static ClientFile ofClient(Path file, Section top, Path home) {
     List<Address> managers = top.readList("managers", SettingType.ADDRESS);
     Optional<Path> certificates =
-        readValue(top, "certificates", SettingType.TEXT)
+        top.readIfPresent("certificates", SettingType.TEXT)
             .map(text ->
                 text.startsWith("~/")
                     ? home.resolve(text.substring(2))
                     : file.resolveSibling(text));
-    Optional<String> cluster = readValue(top, "cluster", SettingType.NAME);
+    Optional<String> cluster = top.readIfPresent("cluster", SettingType.NAME);
     top.reportUnknownKeys();
     return new ClientFile(managers, certificates.stream().toList(), cluster);
   }
@@ -99,13 +100,9 @@ public record ClientFile(List<Address> managers, List<Path> certificates, Option
             .toList();
     return new ClientFile(
         managers,
-        readValue(top, "tls", SettingType.PATH)
+        top.readIfPresent("tls", SettingType.PATH)
             .map(tls -> List.of(file.resolveSibling("operator"), tls))
             .orElse(List.of()),
         clusters.size() == 1 ? Optional.of(clusters.getFirst()) : Optional.empty());
-  }
-
-  private static <T> Optional<T> readValue(Section section, String key, SettingType<T> type) {
-    return section.has(key) ? Optional.of(section.readRequired(key, type)) : Optional.empty();
   }
 }

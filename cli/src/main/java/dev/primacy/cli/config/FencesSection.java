@@ -26,7 +26,7 @@ final class FencesSection {
 
   private FencesSection() {}
 
-  static List<Fence> read(Section manager, ConfigurationProblems findings) {
+  static List<Fence> read(Section manager) {
     List<Fence> fences = new ArrayList<>();
     Set<String> seen = new HashSet<>();
     for (Section entry : manager.listSections("fences")) {
@@ -34,13 +34,9 @@ final class FencesSection {
           new Fence(
               new ClusterId(entry.readRequired("cluster", SettingType.NAME)),
               new NodeId(entry.readRequired("node", SettingType.NAME)),
-              readCommand(entry, findings));
+              readCommand(entry));
       if (!seen.add(fence.cluster() + "/" + fence.node())) {
-        findings.add(
-            entry.locate("node"),
-            entry.qualifyKey("node"),
-            "has a fence command already",
-            "keep one for each node");
+        entry.reportProblem("node", "has a fence command already", "keep one for each node");
       }
       entry.reportUnknownKeys();
       fences.add(fence);
@@ -49,37 +45,25 @@ final class FencesSection {
   }
 
   /** A missing program or file must not keep a manager from starting; {@code check} shows it. */
-  private static FenceCommand readCommand(Section entry, ConfigurationProblems findings) {
-    Optional<Path> secrets =
-        entry.has("secrets_file")
-            ? Optional.of(entry.readRequired("secrets_file", SettingType.PATH))
-            : Optional.empty();
+  private static FenceCommand readCommand(Section entry) {
+    Optional<Path> secrets = entry.readIfPresent("secrets_file", SettingType.PATH);
     return new FenceCommand(
         entry.readRequired("program", SettingType.PATH),
-        entry
-            .findSection("options")
-            .map(given -> readOptions(given, findings))
-            .orElseGet(TreeMap::new),
+        entry.findSection("options").map(FencesSection::readOptions).orElseGet(TreeMap::new),
         secrets,
         entry.readOptional("timeout", TIMEOUT, FenceCommand.DEFAULT_TIMEOUT));
   }
 
-  private static SortedMap<String, String> readOptions(
-      Section given, ConfigurationProblems findings) {
+  private static SortedMap<String, String> readOptions(Section given) {
     SortedMap<String, String> options = new TreeMap<>();
     for (String name : given.listKeys()) {
       String value = given.readRequired(name, SettingType.TEXT);
       options.put(name, value);
       if (name.equals("password") || name.equals("passwd")) {
-        findings.add(
-            given.locate(name),
-            given.qualifyKey(name),
-            "could be read by the agent's user",
-            "move it to a secrets_file");
+        given.reportProblem(name, "could be read by the agent's user", "move it to a secrets_file");
       } else if (!FenceCommand.isOption(name + "=" + value)) {
-        findings.add(
-            given.locate(name),
-            given.qualifyKey(name),
+        given.reportProblem(
+            name,
             "cannot be passed to the program",
             "write one line, and leave the action to the manager");
       }

@@ -30,13 +30,13 @@ record HostSections(List<ManagerSettings> managers, List<AgentSettings> agents) 
   static HostSections read(SourceValue root, CertificateRole role, Section.ParseContext reading) {
     Section top = Section.of(root, reading);
     ConfigurationProblems findings = reading.findings();
-    Network network = new Network(top, role, findings);
+    Network network = new Network(top, role);
     List<ManagerSettings> managers =
-        top.findSection("manager").map(s -> ManagerSection.read(s, network, findings)).stream()
+        top.findSection("manager").map(s -> ManagerSection.read(s, network)).stream()
             .flatMap(Optional::stream)
             .toList();
     List<AgentSettings> agents = new ArrayList<>();
-    for (Section section : listAgentSections(top, findings)) {
+    for (Section section : listAgentSections(top)) {
       agents.add(new AgentSection(section, network, role, findings).read());
     }
     var _ = readLogSettings(top);
@@ -61,13 +61,12 @@ record HostSections(List<ManagerSettings> managers, List<AgentSettings> agents) 
     return managers.stream().findFirst();
   }
 
-  private static List<Section> listAgentSections(Section top, ConfigurationProblems findings) {
+  private static List<Section> listAgentSections(Section top) {
     List<Section> sections = new ArrayList<>();
     top.findSection("agent").ifPresent(sections::add);
     List<Section> several = top.listSections("agents");
     if (!sections.isEmpty() && !several.isEmpty()) {
-      findings.add(
-          top.locate("agents"), "agents", "is used together with agent:", "keep one of the two");
+      top.reportProblem("agents", "is used together with agent:", "keep one of the two");
     }
     sections.addAll(several);
     return sections;
@@ -77,11 +76,10 @@ record HostSections(List<ManagerSettings> managers, List<AgentSettings> agents) 
       CertificateRole role, Section top, ConfigurationProblems findings) {
     boolean hasAgent = top.has("agent") || top.has("agents");
     if (role == CertificateRole.MANAGER && !top.has("manager")) {
-      findings.add(
-          top.place(), "manager", "is missing", "add this section to run one on this host");
+      top.reportProblem("manager", "is missing", "add this section to run one on this host");
     }
     if (role == CertificateRole.AGENT && !hasAgent) {
-      findings.add(top.place(), "agent", "is missing", "add this section to run one on this host");
+      top.reportProblem("agent", "is missing", "add this section to run one on this host");
     }
     if (role == CertificateRole.OPERATOR && !top.has("manager") && !hasAgent) {
       findings.add(top.place(), "", "describes no process", "add a section manager or agent");
@@ -98,22 +96,16 @@ record HostSections(List<ManagerSettings> managers, List<AgentSettings> agents) 
 
     private final boolean accepted;
     private final Optional<Path> tls;
-    private final ConfigurationProblem.Place place;
+    private final Section top;
     private final CertificateRole reader;
-    private final ConfigurationProblems findings;
 
-    private Network(Section top, CertificateRole reader, ConfigurationProblems findings) {
+    private Network(Section top, CertificateRole reader) {
       this.reader = reader;
-      this.findings = findings;
-      this.place = top.locate("tls");
-      this.tls =
-          top.has("tls")
-              ? Optional.of(top.readRequired("tls", SettingType.PATH))
-              : Optional.empty();
+      this.top = top;
+      this.tls = top.readIfPresent("tls", SettingType.PATH);
       this.accepted = top.has("insecure_network") && readAccepted(top);
       if (accepted && tls.isPresent()) {
-        findings.add(
-            top.locate("insecure_network"),
+        top.reportProblem(
             "insecure_network",
             "contradicts tls, which secures the network",
             "remove one of the two");
@@ -131,7 +123,7 @@ record HostSections(List<ManagerSettings> managers, List<AgentSettings> agents) 
       try {
         return Optional.of(TlsFiles.open(tls.get(), holder, LOGGER::warn));
       } catch (IOException e) {
-        findings.add(place, "tls", String.valueOf(e.getMessage()), "see docs/guides/security.md");
+        top.reportProblem("tls", String.valueOf(e.getMessage()), "see docs/guides/security.md");
         return Optional.empty();
       }
     }
@@ -145,10 +137,9 @@ record HostSections(List<ManagerSettings> managers, List<AgentSettings> agents) 
       return true; // any other value has already been reported
     }
 
-    void requireBindable(Address address, ConfigurationProblem.Place place, String key) {
+    void requireBindable(Address address, Section section, String key) {
       if (!accepted && tls.isEmpty() && !address.isLoopback()) {
-        findings.add(
-            place,
+        section.reportProblem(
             key,
             address + " can be reached from other hosts, but there is no TLS",
             "name a directory with certificates at the top of the file (tls: /etc/primacy/tls), or"

@@ -19,7 +19,7 @@ record ListenAddresses(Address main, List<String> otherHosts) {
           SettingType.ADDRESS.fix(), SettingType.ADDRESS.placeholder().toString(), Optional::of);
 
   /** Reads a list, or a text with commas. As in Patroni, only the last host needs the port. */
-  static ListenAddresses read(Section section, ConfigurationProblems findings) {
+  static ListenAddresses read(Section section) {
     String text =
         section.isList(KEY)
             ? String.join(",", section.readList(KEY, PART))
@@ -34,8 +34,7 @@ record ListenAddresses(Address main, List<String> otherHosts) {
       fix = "0.0.0.0 and [::] stand for all addresses of their kind, so remove the others";
     }
     if (!fix.isEmpty()) {
-      findings.add(
-          section.locate(KEY), section.qualifyKey(KEY), "'%s' is not valid".formatted(text), fix);
+      section.reportProblem(KEY, "'%s' is not valid".formatted(text), fix);
       return new ListenAddresses(SettingType.ADDRESS.placeholder(), List.of());
     }
     Address main = all.stream().filter(one -> !one.isLoopback()).findFirst().orElse(all.getFirst());

@@ -15,21 +15,13 @@ final class LoginSection {
    *     able to read it
    */
   static LocalServerSettings.Login read(
-      Section parent,
-      String name,
-      String defaultUser,
-      boolean isUsed,
-      ConfigurationProblems findings) {
+      Section parent, String name, String defaultUser, boolean isUsed) {
     Section section = parent.requireSection(name);
     Path file = section.readRequired("password_file", SettingType.PATH);
     if (isUsed && !file.equals(SettingType.PATH.placeholder())) {
       SecretFile.findProblem(file)
-          .ifPresent(trouble ->
-              findings.add(
-                  section.locate("password_file"),
-                  section.qualifyKey("password_file"),
-                  trouble.what(),
-                  trouble.fix()));
+          .ifPresent(
+              trouble -> section.reportProblem("password_file", trouble.what(), trouble.fix()));
     }
     LocalServerSettings.Login login =
         new LocalServerSettings.Login(

@@ -27,8 +27,7 @@ final class ManagerSection {
 
   private ManagerSection() {}
 
-  static Optional<ManagerSettings> read(
-      Section section, HostSections.Network network, ConfigurationProblems findings) {
+  static Optional<ManagerSettings> read(Section section, HostSections.Network network) {
     ManagerId id = new ManagerId(section.readRequired("id", SettingType.NAME));
     Path dataDir = section.readRequired("data_dir", SettingType.PATH);
     String zone = section.readOptional("zone", SettingType.NAME, "");
@@ -37,9 +36,9 @@ final class ManagerSection {
       Peer peer = readPeer(entry);
       peers.add(peer);
       if (peer.id().equals(id)) {
-        network.requireBindable(peer.api(), entry.locate("api"), entry.qualifyKey("api"));
-        network.requireBindable(peer.raft(), entry.locate("raft"), entry.qualifyKey("raft"));
-        network.requireBindable(peer.http(), entry.locate("http"), entry.qualifyKey("http"));
+        network.requireBindable(peer.api(), entry, "api");
+        network.requireBindable(peer.raft(), entry, "raft");
+        network.requireBindable(peer.http(), entry, "http");
       }
     }
     Section raft = section.requireSection("raft");
@@ -47,8 +46,8 @@ final class ManagerSection {
         raft.readOptional(
             "election_timeout", ELECTION_TIMEOUT, ManagerSettings.DEFAULT_ELECTION_TIMEOUT);
     raft.reportUnknownKeys();
-    List<ManagerSettings.Fence> fences = FencesSection.read(section, findings);
-    boolean isGroup = checkGroup(section, id, peers, findings);
+    List<ManagerSettings.Fence> fences = FencesSection.read(section);
+    boolean isGroup = checkGroup(section, id, peers);
     section.reportUnknownKeys();
     return isGroup
         ? Optional.of(
@@ -74,49 +73,43 @@ final class ManagerSection {
     return peer;
   }
 
-  private static boolean checkGroup(
-      Section section, ManagerId id, List<Peer> peers, ConfigurationProblems findings) {
-    ConfigurationProblem.Place place = section.locate("peers");
-    String key = section.qualifyKey("peers");
+  private static boolean checkGroup(Section section, ManagerId id, List<Peer> peers) {
     if (!section.has("peers")) {
-      findings.add(place, key, "is missing", "list every manager of the group, including this one");
+      section.reportProblem(
+          "peers", "is missing", "list every manager of the group, including this one");
       return false;
     }
     if (peers.size() % 2 == 0) {
-      findings.add(
-          place,
-          key,
+      section.reportProblem(
+          "peers",
           "lists %d managers".formatted(peers.size()),
           "list 3, 5 or 1: one more manager than an odd number does not survive more failures");
     }
-    checkDistinct(peers, place, key, findings);
+    checkDistinct(section, peers);
     if (id.name().equals(SettingType.NAME.placeholder())) {
       return false; // the missing or invalid id has already been reported
     }
     if (peers.stream().noneMatch(peer -> peer.id().equals(id))) {
-      findings.add(
-          place, key, "does not list this manager, " + id, "add it, or correct manager.id");
+      section.reportProblem(
+          "peers", "does not list this manager, " + id, "add it, or correct manager.id");
       return false;
     }
     return true;
   }
 
-  private static void checkDistinct(
-      List<Peer> peers,
-      ConfigurationProblem.Place place,
-      String key,
-      ConfigurationProblems findings) {
+  private static void checkDistinct(Section section, List<Peer> peers) {
     SortedMap<String, ManagerId> seen = new TreeMap<>();
     for (Peer peer : peers) {
       for (Address address : List.of(peer.api(), peer.raft(), peer.http())) {
         if (seen.put(address.toString(), peer.id()) != null
             && !address.equals(SettingType.ADDRESS.placeholder())) {
-          findings.add(place, key, address + " is listed twice", "give each its own port");
+          section.reportProblem("peers", address + " is listed twice", "give each its own port");
         }
       }
       if (seen.put(peer.id().name(), peer.id()) != null
           && !peer.id().name().equals(SettingType.NAME.placeholder())) {
-        findings.add(place, key, peer.id() + " is listed twice", "give each manager its own id");
+        section.reportProblem(
+            "peers", peer.id() + " is listed twice", "give each manager its own id");
       }
     }
   }

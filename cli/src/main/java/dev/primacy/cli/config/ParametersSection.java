@@ -79,6 +79,6 @@ final class ParametersSection {
   private void reportProblem(String name, String what, String fix) {
     String written =
         section.listKeys().stream().filter(name::equalsIgnoreCase).findFirst().orElse(name);
-    findings.add(section.locate(written), section.qualifyKey(written), what, fix);
+    section.reportProblem(written, what, fix);
   }
 }

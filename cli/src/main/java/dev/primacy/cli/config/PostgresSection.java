@@ -34,7 +34,7 @@ record PostgresSection(Section section, CertificateRole role, ConfigurationProbl
 
   Server read(Path stateDir, Optional<Path> agentCertificate) {
     Path dataDir = section.readRequired("data_dir", SettingType.PATH);
-    ListenAddresses bound = ListenAddresses.read(section, findings);
+    ListenAddresses bound = ListenAddresses.read(section);
     Address listen = bound.main();
     Address address = section.readOptional("address", SettingType.ADDRESS, listen);
     checkReachable(address);
@@ -48,9 +48,7 @@ record PostgresSection(Section section, CertificateRole role, ConfigurationProbl
         new LocalServerSettings(
             binDir,
             dataDir,
-            section.has("wal_dir")
-                ? Optional.of(section.readRequired("wal_dir", SettingType.PATH))
-                : Optional.empty(),
+            section.readIfPresent("wal_dir", SettingType.PATH),
             section.readOptional(
                 "config_file", SettingType.PATH, dataDir.resolve("postgresql.conf")),
             section.readOptional("hba_file", SettingType.PATH, dataDir.resolve("pg_hba.conf")),
@@ -72,19 +70,10 @@ record PostgresSection(Section section, CertificateRole role, ConfigurationProbl
         role == CertificateRole.OPERATOR
             ? TestedVersions.checkHost(dataDir, binDir)
             : Optional.empty();
-    untested.ifPresent(found ->
-        findings.add(
-            section.locate("bin_dir"),
-            section.qualifyKey("bin_dir"),
-            found.cause(),
-            found.remedy()));
+    untested.ifPresent(found -> section.reportProblem("bin_dir", found.cause(), found.remedy()));
     if (role == CertificateRole.OPERATOR && !dataDir.equals(SettingType.PATH.placeholder())) {
       for (String line : ConfigurationFiles.findOtherDataDirectories(config)) {
-        findings.add(
-            section.locate("data_dir"),
-            section.qualifyKey("data_dir"),
-            line,
-            "or correct data_dir");
+        section.reportProblem("data_dir", line, "or correct data_dir");
       }
     }
     parameters.ifPresent(
@@ -98,9 +87,8 @@ record PostgresSection(Section section, CertificateRole role, ConfigurationProbl
     if (role != CertificateRole.MANAGER
         && !binDir.equals(SettingType.PATH.placeholder())
         && !binDir.resolve("postgres").toFile().canExecute()) {
-      findings.add(
-          section.locate("bin_dir"),
-          section.qualifyKey("bin_dir"),
+      section.reportProblem(
+          "bin_dir",
           "contains no program `postgres` that this user may run",
           "install PostgreSQL, or write the directory of its programs");
     }
@@ -132,9 +120,8 @@ record PostgresSection(Section section, CertificateRole role, ConfigurationProbl
 
   private void checkLength(Section admin, Path socket) {
     if (socket.toString().getBytes(StandardCharsets.UTF_8).length > LONGEST_SOCKET_PATH) {
-      findings.add(
-          admin.locate("socket"),
-          admin.qualifyKey("socket"),
+      admin.reportProblem(
+          "socket",
           "makes the socket's path longer than the allowed %d bytes".formatted(LONGEST_SOCKET_PATH),
           "choose a shorter directory");
     }
@@ -142,7 +129,7 @@ record PostgresSection(Section section, CertificateRole role, ConfigurationProbl
 
   private LocalServerSettings.Login readReplicationLogin() {
     boolean isUsed = role == CertificateRole.AGENT;
-    return LoginSection.read(section, "replication", "primacy_replication", isUsed, findings);
+    return LoginSection.read(section, "replication", "primacy_replication", isUsed);
   }
 
   private List<String> readIdentLines() {
@@ -150,9 +137,8 @@ record PostgresSection(Section section, CertificateRole role, ConfigurationProbl
         section.has("ident") ? section.readList("ident", SettingType.TEXT) : List.of();
     for (String line : lines) {
       if (ClientRule.of(line).words().size() < 3) {
-        findings.add(
-            section.locate("ident"),
-            section.qualifyKey("ident"),
+        section.reportProblem(
+            "ident",
             "'%s' is too short for pg_ident.conf".formatted(line),
             "write: MAP SYSTEM-USER DATABASE-USER");
       }
@@ -169,11 +155,8 @@ record PostgresSection(Section section, CertificateRole role, ConfigurationProbl
       ClientRule.of(rule)
           .findMistake()
           .ifPresent(mistake ->
-              findings.add(
-                  section.locate("hba"),
-                  section.qualifyKey("hba"),
-                  "'%s' %s".formatted(rule, mistake.what()),
-                  mistake.fix()));
+              section.reportProblem(
+                  "hba", "'%s' %s".formatted(rule, mistake.what()), mistake.fix()));
     }
     return rules;
   }

@@ -92,6 +92,10 @@ final class Section {
     return findSetting(name).map(setting -> read(setting, kind)).orElse(otherwise);
   }
 
+  <T> Optional<T> readIfPresent(String name, SettingType<T> kind) {
+    return has(name) ? Optional.of(readRequired(name, kind)) : Optional.empty();
+  }
+
   boolean isList(String name) {
     return findSetting(name)
         .filter(value -> Yaml.parseStructure(value).node() instanceof SequenceNode)
@@ -123,6 +127,11 @@ final class Section {
 
   List<Section> listSections(String name) {
     return listItems(name).stream().map(setting -> of(setting, reading)).toList();
+  }
+
+  /** Reports a problem of a key, at the place of its value. */
+  void reportProblem(String name, String what, String fix) {
+    reading.findings.add(locate(name), qualifyKey(name), what, fix);
   }
 
   /** Reports all keys that were not read. Call it after all keys of the section were read. */
