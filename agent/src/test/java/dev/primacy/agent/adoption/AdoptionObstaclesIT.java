@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -58,7 +59,7 @@ class AdoptionObstaclesIT {
       assertThat(a.sql(hash)).isEqualTo(before);
       assertThat(a.sql("show fsync")).isEqualTo("on");
       a.local.setGoal(new Goal.Observe(true, true));
-      a.does(new LocalEffect.LetGo(true));
+      a.does(new LocalEffect.LetGo(true, Optional.empty()));
       assertThat(a.config.directory().readAutoConf().getValue("wal_retrieve_retry_interval"))
           .isEmpty();
     }

@@ -143,7 +143,7 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
     } catch (IOException | RuntimeException e) {
       log.close();
       throw new IOException(
-          "%s cannot take part in the group: %s".formatted(directory.self(), findRootCause(e)), e);
+          "%s cannot take part in the group: %s".formatted(directory.self(), FailureText.findRootCause(e)), e);
     }
   }
 
@@ -172,11 +172,6 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
     // The call above also installs a handler that ends the process at any thread's uncaught
     // exception.
     Thread.setDefaultUncaughtExceptionHandler(before);
-  }
-
-  private static Throwable findRootCause(Throwable e) {
-    Throwable cause = e.getCause();
-    return cause == null ? e : findRootCause(cause);
   }
 
   private RaftServer buildServer(

@@ -30,11 +30,6 @@ public record NodeSettings(
         address, address, true, true, Optional.empty(), false, PromotionPriority.NEUTRAL, "");
   }
 
-  public NodeSettings withZone(String other) {
-    return new NodeSettings(
-        address, replicationAddress, acknowledge, reads, upstream, cloneSource, promotion, other);
-  }
-
   public NodeSettings withUpstream(Optional<NodeId> next) {
     return new NodeSettings(
         address, replicationAddress, acknowledge, reads, next, cloneSource, promotion, zone);

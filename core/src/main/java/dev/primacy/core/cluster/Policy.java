@@ -235,25 +235,6 @@ public record Policy(
     return loss.withDefaultLimit(required);
   }
 
-  public Policy withLossBound(long bytes) {
-    return withLoss(LossPolicy.ofDataLoss(bytes));
-  }
-
-  public Policy withLoss(LossPolicy limits) {
-    return new Policy(
-        required,
-        asyncFallback,
-        limits,
-        times,
-        lease,
-        budget,
-        isolationLimit,
-        remoteApply,
-        otherZone,
-        replacesSickPrimary,
-        analyzes);
-  }
-
   public Policy withOtherZone(boolean promised) {
     return new Policy(
         required,
@@ -265,36 +246,6 @@ public record Policy(
         isolationLimit,
         remoteApply,
         promised,
-        replacesSickPrimary,
-        analyzes);
-  }
-
-  public Policy withBudget(Budget terms) {
-    return new Policy(
-        required,
-        asyncFallback,
-        loss,
-        times,
-        lease,
-        terms,
-        isolationLimit,
-        remoteApply,
-        otherZone,
-        replacesSickPrimary,
-        analyzes);
-  }
-
-  public Policy withLease(LeaseTerms terms) {
-    return new Policy(
-        required,
-        asyncFallback,
-        loss,
-        times,
-        Optional.of(terms),
-        budget,
-        isolationLimit,
-        remoteApply,
-        otherZone,
         replacesSickPrimary,
         analyzes);
   }

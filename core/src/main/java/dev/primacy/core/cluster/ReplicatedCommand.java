@@ -175,11 +175,7 @@ public sealed interface ReplicatedCommand {
   record BeginPause(Optional<NodeId> node, Pauses.Pause pause) implements ReplicatedCommand {}
 
   /** Ends the pause of one node. With {@code givenUp}, it may lose WAL that the primary lacks. */
-  record ResumeNode(NodeId node, boolean givenUp) implements ReplicatedCommand {
-    public ResumeNode(NodeId node) {
-      this(node, false);
-    }
-  }
+  record ResumeNode(NodeId node, boolean givenUp) implements ReplicatedCommand {}
 
   /** Ends the pause of the whole cluster. The nodes in {@code givenUp} may lose their own WAL. */
   record ResumeCluster(Optional<PromotedByHand> primary, List<NodeId> givenUp)

@@ -129,11 +129,7 @@ public sealed interface LocalEffect {
    *
    * @param asPrimary whether the server's next start is one as a primary
    */
-  record LetGo(boolean asPrimary, Optional<Goal.OtherPrimary> otherPrimary) implements LocalEffect {
-    public LetGo(boolean asPrimary) {
-      this(asPrimary, Optional.empty());
-    }
-  }
+  record LetGo(boolean asPrimary, Optional<Goal.OtherPrimary> otherPrimary) implements LocalEffect {}
 
   /**
    * Marks the data as those of a drill, and restarts the server as a primary on {@code port}. Until

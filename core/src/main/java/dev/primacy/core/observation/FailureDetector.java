@@ -39,15 +39,7 @@ public final class FailureDetector {
   private final MonoTime now;
   private final Safeguards safeguards;
 
-  public FailureDetector(
-      SortedMap<NodeId, NodeObservations> observationsByNode,
-      int managers,
-      Times times,
-      MonoTime now) {
-    this(observationsByNode, managers, times, now, Safeguards.ALL);
-  }
-
-  /** Creates a detector with some safeguards off, which only the simulator does. */
+  /** Only the simulator turns some of the safeguards off. */
   public FailureDetector(
       SortedMap<NodeId, NodeObservations> observationsByNode,
       int managers,

@@ -1,6 +1,8 @@
 package dev.primacy.core.candidate;
 
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
+import static dev.primacy.core.given.Policies.withLease;
+import static dev.primacy.core.given.Policies.withLoss;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.LossPolicy;
@@ -29,7 +31,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class LagLastSeenTest {
 
   private static final Policy POLICY =
-      Policy.ASYNC.withLease(LeaseTerms.DEFAULT).withLoss(LossPolicy.ofLagLastSeen(50));
+      withLoss(withLease(Policy.ASYNC, LeaseTerms.DEFAULT), LossPolicy.ofLagLastSeen(50));
 
   private final ClusterBuilder cluster =
       aCluster(POLICY)
@@ -53,7 +55,7 @@ final class LagLastSeenTest {
   @Test
   void theStrictLimitStillAppliesIfBothAreSet() {
     cluster.policy(
-        POLICY.withLoss(
+        withLoss(POLICY, 
             new LossPolicy(Optional.of(99L), Optional.of(50L), LossPolicy.Fence.LEASE)));
     loseHost("a").candidate("b", "1:100").given(v -> v.sampled("1:100").unseen(100));
     assertThat(loss()).isEmpty();
@@ -102,7 +104,7 @@ final class LagLastSeenTest {
   @ParameterizedTest
   @CsvSource({"1:109, 2:120,", "1:110, 2:150, 40", "1:130, 2:150, 40", "1:130, 2:151,"})
   void theStrictLimitCountsFromThePromotionToo(String held, String sampled, Long lost) {
-    cluster.policy(POLICY.withLoss(LossPolicy.ofDataLoss(50)));
+    cluster.policy(withLoss(POLICY, LossPolicy.ofDataLoss(50)));
     loseHost("a").candidate("b", "1:110").choosePromotion("b", "1:110", "", 0).confirm("1:110 2");
     loseHost("b").candidate("c", held).given(v -> v.sampled(sampled).unseen(10));
     assertThat(loss().map(FloorHeld::distanceBytes)).isEqualTo(Optional.ofNullable(lost));

@@ -7,6 +7,7 @@ import static dev.primacy.core.candidate.LostPrimaryClusters.lost;
 import static dev.primacy.core.candidate.LostPrimaryClusters.lostOfTwo;
 import static dev.primacy.core.candidate.LostPrimaryClusters.promised;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
+import static dev.primacy.core.given.Policies.withLease;
 import static dev.primacy.core.given.PrimaryBuilder.aPrimary;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -32,7 +33,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Tests which node may become primary, given the failover candidates, and on what evidence. */
 final class PrimaryChoiceResultTest {
 
-  private static final Policy LEASED = Policy.ASYNC.withLease(LeaseTerms.DEFAULT);
+  private static final Policy LEASED = withLease(Policy.ASYNC, LeaseTerms.DEFAULT);
 
   @ParameterizedTest(name = "{0}")
   @MethodSource

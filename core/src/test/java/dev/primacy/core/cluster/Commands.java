@@ -62,7 +62,7 @@ final class Commands {
     Pauses.Pause pause = new Pauses.Pause("an operator", "", 0, OptionalLong.empty());
     commands.add(new ReplicatedCommand.BeginPause(Optional.empty(), pause));
     commands.add(new ReplicatedCommand.BeginPause(Optional.of(B), pause));
-    commands.add(new ReplicatedCommand.ResumeNode(B));
+    commands.add(new ReplicatedCommand.ResumeNode(B, false));
     commands.add(new ReplicatedCommand.ResumeCluster(Optional.empty()));
     commands.add(new ReplicatedCommand.ChangeConfiguration(Policy.ASYNC, WITH_SOURCE));
     sites(state, commands);

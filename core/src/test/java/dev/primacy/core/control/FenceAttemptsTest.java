@@ -1,6 +1,8 @@
 package dev.primacy.core.control;
 
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
+import static dev.primacy.core.given.Policies.withLease;
+import static dev.primacy.core.given.Policies.withLoss;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.LossPolicy;
@@ -41,7 +43,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class FenceAttemptsTest {
 
   private static final NodeId A = new NodeId("a");
-  private static final Policy POLICY = Policy.ASYNC.withLossBound(1_000_000);
+  private static final Policy POLICY = withLoss(Policy.ASYNC, LossPolicy.ofDataLoss(1_000_000));
   private static final Optional<String> CONFIRMED = Optional.empty();
 
   private ClusterBuilder cluster = aCluster();
@@ -77,7 +79,7 @@ final class FenceAttemptsTest {
 
   @Test
   void switchesNothingOffIfTheLossUntilTheTimeoutMayBeTooLarge() {
-    silentPrimary(Policy.ASYNC.withLossBound(11_999));
+    silentPrimary(withLoss(Policy.ASYNC, LossPolicy.ofDataLoss(11_999)));
     begin();
     assertThat(requests()).isEmpty();
   }
@@ -104,7 +106,7 @@ final class FenceAttemptsTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void isTriedOnceWhenALeaseHasExpired(boolean works) {
-    silentPrimary(Policy.ASYNC.withLossBound(25_000).withLease(LeaseTerms.DEFAULT));
+    silentPrimary(withLease(withLoss(Policy.ASYNC, LossPolicy.ofDataLoss(25_000)), LeaseTerms.DEFAULT));
     begin();
     pass(21);
     assertThat(controller.waiting()).contains(NoActionReason.WAITING_FOR_LEASE);
@@ -123,7 +125,7 @@ final class FenceAttemptsTest {
 
   @Test
   void doesNotWaitForALeaseThatLacksItsWatchdog() {
-    silentPrimary(POLICY.withLease(LeaseTerms.DEFAULT.withWatchdogRequired(true)));
+    silentPrimary(withLease(POLICY, LeaseTerms.DEFAULT.withWatchdogRequired(true)));
     begin();
     assertThat(requests()).hasSize(1);
   }
@@ -146,7 +148,7 @@ final class FenceAttemptsTest {
 
   @Test
   void anAgentWithoutItsDataDirectoryIsNotWaitedForWithoutEnd() {
-    silentPrimary(Policy.ASYNC.withLoss(LossPolicy.AUTO));
+    silentPrimary(withLoss(Policy.ASYNC, LossPolicy.AUTO));
     cluster.begin().promised("a").sees("a", new ObservedServer.Absent());
     report("a");
     committed();

@@ -1,6 +1,7 @@
 package dev.primacy.core.control;
 
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
+import static dev.primacy.core.given.Policies.withLease;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.Policy;
@@ -32,7 +33,7 @@ final class LeasesTest {
 
   private static final NodeId A = new NodeId("a");
   private static final Policy LEASED =
-      Policy.ASYNC.withLease(LeaseTerms.ofLength(Duration.ofSeconds(5)));
+      withLease(Policy.ASYNC, LeaseTerms.ofLength(Duration.ofSeconds(5)));
 
   private final ClusterBuilder cluster = asynchronous(LEASED);
   private Controller controller = new Controller(cluster.state(), 3, new TreeMap<>());
@@ -233,7 +234,7 @@ final class LeasesTest {
   @Test
   void aShorterLeaseCountsOnlyWhenThePrimaryHasLoadedIt() {
     on(new ControllerInput.LeadershipGained(7));
-    cluster.policy(LEASED.withLease(new LeaseTerms(Duration.ofSeconds(2), Duration.ofSeconds(1))));
+    cluster.policy(withLease(LEASED, new LeaseTerms(Duration.ofSeconds(2), Duration.ofSeconds(1))));
 
     on(new ControllerInput.Committed(cluster.pendingRule(0, "").state()));
     assertThat(ends()).hasValue(now.plus(Duration.ofMillis(5500)));

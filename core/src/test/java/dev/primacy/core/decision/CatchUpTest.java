@@ -1,6 +1,7 @@
 package dev.primacy.core.decision;
 
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
+import static dev.primacy.core.given.Policies.withLoss;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -150,7 +151,7 @@ final class CatchUpTest {
 
   @Test
   void aLossThatThePolicyAllowsIsTheLastResort() {
-    cluster.policy(Policy.ASYNC.withLoss(LossPolicy.ofLagLastSeen(50))).pendingRule(0, "");
+    cluster.policy(withLoss(Policy.ASYNC, LossPolicy.ofLagLastSeen(50))).pendingRule(0, "");
     cluster.apply(
         new ReplicatedCommand.ActivateRule(
             cluster.state().revision(),

@@ -1,6 +1,7 @@
 package dev.primacy.core.decision;
 
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
+import static dev.primacy.core.given.Policies.withLease;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
@@ -398,7 +399,7 @@ final class DurabilityRuleUpdaterTest {
             "a lease: the same rule is logged again",
             aCluster(Policy.ASYNC)
                 .withPrimary("a")
-                .policy(Policy.ASYNC.withLease(LeaseTerms.DEFAULT)),
+                .policy(withLease(Policy.ASYNC, LeaseTerms.DEFAULT)),
             "rule nobody"));
   }
 

@@ -1,6 +1,7 @@
 package dev.primacy.core.decision;
 
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
+import static dev.primacy.core.given.Policies.withBudget;
 import static dev.primacy.core.given.PrimaryBuilder.aPrimary;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static dev.primacy.core.given.Texts.node;
@@ -185,7 +186,7 @@ final class FailoverBudgetTest {
   }
 
   private static ClusterBuilder trio(Budget budget) {
-    return aCluster(Policy.QUORUM.withBudget(budget))
+    return aCluster(withBudget(Policy.QUORUM, budget))
         .withPrimary("a")
         .withStandby("b")
         .withStandby("c");

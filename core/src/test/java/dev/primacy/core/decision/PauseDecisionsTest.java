@@ -1,6 +1,7 @@
 package dev.primacy.core.decision;
 
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
+import static dev.primacy.core.given.Policies.withLease;
 import static dev.primacy.core.given.Texts.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -99,7 +100,7 @@ final class PauseDecisionsTest {
   @ValueSource(booleans = {false, true})
   void aLeaseIsNoFenceIfItsAgentMayBePaused(boolean wasPaused) {
     ClusterBuilder cluster =
-        aCluster(Policy.ASYNC.withLease(LeaseTerms.DEFAULT)).withPrimary("a").withStandby("b");
+        aCluster(withLease(Policy.ASYNC, LeaseTerms.DEFAULT)).withPrimary("a").withStandby("b");
     (wasPaused ? cluster.paused().resumed() : cluster)
         .begin()
         .silent("a", 60_000)

@@ -17,6 +17,7 @@ import dev.primacy.core.observation.VerdictWithEvidence;
 import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.operation.OperationProblem.Kind;
 import dev.primacy.core.operation.Switchover;
+import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.NoActionReason;
 import java.util.Optional;
@@ -122,7 +123,7 @@ final class SlowShutdownTest {
 
   private VerdictWithEvidence judged() {
     ClusterView view = cluster.view();
-    return new FailureDetector(view.observationsByNode(), 3, view.times(), view.now())
+    return new FailureDetector(view.observationsByNode(), 3, view.times(), view.now(), Safeguards.ALL)
         .judge(
             Texts.node("a"),
             view.state().primaryEpochs().getLast().grant(),

@@ -1,6 +1,7 @@
 package dev.primacy.core.decision;
 
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
+import static dev.primacy.core.given.Policies.withLease;
 import static dev.primacy.core.given.PrimaryBuilder.aPrimary;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -37,7 +38,7 @@ final class WatchdogRuleTest {
 
   private final ClusterBuilder cluster =
       aCluster(
-              Policy.ASYNC.withLease(
+              withLease(Policy.ASYNC, 
                   LeaseTerms.ofLength(Duration.ofSeconds(5)).withWatchdogRequired(true)))
           .withPrimary("a")
           .withStandby("b");
@@ -85,7 +86,7 @@ final class WatchdogRuleTest {
   @Test
   void aPolicyThatAcceptsTheLeaseAloneDoesNotWaitForAWatchdog() {
     ClusterBuilder plain =
-        aCluster(Policy.ASYNC.withLease(LeaseTerms.ofLength(Duration.ofSeconds(5))))
+        aCluster(withLease(Policy.ASYNC, LeaseTerms.ofLength(Duration.ofSeconds(5))))
             .withPrimary("a")
             .withStandby("b")
             .facts("a", f -> f.watchdog(ARMED));

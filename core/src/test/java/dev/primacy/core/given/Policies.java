@@ -1,7 +1,11 @@
 package dev.primacy.core.given;
 
+import dev.primacy.core.cluster.LossPolicy;
+import dev.primacy.core.cluster.Policy.Budget;
 import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.durability.LeaseTerms;
 import java.time.Duration;
+import java.util.Optional;
 
 /** Policies that differ from the default one in a single subject. */
 public final class Policies {
@@ -31,5 +35,33 @@ public final class Policies {
         usual.isolationLimit(),
         remoteApply,
         false);
+  }
+
+  public static Policy withLoss(Policy policy, LossPolicy loss) {
+    return copy(policy, loss, policy.lease(), policy.budget());
+  }
+
+  public static Policy withLease(Policy policy, LeaseTerms lease) {
+    return copy(policy, policy.loss(), Optional.of(lease), policy.budget());
+  }
+
+  public static Policy withBudget(Policy policy, Budget budget) {
+    return copy(policy, policy.loss(), policy.lease(), budget);
+  }
+
+  private static Policy copy(
+      Policy policy, LossPolicy loss, Optional<LeaseTerms> lease, Budget budget) {
+    return new Policy(
+        policy.required(),
+        policy.asyncFallback(),
+        loss,
+        policy.times(),
+        lease,
+        budget,
+        policy.isolationLimit(),
+        policy.remoteApply(),
+        policy.otherZone(),
+        policy.replacesSickPrimary(),
+        policy.analyzes());
   }
 }

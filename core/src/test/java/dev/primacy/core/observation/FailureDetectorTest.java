@@ -15,6 +15,7 @@ import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.VolumeSample;
+import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
 import java.util.List;
@@ -101,7 +102,7 @@ final class FailureDetectorTest {
         node.equals(SUSPECT) ? known.withVolumes(slow, ago(millisAgo), Times.DEFAULT) : known);
 
     VerdictWithEvidence judgement =
-        new FailureDetector(all, 3, Times.DEFAULT, NOW)
+        new FailureDetector(all, 3, Times.DEFAULT, NOW, Safeguards.ALL)
             .judge(
                 SUSPECT,
                 OWN_ADMISSION,
@@ -141,9 +142,9 @@ final class FailureDetectorTest {
   void whoHeardItAndFellSilentMeetsNobodyAnyMore() {
     SortedMap<NodeId, NodeObservations> observationsByNode =
         observationsByNode("silent", "m1:refused:9 m2:refused:9", "b:999");
-    FailureDetector then = new FailureDetector(observationsByNode, 3, Times.DEFAULT, NOW);
+    FailureDetector then = new FailureDetector(observationsByNode, 3, Times.DEFAULT, NOW, Safeguards.ALL);
     FailureDetector later =
-        new FailureDetector(observationsByNode, 3, Times.DEFAULT, NOW.plus(Times.DEFAULT.silent()));
+        new FailureDetector(observationsByNode, 3, Times.DEFAULT, NOW.plus(Times.DEFAULT.silent()), Safeguards.ALL);
     Optional<MonoTime> since = Optional.of(ago(SUSPECTED_MILLIS_AGO));
     assertThat(then.judge(SUSPECT, OWN_ADMISSION, PrimaryAppointment.HELD, since).reachedByOthers())
         .isTrue();
@@ -242,7 +243,7 @@ final class FailureDetectorTest {
     SortedMap<NodeId, NodeObservations> observationsByNode =
         observationsByNode("unresponsive", probes, heard);
     assertThat(
-            new FailureDetector(observationsByNode, 3, Times.DEFAULT, NOW)
+            new FailureDetector(observationsByNode, 3, Times.DEFAULT, NOW, Safeguards.ALL)
                 .judge(SUSPECT, OWN_ADMISSION, PrimaryAppointment.HELD, Optional.of(ago(since)))
                 .verdict())
         .as(why)
@@ -261,7 +262,7 @@ final class FailureDetectorTest {
     SortedMap<NodeId, NodeObservations> observationsByNode =
         observationsByNode("never", "m1:mute:9 m2:timed_out:9", "nobody");
     assertThat(
-            new FailureDetector(observationsByNode, 3, Times.DEFAULT, NOW)
+            new FailureDetector(observationsByNode, 3, Times.DEFAULT, NOW, Safeguards.ALL)
                 .judge(SUSPECT, OWN_ADMISSION, PrimaryAppointment.HELD, Optional.of(ago(since)))
                 .verdict())
         .as(why)
@@ -273,7 +274,7 @@ final class FailureDetectorTest {
     SortedMap<NodeId, NodeObservations> observationsByNode =
         observationsByNode("silent", "m1:timed_out:9 m2:timed_out:9", "b:3000");
     assertThat(
-            new FailureDetector(observationsByNode, 3, Times.DEFAULT, NOW)
+            new FailureDetector(observationsByNode, 3, Times.DEFAULT, NOW, Safeguards.ALL)
                 .judge(SUSPECT, OWN_ADMISSION, PrimaryAppointment.HELD, Optional.of(ago(2000)))
                 .verdict())
         .isEqualTo(Verdict.UNREACHABLE);
@@ -296,7 +297,7 @@ final class FailureDetectorTest {
         observationsByNode("silent", probes, heard);
     MonoTime since = NOW.minusMillis(10_000);
     assertThat(
-            new FailureDetector(observationsByNode, 3, Times.DEFAULT, NOW)
+            new FailureDetector(observationsByNode, 3, Times.DEFAULT, NOW, Safeguards.ALL)
                 .judge(SUSPECT, OWN_ADMISSION, PrimaryAppointment.HELD, Optional.of(since))
                 .verdict())
         .as(why)
@@ -331,7 +332,7 @@ final class FailureDetectorTest {
     Optional<MonoTime> since =
         suspected ? Optional.of(ago(SUSPECTED_MILLIS_AGO)) : Optional.empty();
     return new FailureDetector(
-            observationsByNode(agent, probes, heard), managers, Times.DEFAULT, NOW)
+            observationsByNode(agent, probes, heard), managers, Times.DEFAULT, NOW, Safeguards.ALL)
         .judge(SUSPECT, OWN_ADMISSION, PrimaryAppointment.HELD, since);
   }
 

@@ -14,6 +14,7 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Incarnation;
+import dev.primacy.core.safeguard.Safeguards;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -42,7 +43,7 @@ final class PrimaryAppointmentTest {
   void aNodeThatIsBecomingPrimaryDoesNotCountAsFailed(
       String why, PrimaryAppointment appointment, String server, Verdict verdict) {
     VerdictWithEvidence judgement =
-        new FailureDetector(observationsByNode(server(server)), 3, Times.DEFAULT, ViewBuilder.NOW)
+        new FailureDetector(observationsByNode(server(server)), 3, Times.DEFAULT, ViewBuilder.NOW, Safeguards.ALL)
             .judge(NODE, 1, appointment, Optional.empty());
     assertThat(judgement.verdict()).as(why).isEqualTo(verdict);
     assertThat(judgement.isUnsuspicious())

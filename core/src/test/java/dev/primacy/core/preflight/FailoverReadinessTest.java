@@ -1,6 +1,8 @@
 package dev.primacy.core.preflight;
 
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
+import static dev.primacy.core.given.Policies.withLease;
+import static dev.primacy.core.given.Policies.withLoss;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.candidate.CandidateRanking;
@@ -140,13 +142,13 @@ final class FailoverReadinessTest {
 
   @Test
   void anAsynchronousClusterNeedsAFenceAndALimitThatItsLoadAllows() {
-    Policy lag = Policy.ASYNC.withLoss(LossPolicy.ofLagLastSeen(50));
-    Policy leased = lag.withLease(LeaseTerms.DEFAULT);
+    Policy lag = withLoss(Policy.ASYNC, LossPolicy.ofLagLastSeen(50));
+    Policy leased = withLease(lag, LeaseTerms.DEFAULT);
     assertThat(underLoad(leased).blocker()).isEmpty();
     assertThat(underLoad(lag).blocker()).contains(Blocker.NO_FENCE);
-    assertThat(underLoad(lag.withLease(LeaseTerms.DEFAULT.withWatchdogRequired(true))).blocker())
+    assertThat(underLoad(withLease(lag, LeaseTerms.DEFAULT.withWatchdogRequired(true))).blocker())
         .contains(Blocker.NO_FENCE);
-    assertThat(underLoad(leased.withLossBound(50)).blocker()).contains(Blocker.LOSS_ABOVE_LIMIT);
+    assertThat(underLoad(withLoss(leased, LossPolicy.ofDataLoss(50))).blocker()).contains(Blocker.LOSS_ABOVE_LIMIT);
   }
 
   private static FailoverReadiness underLoad(Policy policy) {

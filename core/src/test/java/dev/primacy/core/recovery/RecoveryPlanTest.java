@@ -1,6 +1,7 @@
 package dev.primacy.core.recovery;
 
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
+import static dev.primacy.core.given.Policies.withLease;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
@@ -174,7 +175,7 @@ final class RecoveryPlanTest {
             NONE),
         arguments(
             "nobody acknowledges, and its lease may be over",
-            alone(Policy.ASYNC.withLease(LeaseTerms.DEFAULT)).sentTo("a b"),
+            alone(withLease(Policy.ASYNC, LeaseTerms.DEFAULT)).sentTo("a b"),
             "b",
             "PRIMARY_REPLACEABLE"),
         arguments(

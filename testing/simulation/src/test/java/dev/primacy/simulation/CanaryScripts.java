@@ -1,5 +1,6 @@
 package dev.primacy.simulation;
 
+import static dev.primacy.core.given.Policies.withLease;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.evidence.EpochCause;
@@ -334,7 +335,7 @@ final class CanaryScripts {
     new SimulatedOperator(stage.world())
         .inject(
             new ReplicatedCommand.ChangeConfiguration(
-                stage.state().policy().withLease(ScenarioDraft.leaseOf(300)),
+                withLease(stage.state().policy(), ScenarioDraft.leaseOf(300)),
                 stage.state().configuration().postgres()));
   }
 

@@ -267,7 +267,7 @@ class ServerReleaseIT {
 
   /** Lets go twice, as after a crash of the agent. */
   private static void letGo(TestServer server, boolean asPrimary) {
-    letGo(server, new LocalEffect.LetGo(asPrimary));
+    letGo(server, new LocalEffect.LetGo(asPrimary, Optional.empty()));
   }
 
   private static void letGo(TestServer server, LocalEffect.LetGo step) {

@@ -181,7 +181,7 @@ class OwnedSettingsWatchIT {
             ChangeKind.WAL_RETENTION,
             () -> {
               primary.local.setGoal(new Goal.Observe(true, true));
-              primary.refuses(new LocalEffect.LetGo(true));
+              primary.refuses(new LocalEffect.LetGo(true, Optional.empty()));
             });
     assertThat(primary.facts().trouble().orElseThrow()).contains("has not ended");
   }

@@ -13,6 +13,7 @@ import dev.primacy.postgres.session.ScramSecret;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.nio.file.Files;
 import java.nio.file.StandardOpenOption;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -84,7 +85,7 @@ public class SecretsInLogsIT {
 
       standby.local.setGoal(new Goal.Observe(false, true));
       TestCluster.await().until(() -> standby.local.gate().findUnfinishedChange().isEmpty());
-      standby.does(new LocalEffect.LetGo(false));
+      standby.does(new LocalEffect.LetGo(false, Optional.empty()));
       assertThat(Files.readString(standby.byHand().log())).doesNotContain("Hidden-1");
     }
   }

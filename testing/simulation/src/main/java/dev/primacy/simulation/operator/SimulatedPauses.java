@@ -55,7 +55,7 @@ public final class SimulatedPauses {
     if (ending) {
       // No check comes first, as if the operator gave up every node.
       inject(new ReplicatedCommand.ResumeCluster(Optional.empty()));
-      state.pauses().nodes().keySet().forEach(id -> inject(new ReplicatedCommand.ResumeNode(id)));
+      state.pauses().nodes().keySet().forEach(id -> inject(new ReplicatedCommand.ResumeNode(id, false)));
     } else if (state.isPaused()) {
       state
           .primary()
@@ -65,7 +65,7 @@ public final class SimulatedPauses {
               agent -> letCommitAlone(agent.host(), state),
               () -> inject(new ReplicatedCommand.ResumeCluster(Optional.empty())));
     } else if (state.pauses().isNodePaused(node)) {
-      inject(new ReplicatedCommand.ResumeNode(node));
+      inject(new ReplicatedCommand.ResumeNode(node, false));
     } else if (random.chance(0.6)) {
       inject(
           new ReplicatedCommand.BeginPause(

@@ -1,8 +1,11 @@
 package dev.primacy.simulation.transcript;
 
+import static dev.primacy.core.given.Policies.withLease;
+import static dev.primacy.core.given.Policies.withLoss;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.cluster.LossPolicy;
 import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.given.Texts;
@@ -77,9 +80,7 @@ final class ScenarioTest {
       }
       case "leased" -> {
         return founded(
-            Policy.ASYNC
-                .withLease(LeaseTerms.ofLength(Duration.ofSeconds(5)))
-                .withLossBound(1_300_000),
+            withLoss(withLease(Policy.ASYNC, LeaseTerms.ofLength(Duration.ofSeconds(5))), LossPolicy.ofDataLoss(1_300_000)),
             words);
       }
       case "until" ->
