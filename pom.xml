@@ -477,6 +477,17 @@
                 </configuration>
               </execution>
               <execution>
+                <id>lint: fix what ShellCheck or Ruff reports above</id>
+                <phase>initialize</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <executable>sh</executable>
+                  <commandlineArgs>.ci/lint</commandlineArgs>
+                </configuration>
+              </execution>
+              <execution>
                 <id>tools: install what is named above, or let .ci/run do it</id>
                 <phase>pre-integration-test</phase>
                 <goals>

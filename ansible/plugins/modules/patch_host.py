@@ -85,7 +85,7 @@ def list_held_packages():
 
 
 class Apt:
-    UPGRADE = ["upgrade", "--with-new-pkgs"]  # a new kernel is a new package; this never removes one
+    UPGRADE = ("upgrade", "--with-new-pkgs")  # a new kernel is a new package; this never removes one
 
     def _run(self, *arguments):
         # The package postgresql would bring the next major version, which may start a server of its own.

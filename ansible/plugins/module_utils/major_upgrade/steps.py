@@ -82,8 +82,8 @@ class Steps:
         write(WORK / "primacy.yaml", new_text)
         run("primacy", "check-config", "--config", WORK / "primacy.yaml", root=True, PRIMACY_CACHE="off")
         if is_primary:
-            return dict(wait=wait, report=[f"Clients will wait about {wait:.0f} s, of which pg_upgrade takes {pg_upgrade:.0f}. "
-                                           "Under heavy writes, the shutdown of the old server adds to that."])
+            return dict(wait=wait, report=[(f"Clients will wait about {wait:.0f} s, of which pg_upgrade takes {pg_upgrade:.0f}. "
+                                            "Under heavy writes, the shutdown of the old server adds to that.")])
         if not why_cloned:
             return {}
         megabytes = int(old.ask("select sum(pg_tablespace_size(oid)) from pg_tablespace")) >> 20
@@ -173,7 +173,7 @@ class Steps:
             return
         wal = self.progress["wal"]
         with as_root():
-            source = open(catalogs, "rb")
+            source = open(catalogs, "rb")  # noqa: SIM115 - it is opened as root, and read as postgres
             os.unlink(catalogs)
         with source:
             standbys.unpack(self.old, self.new, source, wal and Path(wal), WORK / "standby-files")

@@ -92,7 +92,7 @@ def scram(password, iterations, salt):
     salted = hashlib.pbkdf2_hmac("sha256", prepared(password).encode(), salt, iterations)
     stored_key = hashlib.sha256(hmac.digest(salted, b"Client Key", "sha256")).digest()
     parts = [base64.b64encode(part).decode() for part in (salt, stored_key, hmac.digest(salted, b"Server Key", "sha256"))]
-    return "SCRAM-SHA-256$%d:%s$%s:%s" % (iterations, *parts)
+    return "SCRAM-SHA-256${:d}:{}${}:{}".format(iterations, *parts)
 
 
 def secret_for(password, current):

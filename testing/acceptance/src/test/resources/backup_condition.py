@@ -20,7 +20,7 @@ class Port(http.server.BaseHTTPRequestHandler):
 
 def exit_code_after(*given):
     answers[:] = given
-    return subprocess.run([sys.executable, "-I", "roles/backup/files/is_primary.py"]).returncode
+    return subprocess.run([sys.executable, "-I", "roles/backup/files/is_primary.py"], check=False).returncode
 
 
 class BackupCondition(unittest.TestCase):
