@@ -5,7 +5,7 @@ MVN ?= mvn -B
 ONE  = -Dsurefire.failIfNoSpecifiedTests=false -Dmaven.test.redirectTestOutputToFile=false
 
 .DEFAULT_GOAL := help
-.PHONY: help test verify full nightly it packages release simulate fuzz approve format check demo
+.PHONY: help test verify full nightly coverage it packages release simulate fuzz approve format check demo
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z]+:.*## / { printf "  %-10s%s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -21,6 +21,9 @@ full: ## all checks, and a real test of each feature; needs root and the tools o
 
 nightly: ## the same, and the long variants
 	$(MVN) clean verify -Pfull,nightly
+
+coverage: ## `full`, and a report of the code that it runs, in target/coverage
+	$(MVN) clean verify -Pfull,coverage; code=$$?; testing/coverage/jacoco report && exit $$code
 
 it: ## one integration test (IN=agent TEST=StandbyPromoterIT)
 	$(MVN) -pl $(IN) -am verify -Dtest=none $(ONE) -Dit.test='$(TEST)' -Dit.tags='(any() | none())' \

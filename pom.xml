@@ -68,6 +68,7 @@
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
     <archunit.version>1.5.0</archunit.version>
+    <jacoco.version>0.8.16</jacoco.version>
     <errorprone.version>2.50.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
     <google-java-format.version>2.0.0</google-java-format.version>
@@ -78,9 +79,12 @@
     <!-- An option for the JVMs of tests. .ci/run sets it where the kernel has transparent huge pages. -->
     <huge.pages/>
 
+    <!-- Options for the JVMs of tests. The profile `coverage` sets them. -->
+    <coverage.agents/>
+
     <!-- For Surefire, which runs every *Test, and Failsafe, which runs the *IT that have these tags. -->
     <it.tags>basic</it.tags>
-    <argLine>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+UseSerialGC ${test.jvm} ${huge.pages} -Dslf4j.internal.verbosity=ERROR</argLine>
+    <argLine>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+UseSerialGC ${test.jvm} ${huge.pages} ${coverage.agents} -Dslf4j.internal.verbosity=ERROR</argLine>
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- Prints the failures and one total for each module, but no line for each class of unit tests. -->
     <test.totalsOnly>true</test.totalsOnly>
@@ -516,6 +520,74 @@
       <properties>
         <it.tags>(any() | none())</it.tags>
       </properties>
+    </profile>
+    <profile>
+      <!-- For `make coverage`. It can be added to any level of tests. -->
+      <id>coverage</id>
+      <properties>
+        <coverage.directory>${maven.multiModuleProjectDirectory}/target/coverage</coverage.directory>
+        <coverage.recorder>-javaagent:${coverage.directory}/recorder.jar=${coverage.directory}/data</coverage.recorder>
+        <coverage.agents>-javaagent:${coverage.directory}/jacoco-agent.jar=output=none,includes=dev.primacy.*,excludes=dev.primacy.*.v1.*:dev.primacy.simulation.* ${coverage.recorder}</coverage.agents>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <inherited>false</inherited>
+            <executions>
+              <execution>
+                <id>run-time</id>
+                <phase>none</phase>
+              </execution>
+              <execution>
+                <id>jacoco</id>
+                <phase>initialize</phase>
+                <goals>
+                  <goal>copy</goal>
+                </goals>
+                <configuration>
+                  <outputDirectory>${coverage.directory}</outputDirectory>
+                  <overWriteReleases>true</overWriteReleases>
+                  <artifactItems>
+                    <artifactItem>
+                      <groupId>org.jacoco</groupId>
+                      <artifactId>org.jacoco.agent</artifactId>
+                      <version>${jacoco.version}</version>
+                      <classifier>runtime</classifier>
+                      <destFileName>jacoco-agent.jar</destFileName>
+                    </artifactItem>
+                    <artifactItem>
+                      <groupId>org.jacoco</groupId>
+                      <artifactId>org.jacoco.cli</artifactId>
+                      <version>${jacoco.version}</version>
+                      <classifier>nodeps</classifier>
+                      <destFileName>jacoco-cli.jar</destFileName>
+                    </artifactItem>
+                  </artifactItems>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <inherited>false</inherited>
+            <executions>
+              <execution>
+                <id>prepare the measurement of coverage</id>
+                <phase>generate-resources</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <executable>sh</executable>
+                  <commandlineArgs>testing/coverage/jacoco prepare</commandlineArgs>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- For `mvn -pl packages -am package -DskipTests`. -->

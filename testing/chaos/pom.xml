@@ -191,5 +191,42 @@
         </plugins>
       </build>
     </profile>
+    <profile>
+      <!-- The tests start an instrumented copy of the program. -->
+      <id>coverage</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>instrument</id>
+                <phase>pre-integration-test</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <executable>sh</executable>
+                  <commandlineArgs>../coverage/jacoco instrument</commandlineArgs>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <configuration>
+              <systemPropertyVariables>
+                <primacy.launcher>${coverage.directory}/program/primacy</primacy.launcher>
+                <primacy.program>${coverage.directory}/program/cli/target</primacy.program>
+              </systemPropertyVariables>
+              <environmentVariables>
+                <PRIMACY_JAVA_OPTS>${huge.pages} ${coverage.recorder}</PRIMACY_JAVA_OPTS>
+              </environmentVariables>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
   </profiles>
 </project>

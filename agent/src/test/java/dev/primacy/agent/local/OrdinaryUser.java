@@ -9,6 +9,7 @@ import dev.primacy.os.linux.Libc;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.management.ManagementFactory;
 import java.lang.reflect.Method;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -100,21 +101,26 @@ public final class OrdinaryUser implements BeforeAllCallback, InvocationIntercep
   }
 
   private static List<String> command(Path copies) throws IOException {
-    return List.of(
-        "setpriv",
-        "--reuid=" + USER,
-        "--regid=" + USER,
-        "--clear-groups",
-        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-        "--enable-native-access=ALL-UNNAMED",
-        "--sun-misc-unsafe-memory-access=allow",
-        "-Xmx256m",
-        "-D%s=%s".formatted(TestPostgres.OPTION, System.getProperty(TestPostgres.OPTION, "")),
-        "-XX:+UseSerialGC",
-        "-XX:TieredStopAtLevel=1",
-        "-cp",
-        copyOfClassPath(copies),
-        OrdinaryUserRun.class.getName());
+    List<String> command =
+        new ArrayList<>(
+            List.of(
+                "setpriv",
+                "--reuid=" + USER,
+                "--regid=" + USER,
+                "--clear-groups",
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "--enable-native-access=ALL-UNNAMED",
+                "--sun-misc-unsafe-memory-access=allow",
+                "-Xmx256m",
+                "-D%s=%s".formatted(TestPostgres.OPTION, System.getProperty(TestPostgres.OPTION, "")),
+                "-XX:+UseSerialGC",
+                "-XX:TieredStopAtLevel=1"));
+    // These Java agents measure the coverage.
+    ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+        .filter(option -> option.startsWith("-javaagent:") && option.contains("/target/coverage/"))
+        .forEach(command::add);
+    command.addAll(List.of("-cp", copyOfClassPath(copies), OrdinaryUserRun.class.getName()));
+    return command;
   }
 
   /**

@@ -90,7 +90,7 @@ record Run(int exit, List<String> out, List<String> err) {
     List<Path> caches = StartupCacheTraining.listCacheFiles(directory.resolve("program/lib"));
     Path cache = arguments[0].equals("manager") ? caches.getFirst() : caches.getLast();
     if (Files.exists(cache)) {
-      environment.put("PRIMACY_JAVA_OPTS", JVM_OPTIONS + " -XX:AOTCache=" + cache);
+      environment.put("PRIMACY_JAVA_OPTS", "-XX:AOTCache=" + cache);
     }
     return start(command, environment);
   }
@@ -156,8 +156,9 @@ record Run(int exit, List<String> out, List<String> err) {
       builder.environment().keySet().removeIf(Started::leadsElsewhere);
       builder.environment().put("PRIMACY_JAVA_HOME", System.getProperty("java.home", ""));
       builder.environment().put("PRIMACY_CACHE", "off");
-      builder.environment().put("PRIMACY_JAVA_OPTS", JVM_OPTIONS);
       builder.environment().putAll(environment);
+      // The start-up caches were made with the build's options, and fit only with them.
+      builder.environment().merge("PRIMACY_JAVA_OPTS", JVM_OPTIONS, (own, all) -> all + " " + own);
       process = builder.start();
     }
 
