@@ -123,6 +123,7 @@
             <configuration>
               <systemPropertyVariables>
                 <raft.rounds>10</raft.rounds>
+                <raft.seed>fresh</raft.seed>
               </systemPropertyVariables>
             </configuration>
           </plugin>

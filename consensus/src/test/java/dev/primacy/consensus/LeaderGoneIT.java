@@ -64,7 +64,7 @@ final class LeaderGoneIT {
 
       assertThat(group.millisToLeaderSince(killed)).isLessThan(HALF_MILLIS);
       group.submit(group.leader(), 1);
-      group.awaitState(6);
+      group.awaitState(31 * 5 + 1); // as WatchedMachine computes it
     }
   }
 

@@ -30,12 +30,20 @@ final class AppliedEntries {
     }
   }
 
-  synchronized void onAnswer(long command, SubmissionResult<Boolean> answer) {
+  void onAnswer(long command, SubmissionResult<Boolean> answer) {
     if (answer instanceof SubmissionResult.Applied<Boolean> applied) {
-      acknowledgedAt.put(command, applied.index());
+      onAcknowledged(command, applied.index());
     } else if (!(answer instanceof SubmissionResult.Unknown)) {
-      refused.add(command);
+      onRefused(command);
     }
+  }
+
+  synchronized void onAcknowledged(long command, long index) {
+    acknowledgedAt.put(command, index);
+  }
+
+  synchronized void onRefused(long command) {
+    refused.add(command);
   }
 
   synchronized int countAcknowledged() {

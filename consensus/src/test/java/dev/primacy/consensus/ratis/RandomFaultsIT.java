@@ -26,6 +26,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -36,6 +37,15 @@ import org.junit.jupiter.api.io.TempDir;
  * the order, victims and lengths of the faults. A seed does not repeat the timing of the threads.
  */
 final class RandomFaultsIT {
+
+  /** With these, a short run has many elections, snapshots and purges. */
+  static final Map<String, String> SETTINGS =
+      Map.of(
+          "raft.server.rpc.timeout.min", "300ms",
+          "raft.server.rpc.timeout.max", "600ms",
+          "raft.server.log.segment.size.max", "2KB",
+          "raft.server.snapshot.auto.trigger.threshold", "100",
+          "raft.server.log.purge.preservation.log.num", "50");
 
   private static final List<String> MEMBERS = List.of("m1", "m2", "m3");
   private static final Duration PATIENCE = Duration.ofMinutes(1);
@@ -52,7 +62,8 @@ final class RandomFaultsIT {
     MISS_A_PURGED_LOG
   }
 
-  private final Random random = new Random(Long.getLong("raft.seed", 1));
+  @RegisterExtension private final FaultSeed seed = new FaultSeed();
+
   private final AppliedEntries entries = new AppliedEntries();
   private final Map<String, TestGroup.Running> running = new ConcurrentHashMap<>();
   private final Map<TestGroup.Running, Semaphore> permits = new ConcurrentHashMap<>();
@@ -67,12 +78,7 @@ final class RandomFaultsIT {
   void startWritingToThreeMembers() throws IOException {
     group = TestGroup.of(directory, MEMBERS.size());
     network = group.network();
-    // A short run then has many elections, snapshots and purges.
-    network.set("raft.server.rpc.timeout.min", "300ms");
-    network.set("raft.server.rpc.timeout.max", "600ms");
-    network.set("raft.server.log.segment.size.max", "2KB");
-    network.set("raft.server.snapshot.auto.trigger.threshold", "100");
-    network.set("raft.server.log.purge.preservation.log.num", "50");
+    SETTINGS.forEach(network::set);
     startAll();
     var _ = writer.scheduleWithFixedDelay(this::submitToAll, 0, 10, TimeUnit.MILLISECONDS);
     awaitCommits();
@@ -87,11 +93,12 @@ final class RandomFaultsIT {
 
   @Test
   void allApplyTheSameEntriesAndKeepEachAcknowledgedOne() throws IOException {
+    Random random = seed.createRandom();
     List<Fault> faults = new ArrayList<>(List.of(Fault.values()));
-    for (int round = 0; round < Integer.getInteger("raft.rounds", 1); round++) {
+    for (int round = 0; round < FaultSeed.ROUNDS; round++) {
       Collections.shuffle(faults, random);
       for (Fault fault : faults) {
-        inject(fault);
+        inject(fault, random);
         long end = commands.get() + 30 + random.nextInt(400);
         awaitUnharmed("the end of the fault", () -> commands.get() > end);
         // Otherwise the next fault comes on top.
@@ -118,7 +125,7 @@ final class RandomFaultsIT {
         .containsAnyOf("in place of", "the state before");
   }
 
-  private void inject(Fault fault) throws IOException {
+  private void inject(Fault fault, Random random) throws IOException {
     int place = random.nextInt(MEMBERS.size());
     String any = MEMBERS.get(place);
     String other = MEMBERS.get((place + 1 + random.nextInt(2)) % MEMBERS.size());
