@@ -44,17 +44,18 @@
     <release.phase>none</release.phase>
 
     <ratis.version>3.3.0</ratis.version>
-    <postgresql.version>42.7.14</postgresql.version>
+    <postgresql.version>42.7.15</postgresql.version>
     <checker-qual.version>3.55.1</checker-qual.version>
-    <grpc.version>1.83.1</grpc.version>
+    <grpc.version>1.85.1</grpc.version>
     <protobuf.version>4.36.2</protobuf.version>
     <common-protos.version>2.80.0</common-protos.version>
-    <gson.version>2.14.0</gson.version>
-    <guava.version>33.6.0-jre</guava.version>
-    <micrometer.version>1.17.2</micrometer.version>
-    <prometheus.version>1.7.0</prometheus.version>
+    <gson.version>2.15.0</gson.version>
+    <guava.version>33.8.0-jre</guava.version>
+    <errorprone-annotations.version>2.52.0</errorprone-annotations.version>
+    <micrometer.version>1.18.0</micrometer.version>
+    <prometheus.version>1.10.0</prometheus.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <logback.version>1.6.6</logback.version>
+    <logback.version>1.6.8</logback.version>
     <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <picocli.version>4.7.7</picocli.version>
@@ -67,10 +68,10 @@
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
-    <archunit.version>1.5.0</archunit.version>
+    <archunit.version>1.5.1</archunit.version>
     <jacoco.version>0.8.16</jacoco.version>
     <errorprone.version>2.50.0</errorprone.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <google-java-format.version>2.0.0</google-java-format.version>
 
     <!-- Most tests end before the JVM's second tier would pay off, and it competes with the tested processes. -->
@@ -142,6 +143,12 @@
         <groupId>com.google.guava</groupId>
         <artifactId>guava</artifactId>
         <version>${guava.version}</version>
+      </dependency>
+      <dependency>
+        <!-- The version that Guava was built for. gRPC and Gson name an older one. -->
+        <groupId>com.google.errorprone</groupId>
+        <artifactId>error_prone_annotations</artifactId>
+        <version>${errorprone-annotations.version}</version>
       </dependency>
       <dependency>
         <groupId>org.apache.ratis</groupId>

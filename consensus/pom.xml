@@ -54,7 +54,6 @@
       <!-- The annotations in Ratis' shaded gRPC. Without them, javac prints warnings. -->
       <groupId>com.google.errorprone</groupId>
       <artifactId>error_prone_annotations</artifactId>
-      <version>${errorprone.version}</version>
       <scope>provided</scope>
     </dependency>
     <dependency>
