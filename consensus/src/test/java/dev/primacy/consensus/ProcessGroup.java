@@ -215,7 +215,9 @@ public final class ProcessGroup implements AutoCloseable {
     return Objects.requireNonNull(running.get(id));
   }
 
-  /** Sends SIGKILL to the processes, and waits until they have ended and all their lines are read. */
+  /**
+   * Sends SIGKILL to the processes, and waits until they have ended and all their lines are read.
+   */
   public void kill(String... ids) {
     // Process.destroyForcibly would also discard the lines that are still in the pipe.
     for (String id : ids) {

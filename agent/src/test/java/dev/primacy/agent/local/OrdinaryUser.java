@@ -112,7 +112,8 @@ public final class OrdinaryUser implements BeforeAllCallback, InvocationIntercep
                 "--enable-native-access=ALL-UNNAMED",
                 "--sun-misc-unsafe-memory-access=allow",
                 "-Xmx256m",
-                "-D%s=%s".formatted(TestPostgres.OPTION, System.getProperty(TestPostgres.OPTION, "")),
+                "-D%s=%s"
+                    .formatted(TestPostgres.OPTION, System.getProperty(TestPostgres.OPTION, "")),
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1"));
     // These Java agents measure the coverage.

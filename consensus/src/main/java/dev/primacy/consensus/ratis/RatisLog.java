@@ -20,6 +20,7 @@ import dev.primacy.consensus.transport.MemberCheckService;
 import dev.primacy.consensus.transport.RaftAppendLock;
 import dev.primacy.consensus.transport.RaftPortLimiter;
 import dev.primacy.consensus.transport.RaftPortSecurity;
+import dev.primacy.consensus.transport.RaftRecipientCheck;
 import dev.primacy.consensus.transport.RaftRevocationCheck;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.os.BackgroundTask;
@@ -190,6 +191,7 @@ public final class RatisLog<E, S, R> implements ReplicatedLog<E, S, R> {
                   MemberCheckService.createService(crashDetector::answerCheck, comparison::answer));
           services.intercept(appendLock);
           hooks.interceptors().forEach(services::intercept);
+          services.intercept(new RaftRecipientCheck(directory.self()));
           tls.ifPresent(own -> services.intercept(new RaftRevocationCheck(own.revoked())));
           return services.intercept(
               new RaftPortSecurity.CallFilter()); // the last one is called first

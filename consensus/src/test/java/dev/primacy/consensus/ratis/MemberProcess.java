@@ -45,8 +45,8 @@ public final class MemberProcess implements LogListener<Long> {
       throw new IOException(opening.toString());
     }
     WatchedMachine machine =
-        new WatchedMachine(
-            entry -> say("applied " + entry.index() + " " + entry.before() + " " + entry.command()));
+        new WatchedMachine(entry ->
+            say("applied " + entry.index() + " " + entry.before() + " " + entry.command()));
     MemberTestHooks hooks = withSettings(List.of(args).subList(3, args.length));
     try (RatisLog<Long, Long, Boolean> log =
         RatisLog.open(ready, machine, Optional.empty(), ElectionTimeout.DEFAULT, hooks)) {
@@ -73,13 +73,15 @@ public final class MemberProcess implements LogListener<Long> {
     BufferedReader in = new BufferedReader(new InputStreamReader(System.in, UTF_8));
     for (String line = in.readLine(); line != null; line = in.readLine()) {
       String[] request = line.split(" ", 2);
-      answer(request[1].split(" ", -1)).thenAccept(text -> say("answer " + request[0] + " " + text));
+      answer(request[1].split(" ", -1))
+          .thenAccept(text -> say("answer " + request[0] + " " + text));
     }
   }
 
   private CompletionStage<String> answer(String[] words) {
     return switch (words[0]) {
-      case "submit" -> log.submit(Long.valueOf(words[1])).thenApply(MemberProcess::formatSubmission);
+      case "submit" ->
+          log.submit(Long.valueOf(words[1])).thenApply(MemberProcess::formatSubmission);
       case "add" ->
           log.addMember(new Member(new ManagerId(words[1]), Long.parseLong(words[2]), words[3], ""))
               .thenApply(MemberProcess::formatChange);

@@ -92,6 +92,27 @@ final class OverwrittenEntryTest {
     }
   }
 
+  /** Otherwise a replaced leader could commit with a member that has forgotten the later terms. */
+  @Test
+  void aNewIncarnationAcknowledgesNothingForTheOldOne(@TempDir Path directory) throws IOException {
+    try (TestGroup group = TestGroup.of(directory, 3)) {
+      ManagedChannel channel = connectTo(group.startNewcomer("m1", 2).address());
+      RaftServer.Division follower = group.division("m1");
+      RaftRpcRequestProto toNew = address("m2.1", follower);
+      RaftRpcRequestProto toOld =
+          toNew.toBuilder().setReplyId(ByteString.copyFromUtf8("m1.1")).build();
+
+      assertThat(send(channel, toOld, request(1).addEntries(entry(1, 0, NEVER_COMMITTED))))
+          .failsWithin(TestGroup.PATIENCE)
+          .withThrowableThat()
+          .withMessageContaining("this address now belongs to m1.2");
+
+      assertThat(follower.getRaftLog().getNextIndex()).isZero();
+      var own = send(channel, toNew, request(2).addEntries(entry(2, 0, 1))).join();
+      assertThat(own.getServerReply().getSuccess()).isTrue();
+    }
+  }
+
   /** A member that has led a new group for a moment would otherwise never get another entry. */
   @Test
   void aHeartbeatWithoutAPreviousEntryCommitsNothing(@TempDir Path directory) throws IOException {
@@ -252,8 +273,12 @@ final class OverwrittenEntryTest {
   }
 
   private ManagedChannel connectTo(RaftServer.Division member) {
+    return connectTo(member.getPeer().getAddress());
+  }
+
+  private ManagedChannel connectTo(String target) {
     return channels.computeIfAbsent(
-        member.getPeer().getAddress(),
+        target,
         address ->
             NettyChannelBuilder.forTarget(address)
                 .usePlaintext()
@@ -264,9 +289,14 @@ final class OverwrittenEntryTest {
   /** Sends the request on a stream of its own. */
   private CompletableFuture<AppendEntriesReplyProto> send(
       RaftServer.Division follower, AppendEntriesRequestProto.Builder request) {
+    return send(connectTo(follower), address("m2.1", follower), request);
+  }
+
+  private CompletableFuture<AppendEntriesReplyProto> send(
+      ManagedChannel channel, RaftRpcRequestProto header, AppendEntriesRequestProto.Builder request) {
     CompletableFuture<AppendEntriesReplyProto> reply = new CompletableFuture<>();
     var stream =
-        RaftServerProtocolServiceGrpc.newStub(connectTo(follower))
+        RaftServerProtocolServiceGrpc.newStub(channel)
             .withDeadlineAfter(TestGroup.PATIENCE)
             .appendEntries(
                 new StreamObserver<>() {
@@ -283,7 +313,7 @@ final class OverwrittenEntryTest {
                   @Override
                   public void onCompleted() {}
                 });
-    stream.onNext(request.setServerRequest(address("m2.1", follower)).build());
+    stream.onNext(request.setServerRequest(header).build());
     return reply;
   }
 

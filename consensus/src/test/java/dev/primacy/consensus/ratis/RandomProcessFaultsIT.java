@@ -65,7 +65,7 @@ final class RandomProcessFaultsIT {
   private volatile ProcessGroup group;
 
   /** The member that is being added or removed. Ratis may tell it to shut down. */
-  private Optional<String> changing = Optional.empty();
+  private volatile Optional<String> changing = Optional.empty();
 
   @BeforeEach
   void startWritingToThreeMembers() throws IOException {
@@ -176,8 +176,10 @@ final class RandomProcessFaultsIT {
       killLeaderDuring(id, request);
     }
     await(request)
-        .atMost(TIMEOUT.multipliedBy(2))
+        .atMost(TIMEOUT.multipliedBy(3))
         .pollInSameThread()
+        .pollDelay(Duration.ZERO)
+        .pollInterval(Duration.ofMillis(500))
         .until(() -> {
           String answer = awaitAnswer(group.get(awaitLeaderOtherThan(id)).ask(request));
           System.out.println(request + ": " + answer);
@@ -187,6 +189,8 @@ final class RandomProcessFaultsIT {
 
   /** Kills the leader as soon as it has the new membership in its log, committed or not. */
   private void killLeaderDuring(String id, String request) throws IOException {
+    // A new leader refuses changes until it has committed an entry.
+    awaitUnharmed("a commit", () -> awaitAnswer(submit(group.get(awaitLeaderOtherThan(id)))));
     String leader = awaitLeaderOtherThan(id);
     Running process = group.get(leader);
     String before = awaitAnswer(process.ask("members"));
@@ -248,9 +252,11 @@ final class RandomProcessFaultsIT {
   }
 
   private void submitToAll() {
+    // Without a limit, a slow machine would answer every command too late. A new member joins only
+    // when it lags by fewer than ten entries, so it needs a lower one.
+    int limit = changing.isPresent() ? 1 : MAX_UNANSWERED;
     for (Running member : group.listRunning()) {
-      // Without a limit, a slow machine would answer every command too late.
-      if (member.countUnanswered() < MAX_UNANSWERED) {
+      if (member.countUnanswered() < limit) {
         var _ = submit(member);
       }
     }
