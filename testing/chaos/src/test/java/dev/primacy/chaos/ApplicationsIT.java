@@ -218,7 +218,9 @@ class ApplicationsIT {
   @Test
   void checksAloneKeepClientsWhileAnAgentRestarts() throws Exception {
     PlannedNode primary = cluster.plan().node(cluster.findPrimary());
-    try (OtherProgram proxy = haProxy("3s")) {
+    // The file that Ansible installs tolerates more failed checks than the guide's.
+    String asInstalled = formatHaProxyFile("3s").replace("fall 3", "fall 6");
+    try (OtherProgram proxy = startHaProxy(asInstalled)) {
       awaitProxyLeadsTo(primary.id());
       try (Connection client = connect(PROXY)) {
         ProcessHandle agent = cluster.agent(primary.id()).orElseThrow();
