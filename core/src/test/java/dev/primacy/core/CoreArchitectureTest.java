@@ -17,6 +17,9 @@ import com.tngtech.archunit.core.domain.properties.HasParameterTypes;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
+import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.decision.Decision;
+import dev.primacy.core.view.NoActionReason;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -149,6 +152,24 @@ final class CoreArchitectureTest {
   private static final ArchRule HAS_NO_CYCLES =
       slices().matching("dev.primacy.core.(*)..").should().beFreeOfCycles().allowEmptyShould(true);
 
+  private static final ArchRule DECIDES_IN_ONE_PACKAGE =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage("dev.primacy.core.decision..")
+          .should()
+          .accessTargetWhere(constructorOf(Decision.class));
+
+  // A preflight check builds the command that it has checked.
+  private static final ArchRule ONLY_DECISIONS_AND_PREFLIGHTS_CREATE_COMMANDS =
+      noClasses()
+          .that()
+          .resideOutsideOfPackages(
+              "dev.primacy.core.decision..",
+              "dev.primacy.core.preflight..",
+              "dev.primacy.core.cluster..")
+          .should()
+          .accessTargetWhere(constructorOf(ReplicatedCommand.class));
+
   static List<ArchRule> rules() {
     return List.of(
         STANDS_ON_A_SMALL_PART_OF_THE_JDK,
@@ -157,6 +178,8 @@ final class CoreArchitectureTest {
         ITERATES_IN_ONE_ORDER,
         HOLDS_NO_STATIC_STATE,
         IS_CLOSED,
+        DECIDES_IN_ONE_PACKAGE,
+        ONLY_DECISIONS_AND_PREFLIGHTS_CREATE_COMMANDS,
         HAS_NO_CYCLES);
   }
 
@@ -180,6 +203,8 @@ final class CoreArchitectureTest {
         Arguments.of(ITERATES_IN_ONE_ORDER, Grouped.class),
         Arguments.of(ITERATES_IN_ONE_ORDER, Coded.class),
         Arguments.of(HOLDS_NO_STATIC_STATE, Remembered.class),
+        Arguments.of(DECIDES_IN_ONE_PACKAGE, Deciding.class),
+        Arguments.of(ONLY_DECISIONS_AND_PREFLIGHTS_CREATE_COMMANDS, Commanding.class),
         Arguments.of(IS_CLOSED, Open.class));
   }
 
@@ -220,6 +245,14 @@ final class CoreArchitectureTest {
 
   private static DescribedPredicate<JavaAccess<?>> member(String owner, String... names) {
     return ofClass(owner).and(named(names));
+  }
+
+  private static DescribedPredicate<JavaAccess<?>> constructorOf(Class<?> type) {
+    return DescribedPredicate.describe(
+        "a " + type.getSimpleName() + " is created",
+        access ->
+            access.getName().equals("<init>")
+                && access.getTargetOwner().getName().startsWith(type.getName() + "$"));
   }
 
   private static DescribedPredicate<JavaAccess<?>> collector(String... names) {
@@ -299,6 +332,18 @@ final class CoreArchitectureTest {
   }
 
   static class Open {}
+
+  record Deciding(Decision decision) {
+    static Deciding hold() {
+      return new Deciding(new Decision.Hold(NoActionReason.NOTHING_TO_DO));
+    }
+  }
+
+  record Commanding(Supplier<ReplicatedCommand> command) {
+    static Commanding resume() {
+      return new Commanding(ReplicatedCommand.ResumeFailovers::new);
+    }
+  }
 
   record Allowed(SortedMap<String, Integer> lengths, List<String> names) {
     Allowed {

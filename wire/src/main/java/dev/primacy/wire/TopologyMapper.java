@@ -3,7 +3,7 @@ package dev.primacy.wire;
 import dev.primacy.api.v1.TimelineEnd;
 import dev.primacy.api.v1.TopologyNode;
 import dev.primacy.api.v1.TopologyPrimary;
-import dev.primacy.core.cluster.ClusterTopology;
+import dev.primacy.core.topology.ClusterTopology;
 import dev.primacy.core.wal.Position;
 
 /** Converts a topology to the API message for subscribers. */

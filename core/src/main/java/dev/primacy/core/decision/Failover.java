@@ -56,8 +56,8 @@ public final class Failover {
   private Failover() {}
 
   public static Decision decide(ClusterView view) {
-    return new OtherSite(view)
-        .findStepDown()
+    return new SiteStepDown(view)
+        .findCommand()
         .<Decision>map(Commit::new)
         .orElseGet(() -> continueOperation(view));
   }

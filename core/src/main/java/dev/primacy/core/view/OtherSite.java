@@ -1,53 +1,18 @@
 package dev.primacy.core.view;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.ReplicatedCommand.StepDown;
 import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.ObservedSource;
-import dev.primacy.core.operation.Operation;
 import dev.primacy.core.safeguard.Safeguard;
 import dev.primacy.core.wal.Timeline;
-import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Decides whether the other site has replaced this one. It is the <em>successor</em> if its history
+ * Tells whether the other site has replaced this one. It is the <em>successor</em> if its history
  * holds a later promotion of a site. Both sites compare the same two timelines, so only one gives
  * way.
  */
 public record OtherSite(ClusterView view) {
-  /**
-   * Returns the command if this site must step down now. Only a primary at the successor is proof
-   * enough: a standby may be left from a promotion that was given up.
-   */
-  public Optional<StepDown> findStepDown() {
-    boolean isChoosing = view.state().operation() instanceof Operation.ChoosingPrimary;
-    if (view.state().isReplaced()) {
-      // A node may have been promoted by hand, during a pause.
-      return Optional.of(
-              new StepDown(view.nextEpoch(), view.state().sitePromotions().other(), true))
-          .filter(_ -> !isChoosing);
-    }
-    return listSuccessorServers()
-        .filter(server -> server.isOrderedPrimary() && !server.isBesidePrimary())
-        .map(server -> server.lineage().findLastSitePromotion())
-        .max(Timeline::compareTo)
-        .map(successor -> new StepDown(view.nextEpoch(), successor, hasJustServed()));
-  }
-
-  /** The primary's agent may have seen the successor first, and stopped its server. */
-  private boolean hasJustServed() {
-    return view.isPrimaryUp()
-        || view.findFreshReport(view.state().primaryEpochs().getLast().primary())
-            .filter(r ->
-                r.server() instanceof ObservedServer.Primary
-                    || r.facts().isStopping()
-                    || (r.server() instanceof ObservedServer.Down(_, var cleanEnd)
-                        && cleanEnd.isPresent()))
-            .isPresent();
-  }
-
   /**
    * Whether this site has given way to the other, but may hold the applications' newest commits.
    */
@@ -79,7 +44,8 @@ public record OtherSite(ClusterView view) {
             .noneMatch(r -> r.hasPromised(view.state()) && r.facts().source().isPresent());
   }
 
-  private Stream<ObservedSource.Server> listSuccessorServers() {
+  /** Lists the servers of the other site whose history has replaced that of this site. */
+  public Stream<ObservedSource.Server> listSuccessorServers() {
     ClusterState state = view.state();
     if (!state.hasHadPrimary()
         || state.source().hosts().isEmpty()

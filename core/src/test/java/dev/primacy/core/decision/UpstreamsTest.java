@@ -24,6 +24,7 @@ import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.observation.StreamProgress;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.topology.DisplayedNode;
 import dev.primacy.core.wal.Lsn;
 import java.util.List;
 import java.util.Map;

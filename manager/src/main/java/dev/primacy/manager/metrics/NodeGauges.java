@@ -2,13 +2,13 @@ package dev.primacy.manager.metrics;
 
 import dev.primacy.api.v1.LagTimes;
 import dev.primacy.api.v1.ServerDetails;
-import dev.primacy.core.decision.DisplayedNode;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.observation.NodeObservations;
 import dev.primacy.core.speed.Measurement;
 import dev.primacy.core.speed.NodeSpeed;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.topology.DisplayedNode;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.manager.status.NodeStatusMapper;
 import dev.primacy.metrics.GaugeReadings;

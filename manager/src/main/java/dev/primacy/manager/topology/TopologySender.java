@@ -2,11 +2,11 @@ package dev.primacy.manager.topology;
 
 import dev.primacy.api.v1.TopologyHeartbeat;
 import dev.primacy.api.v1.WatchTopologyResponse;
-import dev.primacy.core.cluster.ClusterTopology;
-import dev.primacy.core.control.PublishedTopologies;
-import dev.primacy.core.control.TopologySubscriber;
-import dev.primacy.core.control.TopologySubscriber.UpdatePart;
 import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.topology.ClusterTopology;
+import dev.primacy.core.topology.PublishedTopologies;
+import dev.primacy.core.topology.TopologySubscriber;
+import dev.primacy.core.topology.TopologySubscriber.UpdatePart;
 import dev.primacy.wire.TopologyMapper;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;

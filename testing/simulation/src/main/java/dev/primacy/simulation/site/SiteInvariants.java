@@ -1,13 +1,13 @@
 package dev.primacy.simulation.site;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.ClusterTopology;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.control.Controller;
-import dev.primacy.core.control.TopologyBuilder;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.time.MonoTime;
+import dev.primacy.core.topology.ClusterTopology;
+import dev.primacy.core.topology.TopologyBuilder;
 import dev.primacy.simulation.cluster.Invariant;
 import dev.primacy.simulation.cluster.InvariantViolation;
 import dev.primacy.simulation.cluster.World;

@@ -1,4 +1,4 @@
-package dev.primacy.core.control;
+package dev.primacy.core.topology;
 
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static dev.primacy.core.given.ClusterBuilder.address;
@@ -6,8 +6,6 @@ import static dev.primacy.core.given.PrimaryBuilder.aPrimary;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.ClusterTopology;
-import dev.primacy.core.cluster.ClusterTopology.Phase;
 import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.cluster.RebuildGround;
 import dev.primacy.core.cluster.RebuildReason;
@@ -15,6 +13,7 @@ import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.topology.ClusterTopology.Phase;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;

@@ -1,13 +1,13 @@
-package dev.primacy.core.decision;
+package dev.primacy.core.topology;
 
-import dev.primacy.core.cluster.ClusterTopology.Role;
-import dev.primacy.core.decision.DisplayedNode.Lag;
-import dev.primacy.core.decision.DisplayedNode.State;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer.Primary;
 import dev.primacy.core.node.ObservedServer.Standby;
 import dev.primacy.core.node.ObservedServer.Walsender;
+import dev.primacy.core.topology.ClusterTopology.Role;
+import dev.primacy.core.topology.DisplayedNode.Lag;
+import dev.primacy.core.topology.DisplayedNode.State;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.wal.Lsn;
 import java.util.Comparator;

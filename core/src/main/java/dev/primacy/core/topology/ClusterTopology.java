@@ -1,4 +1,4 @@
-package dev.primacy.core.cluster;
+package dev.primacy.core.topology;
 
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.Epoch;

@@ -1,14 +1,15 @@
-package dev.primacy.core.decision;
+package dev.primacy.core.topology;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.ClusterTopology.Phase;
-import dev.primacy.core.cluster.ClusterTopology.Role;
 import dev.primacy.core.cluster.Node;
+import dev.primacy.core.decision.RemovedWal;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Operation;
+import dev.primacy.core.topology.ClusterTopology.Phase;
+import dev.primacy.core.topology.ClusterTopology.Role;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;

@@ -1,15 +1,14 @@
-package dev.primacy.core.control;
+package dev.primacy.core.topology;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.primacy.core.cluster.ClusterTopology;
-import dev.primacy.core.cluster.ClusterTopology.Member;
-import dev.primacy.core.cluster.ClusterTopology.Phase;
-import dev.primacy.core.cluster.ClusterTopology.Point;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.topology.ClusterTopology.Member;
+import dev.primacy.core.topology.ClusterTopology.Phase;
+import dev.primacy.core.topology.ClusterTopology.Point;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

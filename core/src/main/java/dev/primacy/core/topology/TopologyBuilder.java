@@ -1,17 +1,15 @@
-package dev.primacy.core.control;
+package dev.primacy.core.topology;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.ClusterTopology;
-import dev.primacy.core.cluster.ClusterTopology.Member;
-import dev.primacy.core.cluster.ClusterTopology.Phase;
 import dev.primacy.core.cluster.Node;
-import dev.primacy.core.decision.DisplayedNode;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Operation.PreparingSwitchover;
 import dev.primacy.core.operation.Operation.Steady;
+import dev.primacy.core.topology.ClusterTopology.Member;
+import dev.primacy.core.topology.ClusterTopology.Phase;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.wal.Position;
 import java.util.ArrayList;

@@ -1,9 +1,8 @@
-package dev.primacy.core.control;
+package dev.primacy.core.topology;
 
-import dev.primacy.core.cluster.ClusterTopology;
-import dev.primacy.core.cluster.ClusterTopology.Point;
-import dev.primacy.core.control.PublishedTopologies.VersionedTopology;
 import dev.primacy.core.id.ClusterId;
+import dev.primacy.core.topology.ClusterTopology.Point;
+import dev.primacy.core.topology.PublishedTopologies.VersionedTopology;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;

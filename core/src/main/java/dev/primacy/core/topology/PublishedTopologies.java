@@ -1,6 +1,5 @@
-package dev.primacy.core.control;
+package dev.primacy.core.topology;
 
-import dev.primacy.core.cluster.ClusterTopology;
 import dev.primacy.core.id.ClusterId;
 import java.util.Collection;
 import java.util.Collections;

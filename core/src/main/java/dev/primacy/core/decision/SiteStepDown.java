@@ -1,0 +1,44 @@
+package dev.primacy.core.decision;
+
+import dev.primacy.core.cluster.ReplicatedCommand.StepDown;
+import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.operation.Operation;
+import dev.primacy.core.view.ClusterView;
+import dev.primacy.core.view.OtherSite;
+import dev.primacy.core.wal.Timeline;
+import java.util.Optional;
+
+/** Decides when this site steps down, because the other site has replaced it. */
+record SiteStepDown(ClusterView view) {
+
+  /**
+   * Returns the command if this site must step down now. Only a primary at the successor is proof
+   * enough: a standby may be left from a promotion that was given up.
+   */
+  Optional<StepDown> findCommand() {
+    boolean isChoosing = view.state().operation() instanceof Operation.ChoosingPrimary;
+    if (view.state().isReplaced()) {
+      // A node may have been promoted by hand, during a pause.
+      return Optional.of(
+              new StepDown(view.nextEpoch(), view.state().sitePromotions().other(), true))
+          .filter(_ -> !isChoosing);
+    }
+    return new OtherSite(view).listSuccessorServers()
+        .filter(server -> server.isOrderedPrimary() && !server.isBesidePrimary())
+        .map(server -> server.lineage().findLastSitePromotion())
+        .max(Timeline::compareTo)
+        .map(successor -> new StepDown(view.nextEpoch(), successor, hasJustServed()));
+  }
+
+  /** The primary's agent may have seen the successor first, and stopped its server. */
+  private boolean hasJustServed() {
+    return view.isPrimaryUp()
+        || view.findFreshReport(view.state().primaryEpochs().getLast().primary())
+            .filter(r ->
+                r.server() instanceof ObservedServer.Primary
+                    || r.facts().isStopping()
+                    || (r.server() instanceof ObservedServer.Down(_, var cleanEnd)
+                        && cleanEnd.isPresent()))
+            .isPresent();
+  }
+}
