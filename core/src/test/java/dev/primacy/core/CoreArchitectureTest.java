@@ -6,6 +6,7 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.fields;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.tngtech.archunit.base.DescribedPredicate;
@@ -187,6 +188,18 @@ final class CoreArchitectureTest {
   @MethodSource("rules")
   void coreKeeps(ArchRule rule) {
     rule.check(CORE);
+  }
+
+  @Test
+  void noPackageHasGrownTooLarge() {
+    Map<String, Long> sizes =
+        CORE.stream()
+            .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
+            .collect(Collectors.groupingBy(JavaClass::getPackageName, Collectors.counting()));
+    assertThat(sizes)
+        .allSatisfy(
+            (name, size) ->
+                assertThat(size).as("split %s by subject", name).isLessThanOrEqualTo(25));
   }
 
   static Stream<Arguments> offenders() {

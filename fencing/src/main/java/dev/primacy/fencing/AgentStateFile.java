@@ -2,7 +2,7 @@ package dev.primacy.fencing;
 
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.AgentMemory;
+import dev.primacy.core.report.AgentMemory;
 import dev.primacy.os.DirectoryLock;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.datadir.AgentFile;

@@ -5,7 +5,7 @@ import com.google.protobuf.Parser;
 import dev.primacy.api.v1.AgentState;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.AgentMemory;
+import dev.primacy.core.report.AgentMemory;
 import dev.primacy.os.NewerStateException;
 import dev.primacy.wire.AgentMemoryMapper;
 import java.io.IOException;

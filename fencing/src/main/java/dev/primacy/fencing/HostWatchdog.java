@@ -2,10 +2,10 @@ package dev.primacy.fencing;
 
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.ServerFindingKind;
-import dev.primacy.core.node.AgentMemory;
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.node.WatchdogDuty;
 import dev.primacy.core.order.Lease;
+import dev.primacy.core.report.AgentMemory;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.units.Units;
 import dev.primacy.os.BackgroundTask;

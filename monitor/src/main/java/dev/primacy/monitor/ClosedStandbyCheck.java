@@ -1,8 +1,8 @@
 package dev.primacy.monitor;
 
 import dev.primacy.core.id.Epoch;
-import dev.primacy.core.node.ObservedServer;
-import dev.primacy.core.node.ObservedServer.Upstream;
+import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.report.ObservedServer.Upstream;
 import dev.primacy.core.upkeep.ChangeKind;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;

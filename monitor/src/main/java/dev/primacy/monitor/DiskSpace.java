@@ -1,7 +1,7 @@
 package dev.primacy.monitor;
 
 import dev.primacy.api.v1.Disk;
-import dev.primacy.core.node.VolumeSample;
+import dev.primacy.core.report.VolumeSample;
 import dev.primacy.core.units.Amounts;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.linux.Libc;

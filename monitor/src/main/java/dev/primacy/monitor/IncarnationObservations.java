@@ -1,7 +1,7 @@
 package dev.primacy.monitor;
 
 import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.node.ObservedServer.Loaded;
+import dev.primacy.core.report.ObservedServer.Loaded;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
 import dev.primacy.os.Deadline;

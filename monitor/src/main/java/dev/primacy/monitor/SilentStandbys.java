@@ -1,6 +1,6 @@
 package dev.primacy.monitor;
 
-import dev.primacy.core.node.ObservedServer.Walsender;
+import dev.primacy.core.report.ObservedServer.Walsender;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.postgres.session.ServerState.Sender;

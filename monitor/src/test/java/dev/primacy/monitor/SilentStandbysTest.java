@@ -3,7 +3,7 @@ package dev.primacy.monitor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.LagTimes;
-import dev.primacy.core.node.ObservedServer.Walsender;
+import dev.primacy.core.report.ObservedServer.Walsender;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.postgres.session.ServerState.Sender;
 import java.time.Duration;

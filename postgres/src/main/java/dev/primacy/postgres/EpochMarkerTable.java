@@ -1,7 +1,7 @@
 package dev.primacy.postgres;
 
+import dev.primacy.core.effect.LocalEffect.WriteMarker;
 import dev.primacy.core.id.Epoch;
-import dev.primacy.core.node.LocalEffect.WriteMarker;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.process.EffectOutcome;

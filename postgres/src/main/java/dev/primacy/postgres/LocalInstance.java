@@ -1,6 +1,6 @@
 package dev.primacy.postgres;
 
-import dev.primacy.core.cluster.ClusterConfiguration;
+import dev.primacy.core.config.ClusterConfiguration;
 import dev.primacy.os.linux.SharedMemory;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;

@@ -4,8 +4,8 @@ import dev.primacy.api.v1.AgentState;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.order.RecordCopy;
+import dev.primacy.core.report.AgentMemory;
 import java.util.Optional;
 
 /**

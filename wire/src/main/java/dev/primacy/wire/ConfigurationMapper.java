@@ -2,11 +2,11 @@ package dev.primacy.wire;
 
 import dev.primacy.api.v1.ConfigurationSetting;
 import dev.primacy.api.v1.PostgresConfiguration.NamedValue;
-import dev.primacy.core.cluster.BackupSettings;
-import dev.primacy.core.cluster.CloneSettings;
-import dev.primacy.core.cluster.ClusterConfiguration;
-import dev.primacy.core.cluster.PostgresConfiguration;
-import dev.primacy.core.cluster.SourceSettings;
+import dev.primacy.core.config.BackupSettings;
+import dev.primacy.core.config.CloneSettings;
+import dev.primacy.core.config.ClusterConfiguration;
+import dev.primacy.core.config.PostgresConfiguration;
+import dev.primacy.core.config.SourceSettings;
 import dev.primacy.core.document.Setting;
 import java.util.List;
 import java.util.Optional;

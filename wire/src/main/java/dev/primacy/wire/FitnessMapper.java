@@ -1,8 +1,8 @@
 package dev.primacy.wire;
 
 import dev.primacy.api.v1.HostDefect;
-import dev.primacy.core.node.Defect;
-import dev.primacy.core.node.HostCondition;
+import dev.primacy.core.report.Defect;
+import dev.primacy.core.report.HostCondition;
 import dev.primacy.core.speed.ClientProbeResult;
 import java.time.Duration;
 import java.util.List;

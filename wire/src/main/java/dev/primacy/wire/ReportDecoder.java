@@ -3,7 +3,7 @@ package dev.primacy.wire;
 import dev.primacy.api.v1.AgentMessage;
 import dev.primacy.api.v1.ReportUpdate;
 import dev.primacy.api.v1.ServerDetails;
-import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.report.AgentReport;
 import java.util.Optional;
 
 /**

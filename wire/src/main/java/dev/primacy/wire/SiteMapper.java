@@ -2,9 +2,9 @@ package dev.primacy.wire;
 
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.ObservedSource;
 import dev.primacy.core.operation.Handover;
 import dev.primacy.core.operation.SiteDrill;
+import dev.primacy.core.report.ObservedSource;
 import dev.primacy.core.wal.Lsn;
 
 /** Converts what one site knows of another to protobuf and back. */

@@ -1,7 +1,7 @@
 package dev.primacy.wire;
 
 import dev.primacy.api.v1.SlowVolumes;
-import dev.primacy.core.node.VolumeSample;
+import dev.primacy.core.report.VolumeSample;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package dev.primacy.agent.adoption;
 
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.os.Deadline;
 import java.time.Duration;
 

@@ -1,7 +1,7 @@
 package dev.primacy.agent.adoption;
 
 import dev.primacy.agent.replication.copy.CopySource;
-import dev.primacy.core.cluster.SourceSettings;
+import dev.primacy.core.config.SourceSettings;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.preflight.ForeignStandbyNames;
 import dev.primacy.core.upkeep.slots.SlotNames;

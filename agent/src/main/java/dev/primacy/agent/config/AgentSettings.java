@@ -1,6 +1,6 @@
 package dev.primacy.agent.config;
 
-import dev.primacy.core.cluster.NodeSettings;
+import dev.primacy.core.config.NodeSettings;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;

@@ -1,18 +1,18 @@
 package dev.primacy.agent.local;
 
-import dev.primacy.core.node.LocalEffect;
-import dev.primacy.core.node.LocalEffect.Attach;
-import dev.primacy.core.node.LocalEffect.Checkpoint;
-import dev.primacy.core.node.LocalEffect.Clone;
-import dev.primacy.core.node.LocalEffect.CreateDatabaseCluster;
-import dev.primacy.core.node.LocalEffect.Detach;
-import dev.primacy.core.node.LocalEffect.LoadRule;
-import dev.primacy.core.node.LocalEffect.Promote;
-import dev.primacy.core.node.LocalEffect.Rewind;
-import dev.primacy.core.node.LocalEffect.StartDetached;
-import dev.primacy.core.node.LocalEffect.Stop;
-import dev.primacy.core.node.LocalEffect.StopCleanly;
-import dev.primacy.core.node.LocalEffect.WriteMarker;
+import dev.primacy.core.effect.LocalEffect;
+import dev.primacy.core.effect.LocalEffect.Attach;
+import dev.primacy.core.effect.LocalEffect.Checkpoint;
+import dev.primacy.core.effect.LocalEffect.Clone;
+import dev.primacy.core.effect.LocalEffect.CreateDatabaseCluster;
+import dev.primacy.core.effect.LocalEffect.Detach;
+import dev.primacy.core.effect.LocalEffect.LoadRule;
+import dev.primacy.core.effect.LocalEffect.Promote;
+import dev.primacy.core.effect.LocalEffect.Rewind;
+import dev.primacy.core.effect.LocalEffect.StartDetached;
+import dev.primacy.core.effect.LocalEffect.Stop;
+import dev.primacy.core.effect.LocalEffect.StopCleanly;
+import dev.primacy.core.effect.LocalEffect.WriteMarker;
 
 /** Turns the failure of an effect into a message for operators. */
 final class EffectFailureMessage {

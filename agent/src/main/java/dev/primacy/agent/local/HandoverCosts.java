@@ -1,7 +1,7 @@
 package dev.primacy.agent.local;
 
 import dev.primacy.api.v1.ServerActivity;
-import dev.primacy.core.node.HostCondition;
+import dev.primacy.core.report.HostCondition;
 import dev.primacy.core.units.Amounts;
 import dev.primacy.monitor.ActivityInspector;
 import dev.primacy.os.BackgroundTask;

@@ -1,8 +1,8 @@
 package dev.primacy.agent.rebuild;
 
-import dev.primacy.core.node.LocalFacts;
-import dev.primacy.core.node.ObservedServer.Standby;
-import dev.primacy.core.node.ObservedSource;
+import dev.primacy.core.report.LocalFacts;
+import dev.primacy.core.report.ObservedServer.Standby;
+import dev.primacy.core.report.ObservedSource;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;

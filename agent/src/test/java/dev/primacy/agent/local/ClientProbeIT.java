@@ -4,8 +4,8 @@ import static dev.primacy.agent.local.TestCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.speed.ClientProbeResult.State;
 import dev.primacy.monitor.ActivityInspector;

@@ -2,8 +2,8 @@ package dev.primacy.agent.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.effect.LocalEffect.Stop;
 import dev.primacy.core.id.Address;
-import dev.primacy.core.node.LocalEffect.Stop;
 import dev.primacy.core.observation.ProbeResult.Answer;
 import dev.primacy.monitor.ConnectionProbe;
 import dev.primacy.os.linux.Libc;

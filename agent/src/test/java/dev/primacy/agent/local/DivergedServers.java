@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.TestPostgres;
 import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.node.LocalEffect.Detach;
-import dev.primacy.core.node.LocalEffect.Promote;
-import dev.primacy.core.node.LocalEffect.StartDetached;
+import dev.primacy.core.effect.LocalEffect.Detach;
+import dev.primacy.core.effect.LocalEffect.Promote;
+import dev.primacy.core.effect.LocalEffect.StartDetached;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.datadir.LocalServerSettings;

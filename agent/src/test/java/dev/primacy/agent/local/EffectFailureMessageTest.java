@@ -3,9 +3,9 @@ package dev.primacy.agent.local;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.node.LocalEffect.Clone;
-import dev.primacy.core.node.LocalEffect.Promote;
-import dev.primacy.core.node.LocalEffect.StartDetached;
+import dev.primacy.core.effect.LocalEffect.Clone;
+import dev.primacy.core.effect.LocalEffect.Promote;
+import dev.primacy.core.effect.LocalEffect.StartDetached;
 import dev.primacy.core.wal.Timeline;
 import org.junit.jupiter.api.Test;
 

@@ -2,9 +2,9 @@ package dev.primacy.agent.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.node.LocalEffect.Clone;
-import dev.primacy.core.node.LocalEffect.Rewind;
-import dev.primacy.core.node.LocalEffect.StartDetached;
+import dev.primacy.core.effect.LocalEffect.Clone;
+import dev.primacy.core.effect.LocalEffect.Rewind;
+import dev.primacy.core.effect.LocalEffect.StartDetached;
 import dev.primacy.os.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;

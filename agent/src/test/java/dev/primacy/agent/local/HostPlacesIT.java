@@ -2,10 +2,10 @@ package dev.primacy.agent.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.node.LocalEffect.Clone;
-import dev.primacy.core.node.LocalEffect.CreateDatabaseCluster;
-import dev.primacy.core.node.LocalEffect.StartDetached;
-import dev.primacy.core.node.LocalEffect.Stop;
+import dev.primacy.core.effect.LocalEffect.Clone;
+import dev.primacy.core.effect.LocalEffect.CreateDatabaseCluster;
+import dev.primacy.core.effect.LocalEffect.StartDetached;
+import dev.primacy.core.effect.LocalEffect.Stop;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.PostgresPrerequisites;
 import dev.primacy.postgres.datadir.LocalServerSettings;

@@ -11,9 +11,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
-import dev.primacy.core.node.LocalEffect.Clone;
-import dev.primacy.core.node.LocalEffect.StartDetached;
-import dev.primacy.core.node.LocalEffect.Stop;
+import dev.primacy.core.effect.LocalEffect.Clone;
+import dev.primacy.core.effect.LocalEffect.StartDetached;
+import dev.primacy.core.effect.LocalEffect.Stop;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;

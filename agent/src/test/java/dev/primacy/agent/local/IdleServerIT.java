@@ -3,7 +3,7 @@ package dev.primacy.agent.local;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.node.LocalEffect;
+import dev.primacy.core.effect.LocalEffect;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;

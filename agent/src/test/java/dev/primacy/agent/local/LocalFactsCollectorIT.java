@@ -2,7 +2,7 @@ package dev.primacy.agent.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.time.Duration;
 import java.util.concurrent.ExecutorService;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.effect.LocalEffect.LoadRule;
 import dev.primacy.core.node.ContractWorld.Hold;
-import dev.primacy.core.node.LocalEffect.LoadRule;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.ProgramRunner;
 import dev.primacy.os.linux.Libc;

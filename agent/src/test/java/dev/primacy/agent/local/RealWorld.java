@@ -1,8 +1,8 @@
 package dev.primacy.agent.local;
 
+import dev.primacy.core.effect.LocalServer;
 import dev.primacy.core.node.ContractWorld;
-import dev.primacy.core.node.LocalServer;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.linux.Libc;
 import dev.primacy.postgres.session.SuperuserSession;

@@ -2,10 +2,10 @@ package dev.primacy.agent.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.node.LocalEffect.Attach;
-import dev.primacy.core.node.LocalEffect.Clone;
-import dev.primacy.core.node.LocalEffect.StartDetached;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.effect.LocalEffect.Attach;
+import dev.primacy.core.effect.LocalEffect.Clone;
+import dev.primacy.core.effect.LocalEffect.StartDetached;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.postgres.session.SuperuserSession;

@@ -2,9 +2,9 @@ package dev.primacy.agent.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.node.LocalEffect.StartDetached;
-import dev.primacy.core.node.LocalEffect.Stop;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.effect.LocalEffect.StartDetached;
+import dev.primacy.core.effect.LocalEffect.Stop;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.linux.Libc;
 import dev.primacy.os.linux.RunningProcesses;

@@ -2,7 +2,7 @@ package dev.primacy.agent.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.node.LocalEffect;
+import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.linux.Libc;
 import java.io.IOException;

@@ -2,12 +2,12 @@ package dev.primacy.agent.local;
 
 import dev.primacy.core.TestPostgres;
 import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.node.LocalEffect.Attach;
-import dev.primacy.core.node.LocalEffect.CreateDatabaseCluster;
-import dev.primacy.core.node.LocalEffect.Detach;
-import dev.primacy.core.node.LocalEffect.LoadRule;
-import dev.primacy.core.node.LocalEffect.StartDetached;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.effect.LocalEffect.Attach;
+import dev.primacy.core.effect.LocalEffect.CreateDatabaseCluster;
+import dev.primacy.core.effect.LocalEffect.Detach;
+import dev.primacy.core.effect.LocalEffect.LoadRule;
+import dev.primacy.core.effect.LocalEffect.StartDetached;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.os.DurableFiles;
 import java.io.IOException;

@@ -3,10 +3,10 @@ package dev.primacy.agent.local;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.node.LocalEffect.Detach;
-import dev.primacy.core.node.LocalEffect.Promote;
-import dev.primacy.core.node.LocalEffect.StartDetached;
-import dev.primacy.core.node.LocalEffect.Stop;
+import dev.primacy.core.effect.LocalEffect.Detach;
+import dev.primacy.core.effect.LocalEffect.Promote;
+import dev.primacy.core.effect.LocalEffect.StartDetached;
+import dev.primacy.core.effect.LocalEffect.Stop;
 import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.postgres.datadir.ReplacementPaths;

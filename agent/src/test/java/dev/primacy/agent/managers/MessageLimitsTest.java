@@ -9,16 +9,16 @@ import dev.primacy.api.v1.AgentReport;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
-import dev.primacy.core.cluster.NodeSettings;
+import dev.primacy.core.config.NodeSettings;
 import dev.primacy.core.given.FactsBuilder;
 import dev.primacy.core.given.MemoryBuilder;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.Defect;
-import dev.primacy.core.node.HostCondition;
-import dev.primacy.core.node.LocalFacts;
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Incarnation;
+import dev.primacy.core.report.Defect;
+import dev.primacy.core.report.HostCondition;
+import dev.primacy.core.report.LocalFacts;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.speed.NodeSpeed;
 import dev.primacy.core.time.MonoTime;
@@ -136,7 +136,7 @@ final class MessageLimitsTest {
 
   private static AgentReport write(LocalFacts facts, ServerDetails details) {
     var report =
-        new dev.primacy.core.node.AgentReport(
+        new dev.primacy.core.report.AgentReport(
             new NodeId("a"),
             NodeSettings.forAddress("a:5432"),
             new Incarnation(1, 1),

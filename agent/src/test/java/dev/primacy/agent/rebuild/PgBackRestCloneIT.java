@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.agent.local.TestServer;
 import dev.primacy.core.PgBackRest;
 import dev.primacy.core.TestPostgres;
-import dev.primacy.core.cluster.CloneSettings;
+import dev.primacy.core.config.CloneSettings;
 import dev.primacy.core.order.CloneOptions;
 import dev.primacy.postgres.datadir.ReplacementPaths;
 import java.nio.file.Files;

@@ -7,7 +7,7 @@ import dev.primacy.agent.local.OrdinaryUser;
 import dev.primacy.agent.local.TestCluster;
 import dev.primacy.agent.local.TestServer;
 import dev.primacy.core.TestPostgres;
-import dev.primacy.core.node.LocalEffect.Rewind;
+import dev.primacy.core.effect.LocalEffect.Rewind;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,6 +1,6 @@
 package dev.primacy.cli.config;
 
-import dev.primacy.core.cluster.ClusterConfiguration;
+import dev.primacy.core.config.ClusterConfiguration;
 import dev.primacy.core.document.ClientRule;
 import dev.primacy.core.id.Address;
 import dev.primacy.postgres.config.ConfigurationFiles;

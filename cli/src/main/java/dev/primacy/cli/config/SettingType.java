@@ -1,6 +1,6 @@
 package dev.primacy.cli.config;
 
-import dev.primacy.core.cluster.PromotionPriority;
+import dev.primacy.core.config.PromotionPriority;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.Names;
 import java.nio.file.InvalidPathException;

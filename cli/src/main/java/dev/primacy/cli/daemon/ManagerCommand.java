@@ -1,6 +1,6 @@
 package dev.primacy.cli.daemon;
 
-import dev.primacy.agent.HostShutdown;
+import dev.primacy.agent.loop.HostShutdown;
 import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.config.HostConfiguration;
 import dev.primacy.cli.logging.ProcessLog;

@@ -1,8 +1,8 @@
 package dev.primacy.cli.daemon;
 
 import dev.primacy.agent.Agent;
-import dev.primacy.agent.HostShutdown;
 import dev.primacy.agent.config.AgentSettings;
+import dev.primacy.agent.loop.HostShutdown;
 import dev.primacy.cli.logging.ProcessLog;
 import dev.primacy.core.events.LogLine;
 import dev.primacy.manager.config.BuildVersion;

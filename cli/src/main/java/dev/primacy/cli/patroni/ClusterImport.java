@@ -1,7 +1,7 @@
 package dev.primacy.cli.patroni;
 
-import dev.primacy.core.cluster.ClusterConfiguration;
-import dev.primacy.core.cluster.SourceSettings;
+import dev.primacy.core.config.ClusterConfiguration;
+import dev.primacy.core.config.SourceSettings;
 import dev.primacy.core.document.ConfigurationEdit;
 import dev.primacy.core.document.ConfigurationKeys;
 import dev.primacy.core.document.Setting;

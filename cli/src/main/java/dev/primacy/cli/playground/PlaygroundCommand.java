@@ -9,7 +9,7 @@ import dev.primacy.cli.command.CommandContext;
 import dev.primacy.cli.command.RemoteOptions;
 import dev.primacy.cli.output.PlaygroundView;
 import dev.primacy.cli.terminal.TerminalCapabilities;
-import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.config.Policy;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.ClusterReadinessCheck;
 import dev.primacy.localcluster.LocalCluster;

@@ -3,7 +3,7 @@ package dev.primacy.cli.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.agent.config.AgentSettings;
-import dev.primacy.core.cluster.PromotionPriority;
+import dev.primacy.core.config.PromotionPriority;
 import dev.primacy.fencing.FenceCommand;
 import dev.primacy.manager.config.ManagerSettings;
 import dev.primacy.postgres.datadir.LocalServerSettings;

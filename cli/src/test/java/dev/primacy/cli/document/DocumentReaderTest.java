@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.primacy.api.v1.GetConfigurationResponse;
 import dev.primacy.core.Releases;
-import dev.primacy.core.cluster.ClusterConfiguration;
+import dev.primacy.core.config.ClusterConfiguration;
 import dev.primacy.core.document.ConfigurationDocument;
 import dev.primacy.core.document.ConfigurationEdit;
 import dev.primacy.core.document.Setting;

@@ -6,7 +6,7 @@ import dev.primacy.cli.command.CommandFixture;
 import dev.primacy.cli.config.HostConfiguration;
 import dev.primacy.cli.document.DocumentReader;
 import dev.primacy.core.VersionedPrograms;
-import dev.primacy.core.cluster.ClusterConfiguration;
+import dev.primacy.core.config.ClusterConfiguration;
 import dev.primacy.core.document.ConfigurationEdit;
 import dev.primacy.core.document.Setting;
 import java.io.IOException;

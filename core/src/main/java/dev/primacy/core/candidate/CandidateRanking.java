@@ -1,13 +1,13 @@
 package dev.primacy.core.candidate;
 
-import dev.primacy.core.cluster.NodeSettings;
-import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.cluster.ZonePromise;
+import dev.primacy.core.config.NodeSettings;
+import dev.primacy.core.config.PromotionPriority;
 import dev.primacy.core.evidence.RankedCandidate;
 import dev.primacy.core.evidence.RankedCandidate.Standing;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.Defect.Weight;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.report.Defect.Weight;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.wal.Lsn;
 import java.util.Collections;

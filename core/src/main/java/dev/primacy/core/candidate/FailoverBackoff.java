@@ -1,12 +1,12 @@
 package dev.primacy.core.candidate;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.config.Policy;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Operation;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.view.ClusterView;
 import java.time.Duration;

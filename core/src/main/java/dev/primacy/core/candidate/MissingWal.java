@@ -1,7 +1,7 @@
 package dev.primacy.core.candidate;
 
 import dev.primacy.core.durability.PrimaryEpoch;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;

@@ -6,7 +6,7 @@ import static dev.primacy.core.safeguard.Safeguard.SKIP_ORDERED_TIMELINES;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.wal.OrderedTimeline;
 import dev.primacy.core.wal.Timeline;

@@ -4,6 +4,7 @@ import dev.primacy.core.cluster.Entry.Change.CreateCluster;
 import dev.primacy.core.cluster.Entry.Change.InCluster;
 import dev.primacy.core.cluster.Entry.Change.RaiseFeatureLevel;
 import dev.primacy.core.cluster.Entry.Change.RecoverCluster;
+import dev.primacy.core.config.ClusterConfiguration;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.RecoveryGeneration;

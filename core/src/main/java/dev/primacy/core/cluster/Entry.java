@@ -1,5 +1,7 @@
 package dev.primacy.core.cluster;
 
+import dev.primacy.core.config.ClusterConfiguration;
+import dev.primacy.core.config.Policy;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.id.RecoveryGeneration;

@@ -1,5 +1,6 @@
 package dev.primacy.core.cluster;
 
+import dev.primacy.core.config.NodeSettings;
 import dev.primacy.core.durability.SyncStandbyGrant;
 import java.util.Optional;
 import java.util.OptionalLong;

@@ -1,5 +1,6 @@
 package dev.primacy.core.cluster;
 
+import dev.primacy.core.config.PromotionPriority;
 import dev.primacy.core.durability.SyncStandbyGrant;
 import dev.primacy.core.id.NodeId;
 import java.util.Collections;

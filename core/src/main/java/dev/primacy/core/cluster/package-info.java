@@ -1,7 +1,4 @@
-/**
- * The replicated record of a cluster: names, WAL positions, durability rules, operations, and the
- * state that they make up.
- */
+/** The replicated state of the clusters, and the commands in the Raft log that change it. */
 @NullMarked
 package dev.primacy.core.cluster;
 

@@ -2,9 +2,9 @@ package dev.primacy.core.control;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.VolumeSample;
 import dev.primacy.core.observation.ProbeResult;
+import dev.primacy.core.report.AgentReport;
+import dev.primacy.core.report.VolumeSample;
 import dev.primacy.core.view.PoolerHold;
 import java.time.Duration;
 import java.util.List;

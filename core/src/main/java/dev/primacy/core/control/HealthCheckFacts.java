@@ -2,10 +2,10 @@ package dev.primacy.core.control;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.preflight.ForeignStandbyNames;
+import dev.primacy.core.report.AgentReport;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.topology.DisplayedNode;
 import dev.primacy.core.wal.Lsn;
 import java.util.Comparator;

@@ -1,12 +1,12 @@
 package dev.primacy.core.control;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.Policy.Times;
+import dev.primacy.core.config.Policy.Times;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.report.AgentReport;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;

@@ -2,8 +2,8 @@ package dev.primacy.core.control;
 
 import dev.primacy.core.control.ControllerOutput.Prove;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.order.Incarnation;
+import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
 import java.util.Optional;

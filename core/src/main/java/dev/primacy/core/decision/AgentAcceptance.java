@@ -1,10 +1,10 @@
 package dev.primacy.core.decision;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.order.OrderStamp;
+import dev.primacy.core.report.AgentReport;
 import java.util.Optional;
 
 /**

@@ -1,7 +1,7 @@
 package dev.primacy.core.decision;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.NodeSettings;
+import dev.primacy.core.config.NodeSettings;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ManagerId;

@@ -2,7 +2,7 @@ package dev.primacy.core.decision;
 
 import dev.primacy.core.cluster.Node;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.wal.Lsn;
 import java.util.Optional;

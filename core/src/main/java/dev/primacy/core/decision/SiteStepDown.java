@@ -1,8 +1,8 @@
 package dev.primacy.core.decision;
 
 import dev.primacy.core.cluster.ReplicatedCommand.StepDown;
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Operation;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.OtherSite;
 import dev.primacy.core.wal.Timeline;

@@ -2,9 +2,9 @@ package dev.primacy.core.document;
 
 import static dev.primacy.core.document.ConfigurationKeys.HBA;
 
-import dev.primacy.core.cluster.ClusterConfiguration;
-import dev.primacy.core.cluster.LossPolicy;
-import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.config.ClusterConfiguration;
+import dev.primacy.core.config.LossPolicy;
+import dev.primacy.core.config.Policy;
 import dev.primacy.core.units.Units;
 import java.time.Duration;
 import java.util.ArrayList;

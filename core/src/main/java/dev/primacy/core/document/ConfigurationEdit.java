@@ -4,8 +4,8 @@ import static dev.primacy.core.document.ConfigurationKeys.INITDB;
 import static dev.primacy.core.document.ConfigurationKeys.OTHER_ZONE;
 import static dev.primacy.core.document.ConfigurationKeys.STANDBYS;
 
-import dev.primacy.core.cluster.ClusterConfiguration;
-import dev.primacy.core.cluster.PostgresConfiguration;
+import dev.primacy.core.config.ClusterConfiguration;
+import dev.primacy.core.config.PostgresConfiguration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

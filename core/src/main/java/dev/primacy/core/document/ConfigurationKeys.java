@@ -1,6 +1,6 @@
 package dev.primacy.core.document;
 
-import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.config.Policy;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -3,12 +3,12 @@ package dev.primacy.core.events;
 import static dev.primacy.core.events.LogLine.info;
 import static dev.primacy.core.events.LogLine.warning;
 
+import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.NodeControllerResult;
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.report.AgentReport;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
 import java.util.Optional;

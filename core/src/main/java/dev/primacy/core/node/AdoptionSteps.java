@@ -1,11 +1,15 @@
 package dev.primacy.core.node;
 
+import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.core.node.NodeControllerResult.Do;
 import dev.primacy.core.node.NodeControllerResult.Remember;
 import dev.primacy.core.node.NodeControllerResult.Rest;
 import dev.primacy.core.node.NodeControllerResult.Why;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Order;
+import dev.primacy.core.report.AgentMemory;
+import dev.primacy.core.report.LocalFacts;
+import dev.primacy.core.report.ObservedServer;
 import java.util.OptionalLong;
 
 /**

@@ -1,8 +1,12 @@
 package dev.primacy.core.node;
 
+import dev.primacy.core.effect.LocalEffect;
+import dev.primacy.core.effect.LongRunningEffects;
 import dev.primacy.core.order.Lease;
 import dev.primacy.core.order.NodeToAsk;
 import dev.primacy.core.order.OrderStamp;
+import dev.primacy.core.report.AgentMemory;
+import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.time.MonoTime;
 import java.util.List;
 import java.util.Optional;

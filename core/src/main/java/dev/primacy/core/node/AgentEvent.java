@@ -1,6 +1,8 @@
 package dev.primacy.core.node;
 
+import dev.primacy.core.effect.LocalServer;
 import dev.primacy.core.order.Order;
+import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.time.MonoTime;
 
 /** An event that the agent's loop reacts to. */

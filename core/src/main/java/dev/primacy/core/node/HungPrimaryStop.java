@@ -1,6 +1,10 @@
 package dev.primacy.core.node;
 
 import dev.primacy.core.id.Epoch;
+import dev.primacy.core.report.AgentMemory;
+import dev.primacy.core.report.AgentReport;
+import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.report.VolumeSample;
 import java.time.Duration;
 import java.util.List;
 

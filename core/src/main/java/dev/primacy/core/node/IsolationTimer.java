@@ -1,9 +1,10 @@
 package dev.primacy.core.node;
 
 import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.node.ObservedServer.Primary;
-import dev.primacy.core.node.ObservedServer.Unresponsive;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.report.ObservedServer.Primary;
+import dev.primacy.core.report.ObservedServer.Unresponsive;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
 import java.util.Optional;

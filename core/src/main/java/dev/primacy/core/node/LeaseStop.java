@@ -1,5 +1,7 @@
 package dev.primacy.core.node;
 
+import dev.primacy.core.report.LocalFacts;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.time.MonoTime;
 import java.util.Optional;
 

@@ -1,5 +1,8 @@
 package dev.primacy.core.node;
 
+import dev.primacy.core.effect.LocalEffect;
+import dev.primacy.core.report.AgentMemory;
+
 /**
  * The decision of the {@link NodeController} after each observation of the server: exactly one next
  * step.

@@ -6,24 +6,26 @@ import static dev.primacy.core.safeguard.Safeguard.PROMOTE_ONCE_PER_EPOCH;
 import static dev.primacy.core.safeguard.Safeguard.RULE_BEFORE_MARKER;
 
 import dev.primacy.core.durability.PrimaryEpoch;
-import dev.primacy.core.node.LocalEffect.CreateDatabaseCluster;
-import dev.primacy.core.node.LocalEffect.Detach;
-import dev.primacy.core.node.LocalEffect.LoadRule;
-import dev.primacy.core.node.LocalEffect.Promote;
-import dev.primacy.core.node.LocalEffect.StartDetached;
-import dev.primacy.core.node.LocalEffect.Stop;
-import dev.primacy.core.node.LocalEffect.WriteMarker;
+import dev.primacy.core.effect.LocalEffect;
+import dev.primacy.core.effect.LocalEffect.CreateDatabaseCluster;
+import dev.primacy.core.effect.LocalEffect.Detach;
+import dev.primacy.core.effect.LocalEffect.LoadRule;
+import dev.primacy.core.effect.LocalEffect.Promote;
+import dev.primacy.core.effect.LocalEffect.StartDetached;
+import dev.primacy.core.effect.LocalEffect.Stop;
+import dev.primacy.core.effect.LocalEffect.WriteMarker;
 import dev.primacy.core.node.NodeControllerResult.Do;
 import dev.primacy.core.node.NodeControllerResult.Remember;
 import dev.primacy.core.node.NodeControllerResult.Rest;
 import dev.primacy.core.node.NodeControllerResult.Why;
-import dev.primacy.core.node.ObservedServer.Absent;
-import dev.primacy.core.node.ObservedServer.Down;
-import dev.primacy.core.node.ObservedServer.Primary;
-import dev.primacy.core.node.ObservedServer.Standby;
-import dev.primacy.core.node.ObservedServer.Unresponsive;
-import dev.primacy.core.node.ObservedServer.Unusable;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.report.LocalFacts;
+import dev.primacy.core.report.ObservedServer.Absent;
+import dev.primacy.core.report.ObservedServer.Down;
+import dev.primacy.core.report.ObservedServer.Primary;
+import dev.primacy.core.report.ObservedServer.Standby;
+import dev.primacy.core.report.ObservedServer.Unresponsive;
+import dev.primacy.core.report.ObservedServer.Unusable;
 
 /** Decides the next step of a node that is to become, stay or stop being primary. */
 final class PrimarySteps {

@@ -1,6 +1,6 @@
 package dev.primacy.core.node;
 
-import dev.primacy.core.cluster.CloneSettings;
+import dev.primacy.core.config.CloneSettings;
 
 /**
  * Decides whether a node that could be rewound is cloned instead. A rewind grows with the WAL and a

@@ -1,12 +1,15 @@
 package dev.primacy.core.node;
 
+import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.core.node.NodeControllerResult.Do;
 import dev.primacy.core.node.NodeControllerResult.Rest;
 import dev.primacy.core.node.NodeControllerResult.Why;
-import dev.primacy.core.node.ObservedServer.Standby;
-import dev.primacy.core.node.ObservedServer.Upstream;
-import dev.primacy.core.node.ObservedSource.Server;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.report.ObservedServer.Standby;
+import dev.primacy.core.report.ObservedServer.Upstream;
+import dev.primacy.core.report.ObservedSource;
+import dev.primacy.core.report.ObservedSource.Server;
 import dev.primacy.core.wal.Lineage;
 import java.util.Comparator;
 import java.util.List;

@@ -3,22 +3,24 @@ package dev.primacy.core.node;
 import static dev.primacy.core.safeguard.Safeguard.CHECK_HISTORY_BEFORE_ATTACH;
 import static dev.primacy.core.safeguard.Safeguard.REBUILD_VOIDS_GRANTS;
 
-import dev.primacy.core.node.LocalEffect.Attach;
-import dev.primacy.core.node.LocalEffect.Detach;
-import dev.primacy.core.node.LocalEffect.Rewind;
-import dev.primacy.core.node.LocalEffect.StartDetached;
-import dev.primacy.core.node.LocalEffect.Stop;
+import dev.primacy.core.effect.LocalEffect;
+import dev.primacy.core.effect.LocalEffect.Attach;
+import dev.primacy.core.effect.LocalEffect.Detach;
+import dev.primacy.core.effect.LocalEffect.Rewind;
+import dev.primacy.core.effect.LocalEffect.StartDetached;
+import dev.primacy.core.effect.LocalEffect.Stop;
 import dev.primacy.core.node.NodeControllerResult.Do;
 import dev.primacy.core.node.NodeControllerResult.Remember;
 import dev.primacy.core.node.NodeControllerResult.Rest;
 import dev.primacy.core.node.NodeControllerResult.Why;
-import dev.primacy.core.node.ObservedServer.Absent;
-import dev.primacy.core.node.ObservedServer.Down;
-import dev.primacy.core.node.ObservedServer.Primary;
-import dev.primacy.core.node.ObservedServer.Standby;
-import dev.primacy.core.node.ObservedServer.Unresponsive;
-import dev.primacy.core.node.ObservedServer.Unusable;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.report.ObservedServer.Absent;
+import dev.primacy.core.report.ObservedServer.Down;
+import dev.primacy.core.report.ObservedServer.Primary;
+import dev.primacy.core.report.ObservedServer.Standby;
+import dev.primacy.core.report.ObservedServer.Unresponsive;
+import dev.primacy.core.report.ObservedServer.Unusable;
 import java.util.Optional;
 
 /** Decides the next step of a node that is to become a standby, to be stopped or to be rebuilt. */

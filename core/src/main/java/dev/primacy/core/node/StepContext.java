@@ -2,12 +2,15 @@ package dev.primacy.core.node;
 
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.ObservedServer.Absent;
-import dev.primacy.core.node.ObservedServer.Down;
-import dev.primacy.core.node.ObservedServer.Primary;
-import dev.primacy.core.node.ObservedServer.Standby;
-import dev.primacy.core.node.ObservedServer.Unresponsive;
-import dev.primacy.core.node.ObservedServer.Unusable;
+import dev.primacy.core.report.AgentMemory;
+import dev.primacy.core.report.LocalFacts;
+import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.report.ObservedServer.Absent;
+import dev.primacy.core.report.ObservedServer.Down;
+import dev.primacy.core.report.ObservedServer.Primary;
+import dev.primacy.core.report.ObservedServer.Standby;
+import dev.primacy.core.report.ObservedServer.Unresponsive;
+import dev.primacy.core.report.ObservedServer.Unusable;
 import dev.primacy.core.safeguard.Safeguards;
 
 /**

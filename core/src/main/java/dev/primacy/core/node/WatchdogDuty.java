@@ -1,5 +1,8 @@
 package dev.primacy.core.node;
 
+import dev.primacy.core.report.AgentMemory;
+import dev.primacy.core.report.ObservedServer;
+
 /** What an agent must do with its host's watchdog (decision record 0039). */
 public enum WatchdogDuty {
   /** The primary acknowledges commits alone, under a lease. */

@@ -1,7 +1,4 @@
-/**
- * The agent's logic: the goals it gets, the promises it keeps, the facts it finds, and the steps
- * that follow from them.
- */
+/** The agent's control loop, and the steps by which a node reaches its goal. */
 @NullMarked
 package dev.primacy.core.node;
 

@@ -1,9 +1,9 @@
 package dev.primacy.core.observation;
 
 import dev.primacy.core.id.Epoch;
-import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.report.AgentReport;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.wal.Lsn;
 import java.time.Duration;
 

@@ -1,13 +1,13 @@
 package dev.primacy.core.observation;
 
-import dev.primacy.core.cluster.Policy.Times;
+import dev.primacy.core.config.Policy.Times;
 import dev.primacy.core.evidence.Observation;
 import dev.primacy.core.evidence.Observation.Seen;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.ObservedServer;
-import dev.primacy.core.node.VolumeSample;
+import dev.primacy.core.report.AgentReport;
+import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.report.VolumeSample;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.time.MonoTime;

@@ -1,11 +1,11 @@
 package dev.primacy.core.observation;
 
-import dev.primacy.core.cluster.Policy.Times;
+import dev.primacy.core.config.Policy.Times;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.ObservedServer;
-import dev.primacy.core.node.VolumeSample;
+import dev.primacy.core.report.AgentReport;
+import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.report.VolumeSample;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.wal.Position;
 import java.time.Duration;

@@ -5,12 +5,12 @@ import static dev.primacy.core.safeguard.Safeguard.ALIVE_IF_STANDBY_CONNECTS;
 import static dev.primacy.core.safeguard.Safeguard.ALIVE_IF_STANDBY_RECEIVES;
 import static dev.primacy.core.safeguard.Safeguard.UNREACHABLE_NEEDS_MAJORITY;
 
-import dev.primacy.core.cluster.Policy.Times;
+import dev.primacy.core.config.Policy.Times;
 import dev.primacy.core.evidence.Observation;
 import dev.primacy.core.evidence.Observation.Seen;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.observation.ProbeResult.Answer;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import java.util.ArrayList;

@@ -1,7 +1,6 @@
 package dev.primacy.core.observation;
 
 import dev.primacy.core.durability.PrimaryEpoch;
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.operation.Operation.Adopting;
 import dev.primacy.core.operation.Operation.Bootstrapping;
@@ -13,6 +12,7 @@ import dev.primacy.core.operation.Operation.PreparingSwitchover;
 import dev.primacy.core.operation.Operation.Promoting;
 import dev.primacy.core.operation.Operation.Steady;
 import dev.primacy.core.operation.Operation.StoppingPrimary;
+import dev.primacy.core.report.ObservedServer;
 
 /**
  * How the current primary got its role: it already had it, was chosen among the standbys, or is the

@@ -1,11 +1,11 @@
 package dev.primacy.core.observation;
 
-import dev.primacy.core.cluster.Policy;
-import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.ObservedServer;
-import dev.primacy.core.node.ObservedServer.Standby;
-import dev.primacy.core.node.ObservedServer.Upstream;
+import dev.primacy.core.config.Policy;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.report.AgentReport;
+import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.report.ObservedServer.Standby;
+import dev.primacy.core.report.ObservedServer.Upstream;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.wal.Lsn;
 import java.time.Duration;

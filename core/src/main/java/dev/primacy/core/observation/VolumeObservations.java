@@ -1,7 +1,7 @@
 package dev.primacy.core.observation;
 
-import dev.primacy.core.cluster.Policy.Times;
-import dev.primacy.core.node.VolumeSample;
+import dev.primacy.core.config.Policy.Times;
+import dev.primacy.core.report.VolumeSample;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
 import java.util.List;

@@ -1,9 +1,9 @@
 package dev.primacy.core.preflight;
 
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.ObservedServer.Primary;
-import dev.primacy.core.node.ObservedServer.Unresponsive;
+import dev.primacy.core.report.AgentReport;
+import dev.primacy.core.report.ObservedServer.Primary;
+import dev.primacy.core.report.ObservedServer.Unresponsive;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.OtherSite;
 import dev.primacy.core.wal.DivergedWal;

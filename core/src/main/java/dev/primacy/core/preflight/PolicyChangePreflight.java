@@ -1,10 +1,10 @@
 package dev.primacy.core.preflight;
 
-import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.config.Policy;
 import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Operation;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.units.Units;
 import dev.primacy.core.view.ClusterView;
 import java.util.ArrayList;

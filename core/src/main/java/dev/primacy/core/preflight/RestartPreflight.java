@@ -3,7 +3,7 @@ package dev.primacy.core.preflight;
 import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.Defect;
+import dev.primacy.core.report.Defect;
 import dev.primacy.core.view.ClusterView;
 import java.util.List;
 

@@ -1,7 +1,7 @@
 package dev.primacy.core.preflight;
 
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.view.ClusterView;
 import java.util.ArrayList;
 import java.util.List;

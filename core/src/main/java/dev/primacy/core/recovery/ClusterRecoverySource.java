@@ -2,7 +2,7 @@ package dev.primacy.core.recovery;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.report.AgentReport;
 
 /**
  * One agent's report and its copy of the cluster's record, for managers that have lost that record.

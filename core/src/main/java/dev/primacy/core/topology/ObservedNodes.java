@@ -1,10 +1,10 @@
 package dev.primacy.core.topology;
 
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.ObservedServer.Primary;
-import dev.primacy.core.node.ObservedServer.Standby;
-import dev.primacy.core.node.ObservedServer.Walsender;
+import dev.primacy.core.report.AgentReport;
+import dev.primacy.core.report.ObservedServer.Primary;
+import dev.primacy.core.report.ObservedServer.Standby;
+import dev.primacy.core.report.ObservedServer.Walsender;
 import dev.primacy.core.topology.ClusterTopology.Role;
 import dev.primacy.core.topology.DisplayedNode.Lag;
 import dev.primacy.core.topology.DisplayedNode.State;

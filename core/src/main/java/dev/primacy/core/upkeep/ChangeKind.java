@@ -4,7 +4,7 @@ import static dev.primacy.core.upkeep.AgentMode.MANAGED;
 import static dev.primacy.core.upkeep.AgentMode.OBSERVED;
 import static dev.primacy.core.upkeep.AgentMode.PAUSED;
 
-import dev.primacy.core.node.LocalEffect;
+import dev.primacy.core.effect.LocalEffect;
 import java.util.List;
 
 /**

@@ -1,7 +1,7 @@
 package dev.primacy.core.upkeep;
 
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.report.ObservedServer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package dev.primacy.core.upkeep;
 
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.safeguard.Safeguard;
 import dev.primacy.core.safeguard.Safeguards;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package dev.primacy.core.upkeep;
 
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.wal.Position;
 import java.util.List;
 

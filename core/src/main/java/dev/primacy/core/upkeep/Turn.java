@@ -1,8 +1,8 @@
 package dev.primacy.core.upkeep;
 
-import dev.primacy.core.node.LocalFacts;
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.report.LocalFacts;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.wal.Lsn;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package dev.primacy.core.upkeep;
 
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.wal.Lsn;
 import java.util.List;
 import java.util.Optional;

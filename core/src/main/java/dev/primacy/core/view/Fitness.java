@@ -2,10 +2,10 @@ package dev.primacy.core.view;
 
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.Defect;
-import dev.primacy.core.node.Defect.Kind;
-import dev.primacy.core.node.Defect.Weight;
-import dev.primacy.core.node.HostCondition;
+import dev.primacy.core.report.Defect;
+import dev.primacy.core.report.Defect.Kind;
+import dev.primacy.core.report.Defect.Weight;
+import dev.primacy.core.report.HostCondition;
 import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.speed.NodeSpeed;
 import dev.primacy.core.units.Omitted;

@@ -1,8 +1,8 @@
 package dev.primacy.core.view;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.ObservedSource;
+import dev.primacy.core.report.AgentReport;
+import dev.primacy.core.report.ObservedSource;
 import dev.primacy.core.safeguard.Safeguard;
 import dev.primacy.core.wal.Timeline;
 import java.util.stream.Stream;

@@ -14,7 +14,7 @@ import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.evidence.Observation;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.ClusterBuilder;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.report.ObservedServer;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Map;

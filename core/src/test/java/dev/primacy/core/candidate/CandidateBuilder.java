@@ -3,7 +3,7 @@ package dev.primacy.core.candidate;
 import dev.primacy.core.given.MemoryBuilder;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.report.ObservedServer;
 
 /** Builds failover candidates; by default, each is evidence for everything. */
 final class CandidateBuilder {

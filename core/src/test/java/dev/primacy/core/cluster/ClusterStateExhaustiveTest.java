@@ -2,6 +2,7 @@ package dev.primacy.core.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.config.Policy;
 import dev.primacy.core.id.ClusterId;
 import java.util.ArrayDeque;
 import java.util.EnumMap;

@@ -1,5 +1,9 @@
 package dev.primacy.core.cluster;
 
+import dev.primacy.core.config.NodeSettings;
+import dev.primacy.core.config.Policy;
+import dev.primacy.core.config.PostgresConfiguration;
+import dev.primacy.core.config.SourceSettings;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;

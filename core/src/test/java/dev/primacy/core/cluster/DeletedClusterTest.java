@@ -4,6 +4,8 @@ import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.Entry.Change;
+import dev.primacy.core.config.NodeSettings;
+import dev.primacy.core.config.Policy;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;

@@ -2,6 +2,8 @@ package dev.primacy.core.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.config.NodeSettings;
+import dev.primacy.core.config.Policy;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;

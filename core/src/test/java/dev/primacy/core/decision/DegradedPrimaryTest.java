@@ -4,15 +4,15 @@ import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.config.Policy;
 import dev.primacy.core.decision.DegradedPrimary.Obstacle;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.HostCondition;
 import dev.primacy.core.preflight.ForcedFailoverPreflight;
 import dev.primacy.core.preflight.SwitchoverPreflight;
+import dev.primacy.core.report.HostCondition;
 import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.speed.NodeSpeed;
 import java.util.List;

@@ -4,8 +4,8 @@ import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static dev.primacy.core.given.Texts.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.config.NodeSettings;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.ViewBuilder;

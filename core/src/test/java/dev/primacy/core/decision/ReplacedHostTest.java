@@ -5,15 +5,15 @@ import static dev.primacy.core.given.Texts.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.core.given.ClusterBuilder;
-import dev.primacy.core.node.AgentMemory;
-import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.LocalEffect;
 import dev.primacy.core.node.NodeController;
 import dev.primacy.core.node.NodeControllerResult;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.recovery.ClusterRecoverySource;
 import dev.primacy.core.recovery.RecoveryPlan;
+import dev.primacy.core.report.AgentMemory;
+import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.time.MonoTime;
 import java.util.List;
 import java.util.Optional;

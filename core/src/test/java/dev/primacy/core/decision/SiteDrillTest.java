@@ -7,15 +7,15 @@ import static dev.primacy.core.given.Texts.lsn;
 import static dev.primacy.core.given.Texts.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.config.PromotionPriority;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.SiteDrill;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.preflight.DrillPreflight;
 import dev.primacy.core.preflight.SitePreflight;
+import dev.primacy.core.report.ObservedServer;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;

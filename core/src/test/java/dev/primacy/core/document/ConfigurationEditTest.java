@@ -2,9 +2,9 @@ package dev.primacy.core.document;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.ClusterConfiguration;
-import dev.primacy.core.cluster.LossPolicy;
-import dev.primacy.core.cluster.SourceSettings;
+import dev.primacy.core.config.ClusterConfiguration;
+import dev.primacy.core.config.LossPolicy;
+import dev.primacy.core.config.SourceSettings;
 import dev.primacy.core.durability.LeaseTerms;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -3,7 +3,7 @@ package dev.primacy.core.durability;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import dev.primacy.core.cluster.AsyncFallbackPolicy;
+import dev.primacy.core.config.AsyncFallbackPolicy;
 import dev.primacy.core.id.NodeId;
 import java.time.Duration;
 import java.util.List;

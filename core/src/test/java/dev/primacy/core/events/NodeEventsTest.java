@@ -2,17 +2,17 @@ package dev.primacy.core.events;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.NodeSettings;
+import dev.primacy.core.config.NodeSettings;
 import dev.primacy.core.given.FactsBuilder;
 import dev.primacy.core.given.MemoryBuilder;
 import dev.primacy.core.given.PrimaryBuilder;
 import dev.primacy.core.given.StandbyBuilder;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.AgentReport;
 import dev.primacy.core.node.NodeControllerResult;
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Incarnation;
+import dev.primacy.core.report.AgentReport;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.time.MonoTime;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,10 +1,10 @@
 package dev.primacy.core.given;
 
-import dev.primacy.core.node.Defect;
-import dev.primacy.core.node.HostCondition;
-import dev.primacy.core.node.LocalFacts;
-import dev.primacy.core.node.ObservedServer;
-import dev.primacy.core.node.ObservedSource;
+import dev.primacy.core.report.Defect;
+import dev.primacy.core.report.HostCondition;
+import dev.primacy.core.report.LocalFacts;
+import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.report.ObservedSource;
 import dev.primacy.core.speed.SpeedMeter;
 import dev.primacy.core.speed.Throughput;
 import dev.primacy.core.time.MonoTime;

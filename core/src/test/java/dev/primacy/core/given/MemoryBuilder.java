@@ -2,9 +2,9 @@ package dev.primacy.core.given;
 
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.RecoveryGeneration;
-import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.OrderStamp;
+import dev.primacy.core.report.AgentMemory;
 
 /**
  * Builds an agent's memory. By default the agent has enrolled, is detached and has promised

@@ -1,17 +1,17 @@
 package dev.primacy.core.given;
 
-import dev.primacy.core.cluster.NodeSettings;
-import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.config.NodeSettings;
+import dev.primacy.core.config.Policy;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.AgentMemory;
-import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.ObservedServer;
-import dev.primacy.core.node.VolumeSample;
 import dev.primacy.core.observation.NodeObservations;
 import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.core.observation.ProbeResult.Answer;
 import dev.primacy.core.order.Incarnation;
+import dev.primacy.core.report.AgentMemory;
+import dev.primacy.core.report.AgentReport;
+import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.report.VolumeSample;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
 import java.util.List;

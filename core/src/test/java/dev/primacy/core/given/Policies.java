@@ -1,8 +1,8 @@
 package dev.primacy.core.given;
 
-import dev.primacy.core.cluster.LossPolicy;
-import dev.primacy.core.cluster.Policy.Budget;
-import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.config.LossPolicy;
+import dev.primacy.core.config.Policy;
+import dev.primacy.core.config.Policy.Budget;
 import dev.primacy.core.durability.LeaseTerms;
 import java.time.Duration;
 import java.util.Optional;

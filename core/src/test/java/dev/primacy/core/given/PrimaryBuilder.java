@@ -2,7 +2,7 @@ package dev.primacy.core.given;
 
 import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.id.Epoch;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;

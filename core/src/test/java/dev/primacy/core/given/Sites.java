@@ -1,13 +1,13 @@
 package dev.primacy.core.given;
 
-import dev.primacy.core.cluster.Policy;
-import dev.primacy.core.cluster.PostgresConfiguration;
 import dev.primacy.core.cluster.ReplicatedCommand;
-import dev.primacy.core.cluster.SourceSettings;
+import dev.primacy.core.config.Policy;
+import dev.primacy.core.config.PostgresConfiguration;
+import dev.primacy.core.config.SourceSettings;
 import dev.primacy.core.id.Epoch;
-import dev.primacy.core.node.ObservedServer;
-import dev.primacy.core.node.ObservedSource;
 import dev.primacy.core.operation.Switchover;
+import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.report.ObservedSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;

@@ -1,7 +1,7 @@
 package dev.primacy.core.given;
 
 import dev.primacy.core.id.Epoch;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;

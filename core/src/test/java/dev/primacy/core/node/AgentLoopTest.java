@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.given.PrimaryBuilder;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.report.ObservedServer;
 import org.junit.jupiter.api.Test;
 
 final class AgentLoopTest {

@@ -1,5 +1,6 @@
 package dev.primacy.core.node;
 
+import dev.primacy.core.effect.LocalServer;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 

@@ -8,12 +8,15 @@ import static dev.primacy.core.node.SteppedAgent.facts;
 import static dev.primacy.core.node.SteppedAgent.remembering;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.RecoveryGeneration;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.order.RecordCopy;
+import dev.primacy.core.report.LocalFacts;
+import dev.primacy.core.report.ObservedServer;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 

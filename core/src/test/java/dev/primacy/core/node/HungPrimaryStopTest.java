@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.report.VolumeSample;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

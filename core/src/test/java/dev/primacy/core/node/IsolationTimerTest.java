@@ -10,6 +10,7 @@ import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.report.ObservedServer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -11,6 +11,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.report.LocalFacts;
+import dev.primacy.core.report.ObservedServer;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;

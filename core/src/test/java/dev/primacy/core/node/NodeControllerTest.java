@@ -14,11 +14,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;
+import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.core.given.FactsBuilder;
 import dev.primacy.core.given.PrimaryBuilder;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.OrderStamp;
+import dev.primacy.core.report.LocalFacts;
+import dev.primacy.core.report.ObservedServer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;

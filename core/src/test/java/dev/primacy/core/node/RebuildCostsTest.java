@@ -2,7 +2,7 @@ package dev.primacy.core.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.CloneSettings;
+import dev.primacy.core.config.CloneSettings;
 import java.util.Optional;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;

@@ -10,6 +10,8 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.primacy.core.given.FactsBuilder;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.report.LocalFacts;
+import dev.primacy.core.report.ObservedServer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -2,6 +2,9 @@ package dev.primacy.core.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.effect.LocalEffect;
+import dev.primacy.core.report.LocalFacts;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;
 import java.util.ArrayList;

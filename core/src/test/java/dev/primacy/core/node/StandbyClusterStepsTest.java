@@ -4,6 +4,7 @@ import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static dev.primacy.core.given.Texts.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.core.given.FactsBuilder;
 import dev.primacy.core.given.MemoryBuilder;
 import dev.primacy.core.given.PrimaryBuilder;
@@ -12,6 +13,7 @@ import dev.primacy.core.given.StandbyBuilder;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.wal.Lineage;
 import org.junit.jupiter.api.Test;

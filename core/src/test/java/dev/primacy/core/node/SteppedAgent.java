@@ -1,11 +1,12 @@
 package dev.primacy.core.node;
 
-import dev.primacy.core.cluster.NodeSettings;
+import dev.primacy.core.config.NodeSettings;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.durability.LoggedDurabilityRule.Stage;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.durability.SyncStandbyGrant;
+import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.core.given.FactsBuilder;
 import dev.primacy.core.given.MemoryBuilder;
 import dev.primacy.core.given.Texts;
@@ -15,6 +16,10 @@ import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.order.Lease;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.order.OrderStamp;
+import dev.primacy.core.report.AgentMemory;
+import dev.primacy.core.report.AgentReport;
+import dev.primacy.core.report.LocalFacts;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.wal.MaxWalEndToFollow;

@@ -1,11 +1,14 @@
 package dev.primacy.core.node;
 
-import dev.primacy.core.cluster.NodeSettings;
+import dev.primacy.core.config.NodeSettings;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.order.OrderStamp;
+import dev.primacy.core.report.AgentMemory;
+import dev.primacy.core.report.LocalFacts;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;

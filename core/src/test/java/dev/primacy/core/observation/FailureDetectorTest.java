@@ -6,15 +6,15 @@ import static dev.primacy.core.observation.ObservationFixtures.heard;
 import static dev.primacy.core.observation.ObservationFixtures.report;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.Policy.Times;
+import dev.primacy.core.config.Policy.Times;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.MemoryBuilder;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.given.ViewBuilder;
 import dev.primacy.core.id.ManagerId;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.ObservedServer;
-import dev.primacy.core.node.VolumeSample;
+import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.report.VolumeSample;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import java.time.Duration;

@@ -6,7 +6,7 @@ import static dev.primacy.core.observation.ObservationFixtures.heard;
 import static dev.primacy.core.observation.ObservationFixtures.report;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.Policy.Times;
+import dev.primacy.core.config.Policy.Times;
 import dev.primacy.core.given.MemoryBuilder;
 import dev.primacy.core.given.StandbyBuilder;
 import dev.primacy.core.given.ViewBuilder;

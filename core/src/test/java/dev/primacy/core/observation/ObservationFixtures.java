@@ -1,13 +1,13 @@
 package dev.primacy.core.observation;
 
-import dev.primacy.core.cluster.NodeSettings;
+import dev.primacy.core.config.NodeSettings;
 import dev.primacy.core.given.FactsBuilder;
 import dev.primacy.core.given.MemoryBuilder;
 import dev.primacy.core.given.ViewBuilder;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Incarnation;
+import dev.primacy.core.report.AgentReport;
+import dev.primacy.core.report.ObservedServer;
 
 /** Creates observations of nodes with a single report, received before {@link ViewBuilder#NOW}. */
 final class ObservationFixtures {

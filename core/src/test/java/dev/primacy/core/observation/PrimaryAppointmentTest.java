@@ -2,8 +2,8 @@ package dev.primacy.core.observation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.NodeSettings;
-import dev.primacy.core.cluster.Policy.Times;
+import dev.primacy.core.config.NodeSettings;
+import dev.primacy.core.config.Policy.Times;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.FactsBuilder;
 import dev.primacy.core.given.MemoryBuilder;
@@ -11,9 +11,9 @@ import dev.primacy.core.given.PrimaryBuilder;
 import dev.primacy.core.given.StandbyBuilder;
 import dev.primacy.core.given.ViewBuilder;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Incarnation;
+import dev.primacy.core.report.AgentReport;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.safeguard.Safeguards;
 import java.util.Optional;
 import java.util.SortedMap;

@@ -3,11 +3,11 @@ package dev.primacy.core.preflight;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.config.Policy;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Policies;
 import dev.primacy.core.given.Texts;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.report.ObservedServer;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 

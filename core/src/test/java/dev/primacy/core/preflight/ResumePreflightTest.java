@@ -9,7 +9,7 @@ import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.given.ViewBuilder;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.report.ObservedServer;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;

@@ -4,15 +4,15 @@ import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.PromotionPriority;
+import dev.primacy.core.config.PromotionPriority;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.StandbyBuilder;
 import dev.primacy.core.given.Texts;
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.observation.ProbeResult.Answer;
 import dev.primacy.core.operation.OperationProblem;
 import dev.primacy.core.preflight.SwitchoverPreflight.Check;
+import dev.primacy.core.report.ObservedServer;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;

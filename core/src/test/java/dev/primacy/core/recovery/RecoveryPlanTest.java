@@ -7,14 +7,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.config.Policy;
 import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.id.RecoveryGeneration;
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Switchover;
+import dev.primacy.core.report.ObservedServer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;

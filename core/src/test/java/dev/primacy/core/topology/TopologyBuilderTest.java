@@ -6,10 +6,10 @@ import static dev.primacy.core.given.PrimaryBuilder.aPrimary;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.NodeSettings;
 import dev.primacy.core.cluster.RebuildGround;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.config.NodeSettings;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;

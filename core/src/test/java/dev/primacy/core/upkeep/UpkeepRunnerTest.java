@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.primacy.core.given.FactsBuilder;
 import dev.primacy.core.given.PrimaryBuilder;
-import dev.primacy.core.node.LocalFacts;
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.report.LocalFacts;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.time.MonoTime;
 import java.io.IOException;
 import java.time.Duration;

@@ -5,7 +5,7 @@ import static dev.primacy.core.given.Texts.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.given.ClusterBuilder;
-import dev.primacy.core.node.HostCondition;
+import dev.primacy.core.report.HostCondition;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

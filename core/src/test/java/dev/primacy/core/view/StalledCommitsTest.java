@@ -3,14 +3,14 @@ package dev.primacy.core.view;
 import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.config.Policy;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.Policies;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.given.ViewBuilder;
 import dev.primacy.core.id.Epoch;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.view.StalledCommits.Absence;
 import dev.primacy.core.view.StalledCommits.Missing;

@@ -6,7 +6,7 @@ import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.events.LogLine;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.report.AgentReport;
 import dev.primacy.tls.CertificateHolder;
 import java.util.List;
 import java.util.OptionalLong;

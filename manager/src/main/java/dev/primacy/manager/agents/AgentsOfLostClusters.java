@@ -2,7 +2,7 @@ package dev.primacy.manager.agents;
 
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.report.AgentReport;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;

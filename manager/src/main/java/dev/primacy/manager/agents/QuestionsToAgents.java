@@ -8,7 +8,7 @@ import dev.primacy.api.v1.ManagerMessage;
 import dev.primacy.api.v1.NodeAdoptionPlan;
 import dev.primacy.api.v1.NodeReload;
 import dev.primacy.api.v1.PlanAdoption;
-import dev.primacy.core.cluster.ClusterConfiguration;
+import dev.primacy.core.config.ClusterConfiguration;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.order.RecordCopy;

@@ -10,11 +10,11 @@ import static dev.primacy.manager.diagnostics.DiagnosticCode.TARGET_HAS_DEFECTS;
 
 import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.Defect;
-import dev.primacy.core.node.Defect.Kind;
 import dev.primacy.core.preflight.ExpectedTakeover;
 import dev.primacy.core.preflight.FailoverReadiness;
 import dev.primacy.core.preflight.SitePreflight;
+import dev.primacy.core.report.Defect;
+import dev.primacy.core.report.Defect.Kind;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.core.view.Fitness;
 import java.util.ArrayList;

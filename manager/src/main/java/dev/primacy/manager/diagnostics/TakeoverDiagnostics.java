@@ -20,7 +20,7 @@ import dev.primacy.api.v1.NodeState;
 import dev.primacy.api.v1.NodeStatus;
 import dev.primacy.api.v1.Role;
 import dev.primacy.api.v1.TakeoverObstacle;
-import dev.primacy.core.cluster.LossPolicy;
+import dev.primacy.core.config.LossPolicy;
 import dev.primacy.core.id.Address;
 import dev.primacy.wire.ValueMapper;
 import java.util.List;

@@ -4,7 +4,7 @@ import dev.primacy.consensus.ReplicatedLog;
 import dev.primacy.consensus.SubmissionResult;
 import dev.primacy.core.cluster.AllClusters;
 import dev.primacy.core.cluster.Node;
-import dev.primacy.core.cluster.NodeSettings;
+import dev.primacy.core.config.NodeSettings;
 import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.control.ControllerOutput.SwitchOff;
 import dev.primacy.core.id.ClusterId;

@@ -1,7 +1,7 @@
 package dev.primacy.manager.fences;
 
 import dev.primacy.consensus.LogStatus;
-import dev.primacy.core.cluster.NodeSettings;
+import dev.primacy.core.config.NodeSettings;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ManagerId;
 import java.util.Collection;

@@ -1,8 +1,8 @@
 package dev.primacy.manager.operator;
 
 import dev.primacy.api.v1.ConfigurationChecked;
-import dev.primacy.core.cluster.ClusterConfiguration;
 import dev.primacy.core.cluster.ClusterState;
+import dev.primacy.core.config.ClusterConfiguration;
 import dev.primacy.core.document.ConfigurationKeys;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.view.ClusterView;

@@ -3,7 +3,7 @@ package dev.primacy.manager.operator;
 import dev.primacy.api.v1.ActivityFound;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.Defect.Kind;
+import dev.primacy.core.report.Defect.Kind;
 import dev.primacy.core.view.Fitness;
 import dev.primacy.manager.agents.AgentStreams;
 import dev.primacy.manager.control.ReplicatedClusters;

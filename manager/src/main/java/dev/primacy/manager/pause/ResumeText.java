@@ -3,10 +3,10 @@ package dev.primacy.manager.pause;
 import dev.primacy.api.v1.ResumeFinding;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.core.preflight.ResumePreflight;
 import dev.primacy.core.preflight.ResumePreflight.Finding;
+import dev.primacy.core.report.ObservedServer;
 import java.util.List;
 import java.util.Optional;
 

@@ -11,7 +11,7 @@ import dev.primacy.core.control.ControllerOutput;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.id.ClusterId;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
 import java.time.Duration;
 import java.util.List;

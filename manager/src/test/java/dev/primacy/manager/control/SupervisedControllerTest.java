@@ -7,7 +7,7 @@ import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.control.ControllerOutput;
 import dev.primacy.core.given.ClusterBuilder;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.manager.control.ControlLoop.Snapshot;
 import java.util.ArrayList;

@@ -12,7 +12,7 @@ import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.ObservedSource;
+import dev.primacy.core.report.ObservedSource;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;

@@ -4,7 +4,7 @@ import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.given.ClusterBuilder;
-import dev.primacy.core.node.HostCondition;
+import dev.primacy.core.report.HostCondition;
 import dev.primacy.core.speed.Measurement;
 import dev.primacy.core.speed.Measurement.Part;
 import dev.primacy.core.speed.Measurement.State;

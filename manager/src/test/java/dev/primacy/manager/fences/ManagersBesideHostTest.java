@@ -3,7 +3,7 @@ package dev.primacy.manager.fences;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.consensus.LogStatus;
-import dev.primacy.core.cluster.NodeSettings;
+import dev.primacy.core.config.NodeSettings;
 import dev.primacy.core.id.ManagerId;
 import java.util.List;
 import java.util.OptionalLong;

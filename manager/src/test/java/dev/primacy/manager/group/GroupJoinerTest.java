@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.primacy.consensus.LogStatus;
 import dev.primacy.core.TestPorts;
 import dev.primacy.core.cluster.Entry;
-import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.config.Policy;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.ManagerId;

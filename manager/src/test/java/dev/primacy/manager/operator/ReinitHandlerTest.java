@@ -14,7 +14,7 @@ import dev.primacy.core.cluster.ReplicatedCommand.OrderRebuild;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.StandbyBuilder;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.manager.control.FakeLog;
 import dev.primacy.manager.control.ReplicatedClusters;
 import org.junit.jupiter.api.Test;

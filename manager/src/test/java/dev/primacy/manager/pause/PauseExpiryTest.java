@@ -3,8 +3,8 @@ package dev.primacy.manager.pause;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.given.ClusterBuilder;
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.preflight.ResumePreflight;
+import dev.primacy.core.report.ObservedServer;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;

@@ -15,7 +15,7 @@ import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.wal.Lsn;
 import java.util.List;
 import java.util.Map;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.api.v1.ReplayPace;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.WriteGap;
-import dev.primacy.core.cluster.PromotionPriority;
+import dev.primacy.core.config.PromotionPriority;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.given.StandbyBuilder;
 import dev.primacy.core.id.NodeId;

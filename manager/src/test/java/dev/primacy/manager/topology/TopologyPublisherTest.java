@@ -11,7 +11,7 @@ import dev.primacy.api.v1.TopologyServiceGrpc;
 import dev.primacy.api.v1.WatchTopologyRequest;
 import dev.primacy.api.v1.WatchTopologyResponse;
 import dev.primacy.consensus.LogStatus;
-import dev.primacy.core.cluster.NodeSettings;
+import dev.primacy.core.config.NodeSettings;
 import dev.primacy.core.given.ClusterBuilder;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.ManagerId;

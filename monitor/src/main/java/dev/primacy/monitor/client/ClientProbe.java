@@ -1,9 +1,9 @@
 package dev.primacy.monitor.client;
 
-import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.LocalFacts;
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.report.AgentReport;
+import dev.primacy.core.report.LocalFacts;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.speed.ClientProbeResult.State;
 import dev.primacy.core.upkeep.ChangeKind;

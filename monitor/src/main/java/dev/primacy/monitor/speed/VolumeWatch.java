@@ -1,7 +1,7 @@
 package dev.primacy.monitor.speed;
 
 import dev.primacy.api.v1.Disk;
-import dev.primacy.core.node.VolumeSample;
+import dev.primacy.core.report.VolumeSample;
 import dev.primacy.core.upkeep.AgentMode;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.linux.MountPoints;

@@ -1,6 +1,6 @@
 package dev.primacy.monitor.speed;
 
-import dev.primacy.core.node.VolumeSample;
+import dev.primacy.core.report.VolumeSample;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.monitor.ObservedDuration;
 import dev.primacy.os.linux.BlockDevice;

@@ -1,9 +1,9 @@
 package dev.primacy.postgres.datadir;
 
-import dev.primacy.core.cluster.ClusterConfiguration;
-import dev.primacy.core.cluster.Policy;
-import dev.primacy.core.cluster.PostgresConfiguration;
-import dev.primacy.core.cluster.SourceSettings;
+import dev.primacy.core.config.ClusterConfiguration;
+import dev.primacy.core.config.Policy;
+import dev.primacy.core.config.PostgresConfiguration;
+import dev.primacy.core.config.SourceSettings;
 import dev.primacy.core.id.Address;
 import java.io.IOException;
 import java.nio.file.Path;

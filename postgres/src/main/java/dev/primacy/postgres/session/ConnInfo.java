@@ -1,6 +1,6 @@
 package dev.primacy.postgres.session;
 
-import dev.primacy.core.node.ObservedServer.Upstream;
+import dev.primacy.core.report.ObservedServer.Upstream;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package dev.primacy.postgres.session;
 
 import dev.primacy.api.v1.LagTimes;
-import dev.primacy.core.node.ObservedServer.Walsender;
+import dev.primacy.core.report.ObservedServer.Walsender;
 import dev.primacy.core.wal.Lsn;
 import java.sql.ResultSet;
 import java.sql.SQLException;

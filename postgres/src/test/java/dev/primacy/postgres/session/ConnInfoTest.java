@@ -2,7 +2,7 @@ package dev.primacy.postgres.session;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.node.ObservedServer.Upstream;
+import dev.primacy.core.report.ObservedServer.Upstream;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

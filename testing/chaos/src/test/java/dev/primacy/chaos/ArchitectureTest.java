@@ -122,6 +122,14 @@ final class ArchitectureTest {
   }
 
   @Test
+  void noClassLiesBesideAgent() {
+    assertThat(PRODUCTION.getPackage(Agent.class.getPackageName()).getClasses())
+        .filteredOn(JavaClass::isTopLevelClass)
+        .extracting(JavaClass::getSimpleName)
+        .isSubsetOf("Agent", "package-info");
+  }
+
+  @Test
   void everyChangeOfAServerPassesTheGate() {
     ChangeRoutes routes =
         new ChangeRoutes(

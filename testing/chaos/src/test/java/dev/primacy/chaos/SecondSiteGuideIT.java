@@ -15,7 +15,7 @@ import static org.awaitility.Awaitility.await;
 import dev.primacy.core.TestPorts;
 import dev.primacy.core.TestPostgres;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import dev.primacy.localcluster.NodePostgres;
 import dev.primacy.manager.diagnostics.DiagnosticCode;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.AgentMemory;
 import dev.primacy.core.observation.NodeObservations;
+import dev.primacy.core.report.AgentMemory;
 import dev.primacy.simulation.cluster.SimulatedAgent;
 import dev.primacy.simulation.cluster.SimulatedManager;
 import dev.primacy.simulation.operator.SimulatedOperator;

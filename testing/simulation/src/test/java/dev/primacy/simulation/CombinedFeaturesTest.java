@@ -2,8 +2,8 @@ package dev.primacy.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.cluster.ZonePromise;
+import dev.primacy.core.config.PromotionPriority;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.upkeep.slots.SlotNames;
 import dev.primacy.simulation.operator.SimulatedOperator;

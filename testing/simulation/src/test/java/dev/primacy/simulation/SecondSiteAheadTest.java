@@ -2,11 +2,11 @@ package dev.primacy.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.PostgresConfiguration;
 import dev.primacy.core.cluster.RebuildGround;
 import dev.primacy.core.cluster.Rebuilds;
 import dev.primacy.core.cluster.ReplicatedCommand;
-import dev.primacy.core.cluster.SourceSettings;
+import dev.primacy.core.config.PostgresConfiguration;
+import dev.primacy.core.config.SourceSettings;
 import dev.primacy.core.evidence.EpochCause;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.NodeId;

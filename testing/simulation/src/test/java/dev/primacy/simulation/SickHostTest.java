@@ -2,7 +2,7 @@ package dev.primacy.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.config.Policy;
 import dev.primacy.core.evidence.Verdict;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;

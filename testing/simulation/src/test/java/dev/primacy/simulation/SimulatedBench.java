@@ -3,10 +3,10 @@ package dev.primacy.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.effect.LocalEffect;
+import dev.primacy.core.effect.LocalServer;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.ContractWorld;
-import dev.primacy.core.node.LocalEffect;
-import dev.primacy.core.node.LocalServer;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.simulation.cluster.Network;
 import dev.primacy.simulation.engine.EventScheduler;

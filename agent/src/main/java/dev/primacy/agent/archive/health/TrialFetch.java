@@ -7,7 +7,7 @@ import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.api.v1.Archiver;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.core.id.Address;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.upkeep.Schedule;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.FailureText;

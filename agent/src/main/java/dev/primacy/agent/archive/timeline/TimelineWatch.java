@@ -5,8 +5,8 @@ import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_HISTORY_N
 import dev.primacy.agent.archive.WalArchive;
 import dev.primacy.agent.archive.backlog.Archiver;
 import dev.primacy.api.v1.ServerFinding;
-import dev.primacy.core.node.LocalFacts;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.report.LocalFacts;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.upkeep.ChangeKind;
 import dev.primacy.core.upkeep.Schedule;
 import dev.primacy.core.upkeep.UpkeepRunner;

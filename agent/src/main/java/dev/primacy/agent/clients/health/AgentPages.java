@@ -3,7 +3,7 @@ package dev.primacy.agent.clients.health;
 import com.sun.net.httpserver.HttpHandler;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.metrics.MetricsPage;
 import dev.primacy.ports.HttpListener;

@@ -1,10 +1,10 @@
 package dev.primacy.agent.clients.health;
 
 import dev.primacy.api.v1.NodeStanding;
-import dev.primacy.core.node.AgentMemory;
-import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.report.AgentMemory;
+import dev.primacy.core.report.AgentReport;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.os.WallClock;
 import java.net.URI;
 import java.time.Duration;

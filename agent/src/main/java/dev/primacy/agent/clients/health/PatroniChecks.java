@@ -2,9 +2,9 @@ package dev.primacy.agent.clients.health;
 
 import dev.primacy.api.v1.NodeStanding;
 import dev.primacy.core.id.Epoch;
-import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.report.AgentReport;
+import dev.primacy.core.report.ObservedServer;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;

@@ -7,7 +7,7 @@ import dev.primacy.client.Topology;
 import dev.primacy.client.TopologyClient;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.Epoch;
-import dev.primacy.core.node.AgentMemory;
+import dev.primacy.core.report.AgentMemory;
 import dev.primacy.fencing.AgentStateFile;
 import dev.primacy.monitor.AcknowledgedCommitProbe;
 import dev.primacy.os.BackgroundTask;

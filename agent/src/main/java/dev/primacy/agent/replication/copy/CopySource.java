@@ -1,7 +1,7 @@
 package dev.primacy.agent.replication.copy;
 
 import dev.primacy.core.id.Address;
-import dev.primacy.core.node.ObservedServer.Upstream;
+import dev.primacy.core.report.ObservedServer.Upstream;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.Deadline;

@@ -2,7 +2,7 @@ package dev.primacy.agent.replication.logical;
 
 import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.core.id.Address;
-import dev.primacy.core.node.ObservedServer.Upstream;
+import dev.primacy.core.report.ObservedServer.Upstream;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.linux.Libc;
 import dev.primacy.postgres.LocalInstance;

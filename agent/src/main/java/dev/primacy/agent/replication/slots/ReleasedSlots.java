@@ -1,7 +1,7 @@
 package dev.primacy.agent.replication.slots;
 
 import dev.primacy.core.id.Address;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.upkeep.slots.Slot;
 import dev.primacy.core.upkeep.slots.SlotNames;
 import dev.primacy.os.Deadline;

@@ -2,7 +2,7 @@ package dev.primacy.agent.replication.slots;
 
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.SlotWal;
-import dev.primacy.core.cluster.SourceSettings;
+import dev.primacy.core.config.SourceSettings;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.safeguard.Safeguards;

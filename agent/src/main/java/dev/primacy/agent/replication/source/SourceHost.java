@@ -2,9 +2,9 @@ package dev.primacy.agent.replication.source;
 
 import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.core.id.Address;
-import dev.primacy.core.node.ObservedServer;
-import dev.primacy.core.node.ObservedSource;
 import dev.primacy.core.preflight.ForeignStandbyNames;
+import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.report.ObservedSource;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.os.FailureText;
 import dev.primacy.postgres.datadir.InstalledVersion;

@@ -1,8 +1,8 @@
 package dev.primacy.agent.replication.source;
 
 import dev.primacy.api.v1.SourceLag;
-import dev.primacy.core.node.ObservedServer.Standby;
-import dev.primacy.core.node.ObservedSource;
+import dev.primacy.core.report.ObservedServer.Standby;
+import dev.primacy.core.report.ObservedSource;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.postgres.LocalInstance;

@@ -2,12 +2,12 @@ package dev.primacy.agent.replication.source;
 
 import dev.primacy.api.v1.ConfigurationChecked;
 import dev.primacy.api.v1.SourceLag;
-import dev.primacy.core.cluster.ClusterConfiguration;
-import dev.primacy.core.cluster.SourceSettings;
-import dev.primacy.core.node.LocalFacts;
-import dev.primacy.core.node.ObservedServer.Standby;
-import dev.primacy.core.node.ObservedSource;
+import dev.primacy.core.config.ClusterConfiguration;
+import dev.primacy.core.config.SourceSettings;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.report.LocalFacts;
+import dev.primacy.core.report.ObservedServer.Standby;
+import dev.primacy.core.report.ObservedSource;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.TaskSupervisor;

@@ -1,6 +1,6 @@
 package dev.primacy.agent.server.lifecycle;
 
-import dev.primacy.core.node.LocalEffect.Promote;
+import dev.primacy.core.effect.LocalEffect.Promote;
 import dev.primacy.core.wal.Position;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.linux.Libc;

@@ -1,6 +1,6 @@
 package dev.primacy.agent.server.lifecycle;
 
-import dev.primacy.core.node.LocalEffect.OpenDrill;
+import dev.primacy.core.effect.LocalEffect.OpenDrill;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.monitor.IncarnationObservations;
 import dev.primacy.os.Deadline;

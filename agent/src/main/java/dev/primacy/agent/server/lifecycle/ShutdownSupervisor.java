@@ -1,7 +1,7 @@
 package dev.primacy.agent.server.lifecycle;
 
 import dev.primacy.agent.replication.logical.LogicalSlotWatch;
-import dev.primacy.core.node.LocalFacts;
+import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.upkeep.ChangeKind;
 import dev.primacy.core.upkeep.Subject;

@@ -1,7 +1,7 @@
 package dev.primacy.agent.server.lifecycle;
 
-import dev.primacy.core.node.ObservedServer;
-import dev.primacy.core.node.ObservedServer.Upstream;
+import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.report.ObservedServer.Upstream;
 import dev.primacy.core.upkeep.RepairPlan;
 import dev.primacy.core.upkeep.Subject;
 import dev.primacy.core.upkeep.Turn;

@@ -1,8 +1,8 @@
 package dev.primacy.agent.server.lifecycle;
 
+import dev.primacy.core.effect.LocalEffect.Attach;
 import dev.primacy.core.id.Address;
-import dev.primacy.core.node.LocalEffect.Attach;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
 import dev.primacy.monitor.IncarnationObservations;

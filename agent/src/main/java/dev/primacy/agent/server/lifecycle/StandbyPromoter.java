@@ -2,7 +2,7 @@ package dev.primacy.agent.server.lifecycle;
 
 import dev.primacy.agent.archive.backlog.Archiver;
 import dev.primacy.agent.replication.logical.SynchronizedStandbySlots;
-import dev.primacy.core.node.LocalEffect.Promote;
+import dev.primacy.core.effect.LocalEffect.Promote;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;

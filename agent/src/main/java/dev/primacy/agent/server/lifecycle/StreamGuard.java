@@ -1,7 +1,7 @@
 package dev.primacy.agent.server.lifecycle;
 
 import dev.primacy.agent.server.settings.DurabilityRuleLoader;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.upkeep.StreamPlan;
 import dev.primacy.core.upkeep.Subject;
 import dev.primacy.core.upkeep.Turn;

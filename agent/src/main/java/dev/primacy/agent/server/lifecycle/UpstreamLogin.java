@@ -2,8 +2,8 @@ package dev.primacy.agent.server.lifecycle;
 
 import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.core.id.Address;
-import dev.primacy.core.node.ObservedServer;
-import dev.primacy.core.node.ObservedServer.Upstream;
+import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.report.ObservedServer.Upstream;
 import dev.primacy.core.upkeep.RepairPlan;
 import dev.primacy.core.upkeep.Schedule;
 import dev.primacy.core.upkeep.Subject;

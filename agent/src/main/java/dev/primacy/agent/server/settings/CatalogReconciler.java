@@ -2,7 +2,7 @@ package dev.primacy.agent.server.settings;
 
 import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.core.id.Epoch;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.upkeep.ChangeKind;
 import dev.primacy.core.upkeep.Schedule;
 import dev.primacy.core.upkeep.Turn;

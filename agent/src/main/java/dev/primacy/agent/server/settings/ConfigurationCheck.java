@@ -2,7 +2,7 @@ package dev.primacy.agent.server.settings;
 
 import dev.primacy.agent.server.tls.CertificateChange;
 import dev.primacy.api.v1.ConfigurationChecked;
-import dev.primacy.core.cluster.ClusterConfiguration;
+import dev.primacy.core.config.ClusterConfiguration;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedParameters;
 import dev.primacy.postgres.config.ConfigurationFiles;

@@ -5,7 +5,7 @@ import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_HOST_FILE
 
 import dev.primacy.agent.server.systemd.FormerUnits;
 import dev.primacy.api.v1.ServerFinding;
-import dev.primacy.core.node.LocalFacts;
+import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.upkeep.RepairPlan;
 import dev.primacy.core.upkeep.Subject;
 import dev.primacy.core.upkeep.Turn;

@@ -4,11 +4,11 @@ import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_CONFIGURA
 
 import dev.primacy.api.v1.KeptConfiguration;
 import dev.primacy.api.v1.ServerFinding;
-import dev.primacy.core.cluster.ClusterConfiguration;
-import dev.primacy.core.cluster.PostgresConfiguration;
-import dev.primacy.core.cluster.SourceSettings;
-import dev.primacy.core.node.AgentMemory;
+import dev.primacy.core.config.ClusterConfiguration;
+import dev.primacy.core.config.PostgresConfiguration;
+import dev.primacy.core.config.SourceSettings;
 import dev.primacy.core.order.OrderStamp;
+import dev.primacy.core.report.AgentMemory;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.FailureText;

@@ -6,7 +6,7 @@ import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNVERIFIE
 
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.core.id.Address;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.upkeep.ChangeKind;
 import dev.primacy.core.upkeep.Schedule;
 import dev.primacy.core.upkeep.Turn;

@@ -11,7 +11,7 @@ import dev.primacy.agent.adoption.othertools.IdleProgram;
 import dev.primacy.agent.config.HealthAddress;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.ClusterId;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.metrics.Metrics;
 import dev.primacy.os.Deadline;
 import java.io.IOException;

@@ -6,7 +6,7 @@ import dev.primacy.agent.local.TestCluster;
 import dev.primacy.agent.local.TestServer;
 import dev.primacy.core.TestPostgres;
 import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.node.LocalEffect;
+import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.os.linux.Libc;
 import dev.primacy.postgres.session.SuperuserSession;

@@ -2,7 +2,7 @@ package dev.primacy.agent.replication.logical;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.node.LocalEffect;
+import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.os.linux.Libc;
 import org.junit.jupiter.api.Test;
 

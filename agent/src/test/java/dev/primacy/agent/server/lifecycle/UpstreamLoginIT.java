@@ -6,7 +6,7 @@ import dev.primacy.agent.local.OrdinaryUser;
 import dev.primacy.agent.local.TestCluster;
 import dev.primacy.agent.local.TestServer;
 import dev.primacy.agent.server.settings.CatalogReconcilerIT;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import org.junit.jupiter.api.Test;

@@ -1,6 +1,6 @@
 package dev.primacy.core.upkeep.shutdown;
 
-import dev.primacy.core.node.LocalFacts;
+import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.upkeep.shutdown.ShutdownPlan.Action;
 import dev.primacy.core.upkeep.shutdown.ShutdownWait.Child;

@@ -1,6 +1,6 @@
 package dev.primacy.core.upkeep.slots;
 
-import dev.primacy.core.cluster.SourceSettings;
+import dev.primacy.core.config.SourceSettings;
 import dev.primacy.core.safeguard.Safeguard;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;

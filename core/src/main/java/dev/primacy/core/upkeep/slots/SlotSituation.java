@@ -1,7 +1,7 @@
 package dev.primacy.core.upkeep.slots;
 
-import dev.primacy.core.node.ObservedServer;
-import dev.primacy.core.node.ObservedServer.Upstream;
+import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.report.ObservedServer.Upstream;
 import dev.primacy.core.upkeep.Schedule;
 import dev.primacy.core.upkeep.Turn;
 import java.time.Duration;

@@ -2,7 +2,7 @@ package dev.primacy.core.upkeep.slots;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.SourceSettings;
+import dev.primacy.core.config.SourceSettings;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.upkeep.AgentMode;

@@ -3,9 +3,9 @@ package dev.primacy.core.upkeep.slots;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.id.Epoch;
-import dev.primacy.core.node.LocalFacts;
-import dev.primacy.core.node.ObservedServer;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.report.LocalFacts;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.upkeep.Schedule;
 import dev.primacy.core.upkeep.Turn;

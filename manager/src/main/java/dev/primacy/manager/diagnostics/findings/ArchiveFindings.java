@@ -10,7 +10,7 @@ import dev.primacy.api.v1.Archiver;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
-import dev.primacy.core.cluster.PromotionPriority;
+import dev.primacy.core.config.PromotionPriority;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.view.ClusterView;
 import java.util.Map;

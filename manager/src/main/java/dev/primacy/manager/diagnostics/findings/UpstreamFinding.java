@@ -6,7 +6,7 @@ import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.UpstreamTags;
 import dev.primacy.core.decision.Upstreams;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.view.ClusterView;
 import java.util.Optional;
 

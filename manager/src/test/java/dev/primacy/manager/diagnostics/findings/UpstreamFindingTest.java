@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.core.control.HealthCheckFacts;
 import dev.primacy.core.given.ClusterBuilder;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.view.ClusterView;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;

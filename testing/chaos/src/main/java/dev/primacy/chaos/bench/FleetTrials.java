@@ -13,7 +13,7 @@ import dev.primacy.chaos.MemoryUsage;
 import dev.primacy.chaos.bench.FleetFigures.Load;
 import dev.primacy.chaos.bench.FleetFigures.Stall;
 import dev.primacy.chaos.fleet.Fleet;
-import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.config.Policy;
 import dev.primacy.core.document.ConfigurationKeys;
 import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.NodeId;

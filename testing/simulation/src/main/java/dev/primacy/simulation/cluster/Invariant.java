@@ -2,12 +2,12 @@ package dev.primacy.simulation.cluster;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.AgentMemory;
-import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.LocalEffect;
-import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.order.Order;
+import dev.primacy.core.report.AgentMemory;
+import dev.primacy.core.report.AgentReport;
+import dev.primacy.core.report.LocalFacts;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.postgres.SimulatedWalRecord;
 

@@ -1,21 +1,21 @@
 package dev.primacy.simulation.cluster;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.config.Policy;
 import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentEvent;
-import dev.primacy.core.node.AgentMemory;
-import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.VolumeSample;
 import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.core.order.EpochPromise;
 import dev.primacy.core.order.Lease;
 import dev.primacy.core.order.NodeToAsk;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.order.OrderStamp;
+import dev.primacy.core.report.AgentMemory;
+import dev.primacy.core.report.AgentReport;
+import dev.primacy.core.report.VolumeSample;
 import dev.primacy.core.safeguard.Safeguard;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import java.time.Duration;

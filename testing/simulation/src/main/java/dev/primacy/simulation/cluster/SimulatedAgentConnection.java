@@ -2,10 +2,10 @@ package dev.primacy.simulation.cluster;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.control.ControllerInput;
-import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.VolumeSample;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.order.OrderStamp;
+import dev.primacy.core.report.AgentReport;
+import dev.primacy.core.report.VolumeSample;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;

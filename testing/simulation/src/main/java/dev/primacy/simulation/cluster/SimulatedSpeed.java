@@ -1,7 +1,7 @@
 package dev.primacy.simulation.cluster;
 
-import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.ObservedServer;
+import dev.primacy.core.report.AgentReport;
+import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.speed.NodeSpeed;
 import dev.primacy.core.speed.SpeedMeter;

@@ -6,12 +6,12 @@ import static dev.primacy.core.safeguard.Safeguard.RECOVERY_WAITS_FOR_MISSING_NO
 import dev.primacy.core.cluster.Entry.Change.RecoverCluster;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.id.RecoveryGeneration;
-import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.recovery.ClusterRecoverySource;
 import dev.primacy.core.recovery.RecoveryPlan;
+import dev.primacy.core.report.AgentReport;
+import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.simulation.cluster.SimulatedAgent;

@@ -1,9 +1,9 @@
 package dev.primacy.simulation.invariant;
 
-import dev.primacy.core.cluster.AsyncFallbackPolicy;
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.config.AsyncFallbackPolicy;
+import dev.primacy.core.config.Policy;
 import dev.primacy.simulation.cluster.Invariant;
 import dev.primacy.simulation.cluster.InvariantViolation;
 import dev.primacy.simulation.cluster.World;

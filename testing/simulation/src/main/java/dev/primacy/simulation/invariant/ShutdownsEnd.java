@@ -1,7 +1,7 @@
 package dev.primacy.simulation.invariant;
 
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.upkeep.AgentMode;
 import dev.primacy.simulation.cluster.Invariant;
 import dev.primacy.simulation.cluster.InvariantViolation;

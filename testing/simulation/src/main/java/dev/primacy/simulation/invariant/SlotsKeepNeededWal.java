@@ -2,7 +2,7 @@ package dev.primacy.simulation.invariant;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.AgentReport;
+import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.simulation.cluster.Invariant;
 import dev.primacy.simulation.cluster.InvariantViolation;

@@ -1,12 +1,12 @@
 package dev.primacy.simulation.operator;
 
-import dev.primacy.core.cluster.AsyncFallbackPolicy;
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Entry.Change.InCluster;
-import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.RebuildGround;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.config.AsyncFallbackPolicy;
+import dev.primacy.core.config.Policy;
 import dev.primacy.core.decision.NodeProvisioning;
 import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.evidence.EpochCause;

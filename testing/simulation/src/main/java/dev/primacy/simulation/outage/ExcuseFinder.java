@@ -1,11 +1,11 @@
 package dev.primacy.simulation.outage;
 
-import dev.primacy.core.cluster.AsyncFallbackPolicy;
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.LossPolicy;
 import dev.primacy.core.cluster.Node;
-import dev.primacy.core.cluster.Policy;
-import dev.primacy.core.cluster.PromotionPriority;
+import dev.primacy.core.config.AsyncFallbackPolicy;
+import dev.primacy.core.config.LossPolicy;
+import dev.primacy.core.config.Policy;
+import dev.primacy.core.config.PromotionPriority;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.durability.LoggedDurabilityRule;
 import dev.primacy.core.durability.PrimaryEpoch;

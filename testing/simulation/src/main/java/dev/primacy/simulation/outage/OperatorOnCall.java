@@ -1,8 +1,8 @@
 package dev.primacy.simulation.outage;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.PromotionPriority;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.config.PromotionPriority;
 import dev.primacy.core.evidence.EpochCause;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.ForcedFailover;

@@ -2,7 +2,7 @@ package dev.primacy.simulation.postgres;
 
 import static dev.primacy.core.safeguard.Safeguard.TIMELINE_IDS;
 
-import dev.primacy.core.node.ObservedServer.Upstream;
+import dev.primacy.core.report.ObservedServer.Upstream;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.OrderedTimeline;

@@ -3,8 +3,8 @@ package dev.primacy.simulation.postgres;
 import static dev.primacy.core.safeguard.Safeguard.SENTINEL_RULE_ON_STANDBY;
 
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.ObservedServer.Upstream;
-import dev.primacy.core.node.ObservedSource;
+import dev.primacy.core.report.ObservedServer.Upstream;
+import dev.primacy.core.report.ObservedSource;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.OrderedTimeline;

@@ -1,6 +1,6 @@
 package dev.primacy.simulation.postgres;
 
-import dev.primacy.core.node.LocalFacts;
+import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.core.upkeep.Subject;
 import dev.primacy.core.upkeep.Turn;

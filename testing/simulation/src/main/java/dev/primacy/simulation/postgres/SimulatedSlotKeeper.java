@@ -1,6 +1,6 @@
 package dev.primacy.simulation.postgres;
 
-import dev.primacy.core.node.ObservedServer.Upstream;
+import dev.primacy.core.report.ObservedServer.Upstream;
 import dev.primacy.core.upkeep.Gate;
 import dev.primacy.core.upkeep.Schedule;
 import dev.primacy.core.upkeep.Subject;

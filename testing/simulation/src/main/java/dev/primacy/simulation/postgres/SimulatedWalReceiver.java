@@ -2,7 +2,7 @@ package dev.primacy.simulation.postgres;
 
 import static dev.primacy.core.safeguard.Safeguard.ONE_STREAM_PER_STANDBY;
 
-import dev.primacy.core.node.ObservedServer.Upstream;
+import dev.primacy.core.report.ObservedServer.Upstream;
 import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
 import java.util.Optional;

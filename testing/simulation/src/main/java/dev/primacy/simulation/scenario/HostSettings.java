@@ -1,6 +1,6 @@
 package dev.primacy.simulation.scenario;
 
-import dev.primacy.core.cluster.PromotionPriority;
+import dev.primacy.core.config.PromotionPriority;
 
 /**
  * What an operator has configured on one simulated host.

@@ -1,6 +1,6 @@
 package dev.primacy.simulation.scenario;
 
-import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.config.Policy;
 import dev.primacy.core.node.AgentLoop;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.simulation.postgres.SimulatedDurations;

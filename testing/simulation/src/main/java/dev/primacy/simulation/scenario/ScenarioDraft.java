@@ -1,10 +1,10 @@
 package dev.primacy.simulation.scenario;
 
-import dev.primacy.core.cluster.AsyncFallbackPolicy;
-import dev.primacy.core.cluster.LossPolicy;
-import dev.primacy.core.cluster.Policy;
-import dev.primacy.core.cluster.Policy.Times;
-import dev.primacy.core.cluster.PromotionPriority;
+import dev.primacy.core.config.AsyncFallbackPolicy;
+import dev.primacy.core.config.LossPolicy;
+import dev.primacy.core.config.Policy;
+import dev.primacy.core.config.Policy.Times;
+import dev.primacy.core.config.PromotionPriority;
 import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.simulation.engine.SeededRandom;

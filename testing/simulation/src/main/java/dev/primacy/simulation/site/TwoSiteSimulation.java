@@ -1,9 +1,9 @@
 package dev.primacy.simulation.site;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.PostgresConfiguration;
 import dev.primacy.core.cluster.ReplicatedCommand;
-import dev.primacy.core.cluster.SourceSettings;
+import dev.primacy.core.config.PostgresConfiguration;
+import dev.primacy.core.config.SourceSettings;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.operation.Operation;
 import dev.primacy.simulation.Simulation;

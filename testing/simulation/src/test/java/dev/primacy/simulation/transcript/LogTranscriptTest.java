@@ -2,7 +2,7 @@ package dev.primacy.simulation.transcript;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.config.Policy;
 import dev.primacy.core.events.LogLine;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -3,8 +3,8 @@ package dev.primacy.simulation.transcript;
 import static java.util.stream.Collectors.joining;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.Policy;
 import dev.primacy.core.cluster.ReplicatedCommand;
+import dev.primacy.core.config.Policy;
 import dev.primacy.core.control.Controller;
 import dev.primacy.core.control.ControllerInput;
 import dev.primacy.core.control.ControllerOutput;

@@ -1,16 +1,16 @@
 package dev.primacy.simulation.transcript;
 
-import dev.primacy.core.cluster.NodeSettings;
+import dev.primacy.core.config.NodeSettings;
+import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.core.events.NodeEvents;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.node.AgentMemory;
-import dev.primacy.core.node.AgentReport;
-import dev.primacy.core.node.LocalEffect;
-import dev.primacy.core.node.LocalFacts;
 import dev.primacy.core.node.NodeController;
 import dev.primacy.core.node.NodeControllerResult;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Order;
+import dev.primacy.core.report.AgentMemory;
+import dev.primacy.core.report.AgentReport;
+import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.time.MonoTime;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.postgres.SimulatedServer;

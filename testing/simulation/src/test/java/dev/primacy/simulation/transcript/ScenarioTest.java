@@ -5,8 +5,8 @@ import static dev.primacy.core.given.Policies.withLoss;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.ClusterState;
-import dev.primacy.core.cluster.LossPolicy;
-import dev.primacy.core.cluster.Policy;
+import dev.primacy.core.config.LossPolicy;
+import dev.primacy.core.config.Policy;
 import dev.primacy.core.durability.LeaseTerms;
 import dev.primacy.core.given.Texts;
 import dev.primacy.core.operation.Operation;

@@ -1,0 +1,287 @@
+package dev.primacy.core.config;
+
+import dev.primacy.core.cluster.ZonePromise;
+import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.durability.LeaseTerms;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * An operator's settings for one cluster, kept in the log and changed while the cluster runs.
+ *
+ * @param required W, the number of synchronous standbys that must flush a commit; 0 means
+ *     asynchronous commits by choice
+ * @param loss what a failover may lose with W = 0, as the operator has set it; see {@link
+ *     #lossInForce}
+ * @param lease the lease without which a primary with W = 0 stops itself. If empty, it goes on, and
+ *     only its own agent can report that it is down
+ * @param budget how many automatic failovers in succession happen without a delay
+ * @param isolationLimit how long a primary still serves reads while it reaches neither a manager
+ *     nor enough standbys to acknowledge a commit. It may have been replaced. Empty means forever
+ * @param remoteApply whether a commit also waits until the synchronous standbys have replayed it
+ * @param otherZone whether commits wait only for standbys outside the primary's zone ({@link
+ *     ZonePromise})
+ * @param replacesSickPrimary whether a primary with a sick volume or cable hands over
+ * @param analyzes whether a new primary restores the counters of autovacuum
+ */
+public record Policy(
+    int required,
+    AsyncFallbackPolicy asyncFallback,
+    LossPolicy loss,
+    Times times,
+    Optional<LeaseTerms> lease,
+    Budget budget,
+    Optional<Duration> isolationLimit,
+    boolean remoteApply,
+    boolean otherZone,
+    boolean replacesSickPrimary,
+    boolean analyzes) {
+
+  public static final Duration DEFAULT_ISOLATION_LIMIT = Duration.ofSeconds(30);
+
+  /**
+   * Managers answer an agent about once a second, but not while they elect a leader. A shorter
+   * limit would stop primaries that are not isolated.
+   */
+  public static final Duration SHORTEST_ISOLATION_LIMIT = Duration.ofSeconds(5);
+
+  /** Each commit waits for one synchronous standby. */
+  public static final Policy QUORUM =
+      new Policy(
+          1,
+          new AsyncFallbackPolicy.BySize(),
+          LossPolicy.AUTO,
+          Times.DEFAULT,
+          Optional.empty(),
+          Budget.DEFAULT,
+          Optional.of(DEFAULT_ISOLATION_LIMIT),
+          false,
+          false);
+
+  /** Commits do not wait for standbys, but a failover must lose no WAL that was seen. */
+  public static final Policy ASYNC =
+      new Policy(
+          0,
+          new AsyncFallbackPolicy.BySize(),
+          LossPolicy.ofDataLoss(0),
+          Times.DEFAULT,
+          Optional.empty(),
+          Budget.DEFAULT,
+          Optional.of(DEFAULT_ISOLATION_LIMIT),
+          false,
+          false);
+
+  /**
+   * The time limits for failures and delays. They trade speed against needless failovers, never
+   * safety. Proof of a failure needs no limit, silence has a short one, and a node that shows signs
+   * of life has a long one (docs/reference/detection.md).
+   *
+   * @param silent how long an agent may send nothing before its node counts as silent
+   * @param grace how long a step waits for a node that it can do without, and how long the result
+   *     of a probe counts. Missing it never makes a node fail that shows signs of life
+   * @param drop how long a synchronous standby may be gone before it is removed from the durability
+   *     rule
+   * @param stuck how long writes wait for a living node although another one could take its place,
+   *     for example for the primary's disk or for the target of a switchover
+   * @param caughtUpBytes a standby that lacks only so much WAL has caught up, however old that WAL
+   *     is
+   */
+  public record Times(
+      Duration silent, Duration grace, Duration drop, Duration stuck, long caughtUpBytes) {
+
+    public static final Times DEFAULT =
+        new Times(
+            Duration.ofMillis(1200),
+            Duration.ofSeconds(2),
+            Duration.ofSeconds(1),
+            Duration.ofSeconds(10),
+            1 << 20);
+
+    private static final Duration LATEST_SUSPICION = Duration.ofSeconds(5);
+
+    /** An idle standby reports twice a second, and must not count as silent in between. */
+    public static final Duration SHORTEST_DELAY = Duration.ofSeconds(1);
+
+    /**
+     * The limits that follow from {@code failover.delay}, which becomes {@code silent}. {@code
+     * grace} and {@code drop} stay short: neither costs a primary its role, and longer ones would
+     * slow down the failover after a crash.
+     */
+    public static Times forDelay(Duration delay) {
+      Duration stuck = max(DEFAULT.stuck, delay.multipliedBy(2));
+      return new Times(delay, DEFAULT.grace, DEFAULT.drop, stuck, DEFAULT.caughtUpBytes);
+    }
+
+    /**
+     * How long an agent may send nothing before others are asked about its node. This is shorter
+     * than {@code silent}, so that their answers are there in time.
+     */
+    public Duration suspectAfter() {
+      Duration half = Duration.ofNanos(silent.toNanos() / 2); // dividedBy() is slow
+      return min(half, LATEST_SUSPICION);
+    }
+
+    /**
+     * How long a report shows what the primary does now. It does not grow with {@code silent}: a
+     * primary that is waited for longer may still write, or be dead, in the meantime.
+     */
+    public Duration maxReportAge() {
+      return min(silent, DEFAULT.silent);
+    }
+
+    /**
+     * How long a living node is waited for if giving it up would undo work, or would gain nothing.
+     */
+    public Duration patience() {
+      return stuck.plus(stuck).plus(stuck); // multipliedBy() is slow
+    }
+
+    /** How long a lost host is waited for if writes would otherwise wait for a clone. */
+    public Duration rebootTimeout() {
+      return patience().multipliedBy(10);
+    }
+
+    /** How long a failover waits for WAL that the limit on the lag allows it to lose. */
+    public Duration knownWalTimeout() {
+      return max(silent, min(stuck, DEFAULT.stuck));
+    }
+
+    /** Returns these limits for slow hosts: {@code silent} is longer, but at most {@code stuck}. */
+    public Times withToleratedSilence(Duration silence) {
+      Duration limited = silence.compareTo(stuck) < 0 ? silence : stuck;
+      return limited.compareTo(silent) > 0
+          ? new Times(limited, grace, drop, stuck, caughtUpBytes)
+          : this;
+    }
+  }
+
+  /**
+   * Says when failovers that follow one another are slowed down.
+   *
+   * @param failovers how many automatic failovers in succession happen without a delay
+   * @param calm how long a primary must last to end the succession
+   */
+  public record Budget(int failovers, Duration calm) {
+
+    public static final Budget DEFAULT = new Budget(5, Duration.ofMinutes(10));
+
+    private static final Duration FIRST_DELAY = Duration.ofSeconds(5);
+    private static final Duration LONGEST_DELAY = Duration.ofMinutes(1);
+
+    public Budget {
+      if (failovers < 1 || !calm.isPositive()) {
+        throw new IllegalArgumentException(failovers + " failovers, calm after " + calm);
+      }
+    }
+
+    /** The delay after so many failovers. It doubles with each one beyond the budget. */
+    public Duration delayAfter(int count) {
+      if (count < failovers) {
+        return Duration.ZERO;
+      }
+      Duration doubled = FIRST_DELAY.multipliedBy(1L << Math.min(count - failovers, 10));
+      return doubled.compareTo(longestDelay()) < 0 ? doubled : longestDelay();
+    }
+
+    /** A minute, but no longer than failovers are remembered. */
+    public Duration longestDelay() {
+      return calm.compareTo(LONGEST_DELAY) < 0 ? calm : LONGEST_DELAY;
+    }
+  }
+
+  /**
+   * The isolation limit that the primary's agent gets. It must not stop a primary for which the
+   * managers still wait.
+   */
+  public Optional<Duration> isolationLimitInForce() {
+    Duration extra = times.silent().minus(Times.DEFAULT.silent());
+    return isolationLimit.map(
+        limit -> extra.isPositive() ? max(limit, SHORTEST_ISOLATION_LIMIT.plus(extra)) : limit);
+  }
+
+  /** Whether an operator has given {@code synchronous.fallback} a time. */
+  public boolean hasFallbackTime() {
+    return asyncFallback instanceof AsyncFallbackPolicy.After;
+  }
+
+  /** A fallback that no operator has asked for must not end the promise of another zone. */
+  public AsyncFallbackPolicy fallbackInForce() {
+    return otherZone && asyncFallback instanceof AsyncFallbackPolicy.BySize
+        ? new AsyncFallbackPolicy.Never()
+        : asyncFallback;
+  }
+
+  /** How long commits wait for missing standbys in a cluster of so many; empty means for ever. */
+  public Optional<Duration> asyncFallbackDelay(int standbys) {
+    return fallbackInForce()
+        .computeDelayFor(standbys)
+        .map(wait ->
+            asyncFallback instanceof AsyncFallbackPolicy.BySize ? max(wait, times.silent()) : wait);
+  }
+
+  /** The lease that a primary needs for this rule. It is at least as long as {@code shortest}. */
+  public Optional<LeaseTerms> leaseFor(DurabilityRule rule, Duration shortest) {
+    return lease.filter(_ -> rule.isAsync()).map(terms -> terms.withLengthAtLeast(shortest));
+  }
+
+  private static Duration max(Duration one, Duration other) {
+    return one.compareTo(other) > 0 ? one : other;
+  }
+
+  private static Duration min(Duration one, Duration other) {
+    return one.compareTo(other) < 0 ? one : other;
+  }
+
+  public LossPolicy lossInForce() {
+    return loss.withDefaultLimit(required);
+  }
+
+  public Policy withOtherZone(boolean promised) {
+    return new Policy(
+        required,
+        asyncFallback,
+        loss,
+        times,
+        lease,
+        budget,
+        isolationLimit,
+        remoteApply,
+        promised,
+        replacesSickPrimary,
+        analyzes);
+  }
+
+  /** A policy that replaces a sick primary, and analyzes on a new one. */
+  public Policy(
+      int required,
+      AsyncFallbackPolicy asyncFallback,
+      LossPolicy loss,
+      Times times,
+      Optional<LeaseTerms> lease,
+      Budget budget,
+      Optional<Duration> isolationLimit,
+      boolean remoteApply,
+      boolean otherZone) {
+    this(
+        required,
+        asyncFallback,
+        loss,
+        times,
+        lease,
+        budget,
+        isolationLimit,
+        remoteApply,
+        otherZone,
+        true,
+        true);
+  }
+
+  public Policy {
+    if (required < 0) {
+      throw new IllegalArgumentException("W = " + required);
+    }
+    if (isolationLimit.filter(limit -> !limit.isPositive()).isPresent()) {
+      throw new IllegalArgumentException("an isolation limit of " + isolationLimit);
+    }
+  }
+}

@@ -1,0 +1,318 @@
+package dev.primacy.core.report;
+
+import dev.primacy.core.wal.Lsn;
+import dev.primacy.core.wal.Timeline;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * The facts that the agent has read from its server and data directory at one moment. Decisions
+ * read them. What is only shown to operators belongs in the API's {@code ServerDetails}.
+ *
+ * @param systemId PostgreSQL's system identifier; empty where there is no data
+ * @param token the number last written into the data directory; empty where there is none
+ * @param incarnation a number that differs with each start of the server; 0 while it does not run
+ * @param fsync whether the server runs with {@code fsync = on}; without it, the node never counts
+ *     as a synchronous standby
+ * @param trouble the last effect that failed, in words, until one succeeds
+ * @param limits the values of the settings that must not be lower on a standby than on its primary,
+ *     by name; empty while the server does not run
+ * @param rewindPending whether a rewind has failed or was interrupted, and can be tried again; the
+ *     managers are not told
+ * @param rebuildFailed whether the data that a rebuild has just made cannot start, and another
+ *     attempt is left; the managers are not told
+ * @param rebuildAdvancing whether a rewind, a clone or the replay after it has made progress within
+ *     the last 30 minutes
+ * @param shutdown present from the beginning of a shutdown until the next start
+ * @param storedTimeline the newest timeline in the data directory; only a paused agent reads it
+ * @param archivedTimeline the highest timeline number above its own that the agent has found in the
+ *     WAL archive; 0 for none
+ * @param failoverSlots the logical failover slots that are usable if this server is or becomes
+ *     primary, and a standby's usable copies of other tools' physical slots
+ * @param refusedServers the nodes from which this one cannot stream, because it cannot verify their
+ *     certificates
+ * @param watchdog the timeout of the host's watchdog, while it is armed and the agent means to keep
+ *     it so
+ * @param source empty until the agent has asked all hosts that {@code source.hosts} names now, and
+ *     again after it has stalled
+ * @param noCommitAfter a standby's WAL from there to its end holds no commit; only read where that
+ *     WAL may have diverged
+ */
+public record LocalFacts(
+    OptionalLong systemId,
+    OptionalLong token,
+    long incarnation,
+    boolean fsync,
+    ObservedServer server,
+    Optional<String> trouble,
+    SortedMap<String, Long> limits,
+    boolean rewindPending,
+    boolean rebuildFailed,
+    boolean rebuildAdvancing,
+    Optional<Shutdown> shutdown,
+    Optional<Timeline> storedTimeline,
+    int archivedTimeline,
+    Optional<Lsn> noCommitAfter,
+    List<String> failoverSlots,
+    List<String> refusedServers,
+    Optional<Duration> watchdog,
+    Optional<ObservedSource> source,
+    HostCondition condition,
+    CheckpointStage checkpoint) {
+
+  /** How far a primary has come with writing its changed pages for a clean stop. */
+  public enum CheckpointStage {
+    NONE,
+    /** A long checkpoint for a switchover makes progress, while clients go on. */
+    WRITING,
+    /** The shutdown checkpoint is written, so even an immediate stop leaves clean data. */
+    WRITTEN
+  }
+
+  /**
+   * A shutdown of the server, also one begun by hand. The agent ends one that makes no progress.
+   *
+   * @param underWay false once the server has ended, or the agent has failed to end it
+   * @param seconds how long it has taken
+   * @param heldUpBy the processes that held it up, in words; empty if none did
+   * @param planned whether an operator restarts this standby through Primacy, or shuts its host
+   *     down
+   * @param crashCause why the server has crashed, in words; empty if that is unknown. It is only
+   *     recorded with a failover
+   * @param byLease whether the agent has stopped the server because its lease had expired
+   */
+  public record Shutdown(
+      boolean underWay,
+      int seconds,
+      String heldUpBy,
+      boolean planned,
+      String crashCause,
+      boolean byLease) {
+    public Shutdown(boolean underWay, int seconds, String heldUpBy, boolean planned) {
+      this(underWay, seconds, heldUpBy, planned, "", false);
+    }
+  }
+
+  public LocalFacts {
+    limits = Collections.unmodifiableSortedMap(new TreeMap<>(limits));
+    failoverSlots = List.copyOf(failoverSlots);
+    refusedServers = List.copyOf(refusedServers);
+  }
+
+  /** Facts without limits, a pending rewind or a shutdown. */
+  public LocalFacts(
+      OptionalLong systemId,
+      OptionalLong token,
+      long incarnation,
+      boolean fsync,
+      ObservedServer server,
+      Optional<String> trouble) {
+    this(
+        systemId,
+        token,
+        incarnation,
+        fsync,
+        server,
+        trouble,
+        Collections.emptySortedMap(),
+        false,
+        false,
+        false,
+        Optional.empty(),
+        Optional.empty(),
+        0,
+        Optional.empty(),
+        List.of(),
+        List.of(),
+        Optional.empty(),
+        Optional.empty(),
+        HostCondition.UNKNOWN,
+        CheckpointStage.NONE);
+  }
+
+  public LocalFacts withServer(ObservedServer found) {
+    return copyWith(copy -> copy.server = found);
+  }
+
+  public LocalFacts withShutdown(Shutdown begun) {
+    return copyWith(copy -> copy.shutdown = Optional.of(begun));
+  }
+
+  public LocalFacts withStoredTimeline(Timeline newest) {
+    return copyWith(copy -> copy.storedTimeline = Optional.of(newest));
+  }
+
+  public LocalFacts withAddedFailoverSlots(List<String> more) {
+    return withFailoverSlots(Stream.concat(failoverSlots.stream(), more.stream()).toList());
+  }
+
+  public LocalFacts withFailoverSlots(List<String> usable) {
+    return copyWith(copy -> copy.failoverSlots = usable);
+  }
+
+  public LocalFacts withRefusedServers(List<String> nodes) {
+    return copyWith(copy -> copy.refusedServers = nodes);
+  }
+
+  /** Returns these facts for a standby whose WAL has no commit after this position. */
+  public LocalFacts withNoCommitAfter(Lsn position) {
+    return copyWith(copy -> copy.noCommitAfter = Optional.of(position));
+  }
+
+  public LocalFacts withArchivedTimeline(int number) {
+    return copyWith(copy -> copy.archivedTimeline = number);
+  }
+
+  public LocalFacts withWatchdog(Optional<Duration> timeout) {
+    return copyWith(copy -> copy.watchdog = timeout);
+  }
+
+  public LocalFacts withSource(Optional<ObservedSource> found) {
+    return copyWith(copy -> copy.source = found);
+  }
+
+  public LocalFacts withCondition(HostCondition found) {
+    return copyWith(copy -> copy.condition = found);
+  }
+
+  public LocalFacts withCheckpoint(CheckpointStage stage) {
+    return copyWith(copy -> copy.checkpoint = stage);
+  }
+
+  public LocalFacts withTrouble(String words) {
+    return copyWith(copy -> copy.trouble = Optional.of(words));
+  }
+
+  public LocalFacts withLimits(SortedMap<String, Long> found) {
+    return copyWith(copy -> copy.limits = found);
+  }
+
+  public LocalFacts withRewindPending(boolean pending) {
+    return copyWith(copy -> copy.rewindPending = pending);
+  }
+
+  public LocalFacts withRebuildFailed(boolean failed) {
+    return copyWith(copy -> copy.rebuildFailed = failed);
+  }
+
+  public LocalFacts withRebuildAdvancing(boolean advancing) {
+    return copyWith(copy -> copy.rebuildAdvancing = advancing);
+  }
+
+  private LocalFacts copyWith(Consumer<Copy> change) {
+    Copy copy = new Copy();
+    change.accept(copy);
+    return new LocalFacts(
+        systemId,
+        token,
+        incarnation,
+        fsync,
+        copy.server,
+        copy.trouble,
+        copy.limits,
+        copy.rewindPending,
+        copy.rebuildFailed,
+        copy.rebuildAdvancing,
+        copy.shutdown,
+        copy.storedTimeline,
+        copy.archivedTimeline,
+        copy.noCommitAfter,
+        copy.failoverSlots,
+        copy.refusedServers,
+        copy.watchdog,
+        copy.source,
+        copy.condition,
+        copy.checkpoint);
+  }
+
+  /** The components that a copy may change. */
+  private final class Copy {
+    ObservedServer server = server();
+    Optional<String> trouble = trouble();
+    SortedMap<String, Long> limits = limits();
+    boolean rewindPending = rewindPending();
+    boolean rebuildFailed = rebuildFailed();
+    boolean rebuildAdvancing = rebuildAdvancing();
+    Optional<Shutdown> shutdown = shutdown();
+    Optional<Timeline> storedTimeline = storedTimeline();
+    int archivedTimeline = archivedTimeline();
+    Optional<Lsn> noCommitAfter = noCommitAfter();
+    List<String> failoverSlots = failoverSlots();
+    List<String> refusedServers = refusedServers();
+    Optional<Duration> watchdog = watchdog();
+    Optional<ObservedSource> source = source();
+    HostCondition condition = condition();
+    CheckpointStage checkpoint = checkpoint();
+  }
+
+  public LocalFacts withPlannedStop() {
+    return withShutdown(
+        new Shutdown(
+            isStopping(), shutdown.map(Shutdown::seconds).orElse(0), stopHeldUpBy(), true));
+  }
+
+  public LocalFacts withCrashCause(String cause) {
+    return withShutdown(
+        new Shutdown(
+            isStopping(),
+            shutdown.map(Shutdown::seconds).orElse(0),
+            stopHeldUpBy(),
+            isStopPlanned(),
+            cause,
+            isStoppedByLease()));
+  }
+
+  /** These facts, of a server that its agent has stopped because the lease had expired. */
+  public LocalFacts withStopByLease() {
+    return withShutdown(
+        new Shutdown(
+            isStopping(),
+            shutdown.map(Shutdown::seconds).orElse(0),
+            stopHeldUpBy(),
+            isStopPlanned(),
+            "",
+            true));
+  }
+
+  /** See {@link Shutdown#byLease}. */
+  public boolean isStoppedByLease() {
+    return shutdown.filter(Shutdown::byLease).isPresent();
+  }
+
+  /**
+   * Whether the server is a primary, and the agent sees that of a site which has replaced this one.
+   */
+  public boolean isPrimaryOfReplacedSite() {
+    return server instanceof ObservedServer.Primary own
+        && source.stream()
+            .flatMap(site -> site.servers().stream())
+            .anyMatch(other ->
+                other.isOrderedPrimary()
+                    && !other.isBesidePrimary()
+                    && other.isSuccessorOf(systemId, own.lineage().findLastSitePromotion()));
+  }
+
+  public boolean isStopPlanned() {
+    return shutdown.filter(Shutdown::planned).isPresent();
+  }
+
+  public boolean isStopping() {
+    return shutdown.filter(Shutdown::underWay).isPresent();
+  }
+
+  public String stopHeldUpBy() {
+    return shutdown.map(Shutdown::heldUpBy).orElse("");
+  }
+
+  /** These facts without the values that change only because time passes. */
+  LocalFacts withoutTimes() {
+    return server instanceof ObservedServer.Standby s ? withServer(s.withoutTimes()) : this;
+  }
+}
