@@ -119,7 +119,7 @@ nav:
           - reference/detection.md
           - reference/slow-nodes.md
           - reference/source.md
-          - reference/giving-up-data.md
+          - reference/discarding-data.md
           - reference/known-gaps.md
           - reference/glossary.md
       - Measurements:

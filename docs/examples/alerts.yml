@@ -53,23 +53,23 @@ groups:
           summary: "a new client of {{ $labels.cluster }} cannot connect or commit: run primacy check"
           runbook_url: "file:///usr/share/primacy/docs/runbooks/writes.md#new-clients-fail"
 
-      - alert: PrimacyPrimarySick
-        expr: max by (cluster) (primacy_diagnostic{code="primary_sick"})
+      - alert: PrimacyPrimaryDegraded
+        expr: max by (cluster) (primacy_diagnostic{code="primary_degraded"})
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "the primary of {{ $labels.cluster }} has a sick disk or network, and has not handed over: run primacy check"
-          runbook_url: "file:///usr/share/primacy/docs/runbooks/nodes.md#a-node-is-slow-or-sick"
+          summary: "the primary of {{ $labels.cluster }} has a degraded disk or network, and has not handed over: run primacy check"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/nodes.md#a-node-is-slow-or-degraded"
 
       - alert: PrimacyNodeSlow
-        expr: max by (cluster) (primacy_diagnostic{code=~"node_sick|node_slow"})
+        expr: max by (cluster) (primacy_diagnostic{code=~"node_degraded|node_slow"})
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "a disk or the network of {{ $labels.cluster }} is slow: run primacy check"
-          runbook_url: "file:///usr/share/primacy/docs/runbooks/nodes.md#a-node-is-slow-or-sick"
+          runbook_url: "file:///usr/share/primacy/docs/runbooks/nodes.md#a-node-is-slow-or-degraded"
 
-      - alert: PrimacyDurabilityDegraded
+      - alert: PrimacyDurabilityReduced
         expr: max by (cluster) (primacy_diagnostic{code="durability_reduced"})
         for: 1m
         labels: {severity: warning}
@@ -183,7 +183,7 @@ groups:
           runbook_url: "file:///usr/share/primacy/docs/runbooks/standbys.md#a-standby-is-not-ready"
 
       - alert: PrimacyAgentSilent
-        expr: max by (cluster, node) (primacy_node_heard) == 0
+        expr: max by (cluster, node) (primacy_node_agent_up) == 0
         for: 30s
         labels: {severity: warning}
         annotations:
@@ -301,7 +301,7 @@ groups:
           code!~"archiver_lags|archiver_off|backup_verify_failed|backup_verify_overdue|certificate_expires|commits_wait",
           code!~"controller_failed|disk_full|failover_delayed|failover_impossible|failover_slow|foreign_timeline|history_not_archived",
           code!~"manager_disk_full|manager_outside_group|manager_unreachable|managers_on_primary|no_primary|node_error|observed_node_not_ready",
-          code!~"node_sick|primary_sick|new_clients_fail|client_probe_refused",
+          code!~"node_degraded|primary_degraded|new_clients_fail|client_probe_refused",
           code!~"pause_overdue|paused|pooler_drained|pooler_error|primary_in_doubt|restart_pending|role_change_failed|both_sites_writable|source_without_primary",
           code!~"slot_near_limit|standby_not_ready|timeline_clash|unexpected_primary|unprotected_writer|unread_slot|volume_hung|zone_promise_broken"})
         for: 10m
@@ -318,8 +318,8 @@ groups:
           summary: "manager {{ $labels.node }} does not take part: run primacy managers"
           runbook_url: "file:///usr/share/primacy/docs/runbooks/managers.md#a-manager-is-missing"
 
-      - alert: PrimacyCloneGivenUp
-        expr: primacy_agent_clone_given_up == 1
+      - alert: PrimacyCloneRetriesExhausted
+        expr: primacy_agent_clone_retries_exhausted == 1
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.node }} of {{ $labels.cluster }} has stopped trying to clone the primary"

@@ -112,7 +112,7 @@ class Step:
         try:
             return json.loads(answer.stdout)
         except ValueError:
-            # Waiting mends no mistake in the command or in its files.
+            # Waiting fixes no mistake in the command or in its files.
             raise (Problem if answer.returncode in (2, 78) else NotYet)((answer.stderr + answer.stdout).strip() + ".") from None
 
     def wait(self, require, for_warming=SECONDS_FOR_WARMING):
@@ -130,7 +130,7 @@ class Step:
                     raise
             time.sleep(INTERVAL)
 
-    def require_whole(self):
+    def require_redundant(self):
         """Returns the host's cluster, if it has one."""
         status = self.ask("status")
         if self.is_leaving and self.host.is_manager and len(status["managers"]) < 3:
@@ -166,7 +166,7 @@ class Step:
         if cluster["phase"] not in ("PHASE_STEADY", "PHASE_FOLLOWING") or cluster.get("durability", {}).get("pending"):
             raise NotYet("The primary or its synchronous standbys are being changed. See: primacy status.")
         if self.is_leaving and cluster.get("backup", {}).get("running"):
-            raise NotYet("A backup is being verified. Wait for the end, or raise primacy_patience.")
+            raise NotYet("A backup is being verified. Wait for the end, or raise primacy_wait_timeout.")
         delayed = {name for found in cluster["diagnostics"] if found["code"] == "delayed_standby_replays" for name in found["nodes"]}
         for node in cluster["nodes"]:
             if node["state"] not in ("NODE_STATE_RUNNING", "NODE_STATE_STREAMING") and node["name"] not in delayed:
@@ -176,7 +176,7 @@ class Step:
 
     def find_successor(self):
         """Returns nothing if the primary is elsewhere. Nobody reads the warnings of a switchover, so they count as obstacles."""
-        cluster = self.require_whole()
+        cluster = self.require_redundant()
         if not self.host.node or cluster["primary"] != self.host.node or is_following(cluster):
             return None
         plan = self.ask("switchover", "--from", self.host.node, "--dry-run")
@@ -195,7 +195,7 @@ class Step:
             messages = [line for line in answer.stderr.splitlines() if not re.search(r"\(\d+ s [^()]*\)$", line)]  # without the lines of progress
             raise Problem(" ".join(messages[-3:]) + ".")
         self.epoch = int(json.loads(answer.stdout)["epoch"])
-        self.wait(self.require_whole)
+        self.wait(self.require_redundant)
 
 
 def main():
@@ -206,9 +206,9 @@ def main():
     step = Step(SimpleNamespace(**module.params["host"]), module.params["before"], module.params["step"] != "return", module.params["step"] == "confirm")
     try:
         if module.params["step"] == "confirm":
-            step.wait(step.require_whole, for_warming=0)
+            step.wait(step.require_redundant, for_warming=0)
         elif module.params["step"] == "return":
-            step.wait(step.require_whole)
+            step.wait(step.require_redundant)
         elif successor := step.wait(step.find_successor):
             step.move_primary(successor)
         module.exit_json(changed=step.epoch != module.params["before"], epoch=step.epoch)

@@ -196,7 +196,7 @@ def list_backups():
 
 def await_backups(module):
     if running := await_none(list_backups, module.params["seconds"]):
-        raise Problem(f"A backup still runs ({running[0]}), and a reboot would abort it. Wait for its end, or raise primacy_patience.")
+        raise Problem(f"A backup still runs ({running[0]}), and a reboot would abort it. Wait for its end, or raise primacy_wait_timeout.")
     require_newest_run(module)
     return {}
 

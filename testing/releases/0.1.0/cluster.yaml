@@ -3,7 +3,7 @@ failover:
   max_lag_last_seen: 16MB
   max_data_loss: 1GB
   max_in_a_row: 3
-  when_sick: false
+  when_degraded: false
   analyze: false
   isolation_limit: 1min
   fence: lease

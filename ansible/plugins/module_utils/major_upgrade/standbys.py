@@ -72,7 +72,7 @@ def _describe_relations(server):
     def describe(name, suffixes):
         for suffix in suffixes:
             status = os.stat(f"{server.data}/{name}{suffix}")
-            # pg_upgrade makes the fork _init anew, and leaves out the empty maps and segments that VACUUM leaves behind.
+            # pg_upgrade makes the fork _init again, and leaves out the empty maps and segments that VACUUM leaves behind.
             if suffix == "" or suffix != "_init" and status.st_size > 0:
                 yield suffix, FileState((status.st_dev, status.st_ino), status.st_size, status.st_mtime_ns)
     return {name: dict(describe(name, suffixes)) for name, suffixes in _relations(walk(server)[1]).items() if "" in suffixes}

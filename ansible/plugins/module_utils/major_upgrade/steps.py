@@ -395,8 +395,8 @@ class Steps:
         lines = ["#!/bin/sh -e", f"if [ -e {shlex.quote(str(old.control_file))} ]; then echo 'These data are in use again.'; exit 1; fi",
                  f"rm -f {shlex.quote(str((old.data / 'pg_wal').resolve()))}/0*", *(f"rm -rf {shlex.quote(str(path))}" for path in sorted(paths))]
         if self._keeps_way_back():
-            lines.insert(2, '[ "$1" = --give-up-way-back ] || '
-                            '{ echo "These data are your way back to the old version. To delete them: $0 --give-up-way-back"; exit 1; }')
+            lines.insert(2, '[ "$1" = --discard-rollback-data ] || '
+                            '{ echo "These data are your way back to the old version. To delete them: $0 --discard-rollback-data"; exit 1; }')
         with as_root():
             write(HOME / "delete-old-version", "\n".join(lines) + "\n", 0o755)
 

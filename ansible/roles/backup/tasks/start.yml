@@ -19,7 +19,7 @@
             exit 1
           fi
           begun=$(date +%s)
-          timeout {{ primacy_patience | int }} systemctl start primacy-backup-full
+          timeout {{ primacy_wait_timeout | int }} systemctl start primacy-backup-full
           [ $? != 124 ] || exit 124
           runuser --user postgres -- {{ primacy_pgbackrest_command }} info | grep -q 'full backup:' && exit
           echo 'The first backup has failed. Remove the cause, and run the playbook again. The log says:'

@@ -24,7 +24,7 @@
       socket: "{{ primacy_socket_dir }}"
       port: "{{ primacy_adopted_servers[primacy_primary_host].port | default(5432) }}"
       replication_role: "{{ primacy_postgres.replication.user | default('primacy_replication') }}"
-      seconds: "{{ primacy_patience }}"
+      seconds: "{{ primacy_wait_timeout }}"
       dry_run: "{{ ansible_check_mode }}"
       roles: "{{ primacy_roles }}"
       databases: "{{ primacy_databases }}"

@@ -9,7 +9,7 @@ primacy_tags: {}
 primacy_postgres: {}
 primacy_certificates: "{{ inventory_dir }}/primacy-tls"
 primacy_command: primacy
-primacy_patience: 600
+primacy_wait_timeout: 600
 primacy_plain_health: false
 primacy_virtual_ip: ""
 primacy_listen: "{{ primacy_adopted_server.listen | default(['*']) }}"

@@ -53,7 +53,7 @@ def main():
         if not why:
             print(answer.stdout)
             return
-        # Waiting mends no mistake in the command or in its files.
+        # Waiting fixes no mistake in the command or in its files.
         if time.monotonic() >= deadline or answer.returncode in (2, 78):
             sys.exit(why)
         time.sleep(2)

@@ -50,7 +50,7 @@ argument_specs:
         description: The program primacy on your machine.
         type: str
         default: primacy
-      primacy_patience:
+      primacy_wait_timeout:
         description: How many seconds to wait until there is no problem, before and after each restart, and for the copy of a new node.
         type: int
         default: 600

@@ -6,7 +6,7 @@
       primacy.postgresql.patch_host:
         step: await_backups
         run: "{{ primacy_patch_run }}"
-        seconds: "{{ primacy_patience }}"
+        seconds: "{{ primacy_wait_timeout }}"
 
     # Before the update, so that a primary never runs with replaced libraries.
     - name: Make sure that the cluster can do without this host, and move the primary away
@@ -32,7 +32,7 @@
         seconds: "{{ drain_seconds | default(60) }}"
       when: primacy_drained_poolers | length > 0
 
-    # The next two tasks have little patience, because the pooler refuses clients meanwhile.
+    # The next two tasks have short timeouts, because the pooler refuses clients meanwhile.
     - name: Make sure that the cluster can still do without this host
       primacy.postgresql.patch_cluster:
         step: confirm
@@ -52,7 +52,7 @@
     - name: Reboot
       ansible.builtin.reboot:
         boot_time_command: "{{ primacy_boot_command }}"
-        reboot_timeout: "{{ [primacy_patience | int, 600] | max }}"
+        reboot_timeout: "{{ [primacy_wait_timeout | int, 600] | max }}"
   rescue:
     # A run that was taken over ends here, without the advice to start it again.
     - name: Let clients use the poolers of this host again

@@ -67,7 +67,7 @@
 - name: Let the managers forget the node, as soon as no commit waits for it
   ansible.builtin.shell:
     cmd: |
-      end=$(($(date +%s) + {{ primacy_patience | int }}))
+      end=$(($(date +%s) + {{ primacy_wait_timeout | int }}))
       until said=$({{ primacy_command }} remove-node {{ primacy_cluster }} {{ primacy_name }} 2>&1); do
         [ "$(date +%s)" -lt $end ] || { echo "$said" >&2; exit 1; }
         sleep 2

@@ -2,7 +2,7 @@
 - name: Wait for {{ primacy_awaited }}
   ansible.builtin.command:
     argv: "{{ [ansible_playbook_python, role_path ~ '/files/await_status.py', primacy_command,
-      (0 if primacy_may_be_new else primacy_patience | int) | string] + primacy_conditions | default([]) }}"
+      (0 if primacy_may_be_new else primacy_wait_timeout | int) | string] + primacy_conditions | default([]) }}"
   environment: "{{ primacy_environment }}"
   vars:
     # A dry run starts nothing, so it waits only for what an earlier run has created.

@@ -129,7 +129,7 @@ primacy_drained_ports: >-
   {{ ports }}
 primacy_patched_host:
   command: "{{ primacy_command }}"
-  seconds: "{{ primacy_patience }}"
+  seconds: "{{ primacy_wait_timeout }}"
   cluster: "{{ primacy_cluster | default('') }}"
   node: "{{ primacy_name if primacy_is_node else '' }}"
   is_manager: "{{ primacy_is_manager }}"

@@ -29,7 +29,7 @@
       and not primacy_looks | rejectattr('host_file', 'contains', 'bin_dir: ' ~ primacy_bin_dir) }}"
   run_once: true
 
-# Ansible computes a variable anew at each use, but a fact only once.
+# Ansible computes a variable again at each use, but a fact only once.
 - name: Compute now what clients would otherwise wait for
   ansible.builtin.set_fact:
     primacy_is_old_primary: "{{ inventory_hostname == primacy_old_primary }}"
@@ -60,13 +60,13 @@
   ansible.builtin.fail:
     msg: >-
       {{ primacy_cluster }} is a standby cluster, and must have the version of its source. Nothing was changed.
-      Upgrade the site that takes the writes, then delete this cluster and its data, and install it anew.
+      Upgrade the site that takes the writes, then delete this cluster and its data, and install it again.
   when: primacy_is_standby_cluster
   run_once: true
 
 - name: Warn about the other site
   ansible.builtin.debug:
-    msg: warning  A standby cluster cannot follow this upgrade. It keeps the old data until you install it anew, with a full copy.
+    msg: warning  A standby cluster cannot follow this upgrade. It keeps the old data until you install it again, with a full copy.
   when: primacy_status_of_cluster.site is defined
   run_once: true
 

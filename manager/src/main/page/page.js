@@ -18,7 +18,7 @@ const WRITES = {
   primary_in_doubt: 'Writes may fail',
   client_probe_refused: 'Writes are not checked',
   client_probe_pending: 'Writes are not checked yet',
-  primary_sick: 'Writes are slow',
+  primary_degraded: 'Writes are slow',
 };
 const FAILOVER = {
   no_leader: 'No failover is possible',

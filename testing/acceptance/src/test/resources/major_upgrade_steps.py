@@ -160,7 +160,7 @@ class Upgrade(unittest.TestCase):
         with self.assertRaisesRegex(Problem, "These data are your way back"):
             run(steps.HOME / "delete-old-version")
         self.assertTrue((self.old_standby.data / "base").exists())
-        run(steps.HOME / "delete-old-version", "--give-up-way-back")
+        run(steps.HOME / "delete-old-version", "--discard-rollback-data")
         self.assertFalse((self.old_standby.data / "base").exists())
 
     def test_pgbouncer_holds_clients_beyond_its_own_timeouts(self):

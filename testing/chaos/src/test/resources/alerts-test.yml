@@ -34,7 +34,7 @@ tests:
       - {series: 'primacy_diagnostic{severity="problem", code="pooler_drained", cluster="drained"}', values: '1+0x14'}
       - {series: 'primacy_diagnostic{severity="problem", code="pooler_drained", cluster="being-patched"}', values: '_x10 1+0x4'}
       - {series: 'primacy_diagnostic{severity="problem", code="pooler_error", cluster="broken"}', values: '_x10 1+0x4'}
-      - {series: 'primacy_diagnostic{severity="problem", code="pooler_error", cluster="mended"}', values: '1+0x9 stale'}
+      - {series: 'primacy_diagnostic{severity="problem", code="pooler_error", cluster="fixed"}', values: '1+0x9 stale'}
     promql_expr_test:
       - expr: count by (alertname, cluster) (ALERTS{alertname=~"PrimacyPooler.*", alertstate="firing"})
         eval_time: 12m

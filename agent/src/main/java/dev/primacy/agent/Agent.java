@@ -1,13 +1,13 @@
 package dev.primacy.agent;
 
-import dev.primacy.agent.adoption.othertools.OtherToolsWatch;
+import dev.primacy.agent.adoption.othertools.OtherFailoverToolsWatch;
 import dev.primacy.agent.archive.verify.BackupVerifier;
 import dev.primacy.agent.clients.health.AgentPorts;
 import dev.primacy.agent.clients.health.HealthChecks;
 import dev.primacy.agent.clients.health.PatroniApi;
 import dev.primacy.agent.clients.health.PatroniNode;
 import dev.primacy.agent.clients.role.RoleWatch;
-import dev.primacy.agent.clients.virtualip.VirtualIpNotes;
+import dev.primacy.agent.clients.virtualip.VirtualIpStateFiles;
 import dev.primacy.agent.config.AgentSettings;
 import dev.primacy.agent.lease.FollowerCheck;
 import dev.primacy.agent.lease.PromiseResponder;
@@ -25,9 +25,9 @@ import dev.primacy.agent.managers.KnownManagers;
 import dev.primacy.agent.managers.KnownManagersFile;
 import dev.primacy.agent.managers.ManagerLink;
 import dev.primacy.agent.managers.ManagerLinks;
+import dev.primacy.agent.managers.ManagerRefusals;
 import dev.primacy.agent.managers.MessageLimits;
 import dev.primacy.agent.managers.PeerProber;
-import dev.primacy.agent.managers.RefusalsByManagers;
 import dev.primacy.agent.metrics.AgentGauges;
 import dev.primacy.agent.metrics.InstrumentedLocalServer;
 import dev.primacy.agent.metrics.TaskReport;
@@ -50,10 +50,10 @@ import dev.primacy.core.node.NodeController;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Lease;
 import dev.primacy.core.order.Order;
+import dev.primacy.core.reconciliation.ChangeKind;
 import dev.primacy.core.report.AgentMemory;
 import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.report.ObservedServer;
-import dev.primacy.core.upkeep.ChangeKind;
 import dev.primacy.fencing.AgentStateFile;
 import dev.primacy.fencing.HostWatchdog;
 import dev.primacy.fencing.LeaseFile;
@@ -140,8 +140,8 @@ public final class Agent implements AutoCloseable {
   private final HealthChecks checks = new HealthChecks(this::requestCommit);
   private final AcknowledgedCommitProbe commits;
   private final AgentPorts ports;
-  private final OtherToolsWatch otherTools;
-  private final RefusalsByManagers refusals;
+  private final OtherFailoverToolsWatch otherTools;
+  private final ManagerRefusals refusals;
   private final RoleWatch role;
   private final ServerWatch serverWatch;
   private final ClientProbe clientProbe;
@@ -171,7 +171,7 @@ public final class Agent implements AutoCloseable {
     Metrics metrics = Metrics.ofAgent(settings.cluster().name(), settings.node().name());
     LocalServerSettings postgres = settings.postgres();
     commits = new AcknowledgedCommitProbe(postgres, checks::onCommit);
-    otherTools = new OtherToolsWatch(postgres.dataDir(), checks::isManaged);
+    otherTools = new OtherFailoverToolsWatch(postgres.dataDir(), checks::isManaged);
     RecentInventory inventory =
         new RecentInventory(InventoryScan.createScanner(postgres), this::wakeLoop);
     ActivityInspector inspector = new ActivityInspector(postgres, inventory);
@@ -273,9 +273,9 @@ public final class Agent implements AutoCloseable {
                     this::onQuery,
                     this::onReportsReceived,
                     refusal -> onRefusal(manager, refusal)));
-    refusals = new RefusalsByManagers(() -> links.all().size());
+    refusals = new ManagerRefusals(() -> links.all().size());
     metrics.setGaugeSource(
-        new AgentGauges(() -> lastReport, measured::running, loop::hasGivenUpClone, links::all)
+        new AgentGauges(() -> lastReport, measured::running, loop::hasExhaustedCloneRetries, links::all)
             .andThen(this::setCertificateGauge)
             .andThen(taskReport::setGauges));
     control =
@@ -729,11 +729,11 @@ public final class Agent implements AutoCloseable {
             .addAllFindings(otherTools.findings())
             .setVerifications(verifier.known())
             .addAllVirtualIps(
-                new VirtualIpNotes(settings.postgres().stateDir()).listHeldAddresses())
+                new VirtualIpStateFiles(settings.postgres().stateDir()).listHeldAddresses())
             .build();
     if (made.memory().goal().managesServer()) {
       report = report.with(condition.addCondition(report.facts(), details, speeds.speed()));
-      server.setDegraded(report.facts().condition().speed().isSick());
+      server.setDegraded(report.facts().condition().speed().isDegraded());
     }
     return new DiagnosticsGuard.Diagnosed(report, details);
   }

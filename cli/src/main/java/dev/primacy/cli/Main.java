@@ -48,9 +48,9 @@ public final class Main {
 
   private static int execute(List<String> typed, CommandContext shell) {
     try {
-      List<String> words = PatroniWords.translateCommand(typed);
+      List<String> words = PatronictlHints.translateCommand(typed);
       CommandLine line = buildCommandLine(shell, RootCommand.selectSubcommands(words));
-      return line.execute(PatroniWords.translateOptions(words, line).toArray(String[]::new));
+      return line.execute(PatronictlHints.translateOptions(words, line).toArray(String[]::new));
     } catch (CommandFailure e) {
       return reportFailure(e, shell);
     }

@@ -20,7 +20,7 @@ final class UnknownWord {
           "--accept-data-loss",
           "--primary-is-down",
           "--gone",
-          "--give-up",
+          "--discard",
           "--lost-managers",
           "--yes");
 
@@ -36,7 +36,7 @@ final class UnknownWord {
           + suggestSpelling(word, command.subcommands().keySet());
     }
     return "'%s' is one argument too many".formatted(word)
-        + PatroniWords.adviseOnExtraNames(command).map(advice -> "; " + advice).orElse("");
+        + PatronictlHints.adviseOnExtraNames(command).map(advice -> "; " + advice).orElse("");
   }
 
   private static String suggestSpelling(String word, Set<String> known) {

@@ -298,9 +298,9 @@ public class LocalCluster implements AutoCloseable {
   }
 
   private <T> T sendChange(Function<OperatorServiceBlockingStub, T> request) {
-    try (ManagerClient patient =
+    try (ManagerClient waitingClient =
         new ManagerClient(plan.managerAddresses(), LEADER_AGREED, plan.openOperatorCertificate())) {
-      return patient.sendChange(request);
+      return waitingClient.sendChange(request);
     }
   }
 

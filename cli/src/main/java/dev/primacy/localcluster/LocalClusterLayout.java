@@ -18,7 +18,7 @@ import java.util.stream.IntStream;
  * files are in one directory. All processes listen on loopback, unless a {@link HostPlacement} says
  * otherwise.
  *
- * @param binDir the directory of PostgreSQL's programs
+ * @param binDir the directory of PostgreSQL's binaries
  * @param isAsync whether commits wait for no standby
  * @param maxFailovers how many automatic failovers in succession have no delay
  * @param hasTls whether all connections are secured by certificates

@@ -316,7 +316,7 @@ final class CommandFactoryTest {
   @Test
   void aPlaygroundWithoutPostgresqlSaysWhatIsMissing() {
     assertThat(run("playground", "--bin-dir", home.toString())).isEqualTo(78);
-    assertThat(err()).contains("lacks some of PostgreSQL's programs");
+    assertThat(err()).contains("lacks some of PostgreSQL's binaries");
   }
 
   @Test

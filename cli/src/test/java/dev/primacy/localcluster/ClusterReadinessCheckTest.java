@@ -18,7 +18,7 @@ final class ClusterReadinessCheckTest {
 
   private static final ClusterReadinessCheck THREE = new ClusterReadinessCheck(3, false);
 
-  private static ClusterStatus.Builder well() {
+  private static ClusterStatus.Builder healthy() {
     return ClusterStatus.newBuilder()
         .setPhase(Phase.PHASE_STEADY)
         .setDurability(
@@ -38,21 +38,21 @@ final class ClusterReadinessCheckTest {
 
   @Test
   void allIsWell() {
-    assertThat(missing(THREE, well())).isEmpty();
+    assertThat(missing(THREE, healthy())).isEmpty();
   }
 
   @Test
   void aNodeThatDoesNotDoItsPartIsNamed() {
     assertThat(
             missing(
-                THREE, well().setNodes(1, node("n2", Role.ROLE_STANDBY, NODE_STATE_REBUILDING))))
+                THREE, healthy().setNodes(1, node("n2", Role.ROLE_STANDBY, NODE_STATE_REBUILDING))))
         .containsExactly("n2 is rebuilding");
-    assertThat(missing(THREE, well().removeNodes(2))).containsExactly("2 of 3 nodes have joined");
+    assertThat(missing(THREE, healthy().removeNodes(2))).containsExactly("2 of 3 nodes have joined");
   }
 
   @Test
   void aPrimaryThatIsNotConfirmedIsNone() {
-    assertThat(missing(THREE, well().setPhase(Phase.PHASE_PROMOTING)))
+    assertThat(missing(THREE, healthy().setPhase(Phase.PHASE_PROMOTING)))
         .containsExactly("no confirmed primary");
     assertThat(THREE.listUnmetConditions(List.of())).containsExactly("no cluster yet");
   }
@@ -60,14 +60,14 @@ final class ClusterReadinessCheckTest {
   @Test
   void theRuleMustAskEveryStandbyAndNoneMayBePending() {
     String notActive = "the durability rule is not active";
-    assertThat(missing(THREE, well().setDurability(Durability.newBuilder().setRequired(0))))
+    assertThat(missing(THREE, healthy().setDurability(Durability.newBuilder().setRequired(0))))
         .containsExactly(notActive);
     assertThat(
             missing(
                 THREE,
-                well().setDurability(Durability.newBuilder().setRequired(1).addSyncStandbys("n2"))))
+                healthy().setDurability(Durability.newBuilder().setRequired(1).addSyncStandbys("n2"))))
         .containsExactly(notActive);
-    ClusterStatus.Builder changing = well();
+    ClusterStatus.Builder changing = healthy();
     changing.getDurabilityBuilder().addPending("no standby");
     assertThat(missing(THREE, changing)).containsExactly(notActive);
   }
@@ -75,7 +75,7 @@ final class ClusterReadinessCheckTest {
   @Test
   void anAsynchronousClusterAsksNobody() {
     ClusterReadinessCheck async = new ClusterReadinessCheck(3, true);
-    assertThat(missing(async, well())).isNotEmpty();
-    assertThat(missing(async, well().setDurability(Durability.getDefaultInstance()))).isEmpty();
+    assertThat(missing(async, healthy())).isNotEmpty();
+    assertThat(missing(async, healthy().setDurability(Durability.getDefaultInstance()))).isEmpty();
   }
 }

@@ -27,7 +27,7 @@ final class LocalClusterLayoutTest {
   private Path binDir;
 
   @BeforeEach
-  void makePrograms() throws IOException {
+  void makeBinaries() throws IOException {
     binDir = Files.createDirectory(home.resolve("bin"));
     Files.createFile(
         binDir.resolve("postgres"),

@@ -150,9 +150,9 @@ class TopologyClientTest {
 
   @Test
   void staysWithAManagerThatHasNothingNewToSay() throws Exception {
-    Duration patient = Duration.ofMillis(1500);
+    Duration longTimeout = Duration.ofMillis(1500);
     ScriptedPeer m1 = manager().greetsWith(topology(2, 20, "n1"), heartbeat(20, true));
-    TopologyClient client = client(patient, m1);
+    TopologyClient client = client(longTimeout, m1);
     reached(client, 2);
     long begun = System.nanoTime();
     await()
@@ -160,10 +160,10 @@ class TopologyClientTest {
         .pollInterval(Duration.ofMillis(50))
         .until(() -> {
           m1.say(heartbeat(20, true));
-          return System.nanoTime() - begun > 2 * patient.toNanos();
+          return System.nanoTime() - begun > 2 * longTimeout.toNanos();
         });
     assertThat(m1.requests()).hasSize(1);
-    assertThat(client.known("orders").orElseThrow().isYoungerThan(patient)).isTrue();
+    assertThat(client.known("orders").orElseThrow().isYoungerThan(longTimeout)).isTrue();
   }
 
   @ParameterizedTest(name = "revision {0}")

@@ -147,7 +147,7 @@ final class FailuresIT {
 
   /** After a long cut, TCP leaves the old connections silent for up to two minutes more. */
   @Test
-  void aLeaderGivesUpSilentConnectionsToAFollower() throws IOException {
+  void aLeaderClosesSilentConnectionsToAFollower() throws IOException {
     List<Socket> silent = new CopyOnWriteArrayList<>();
     try (TestGroup group = TestGroup.of(directory, 3)) {
       try (ServerSocket port =

@@ -72,7 +72,7 @@ final class CoreArchitectureTest {
                       "java.util.stream")
                   .or(resideInAPackage("").and(primitive()))
                   .or(oneOf("java.time.Duration", "java.io.Serializable"))
-                  // The upkeep's runner passes on the failures of a real server.
+                  // The reconciliation's runner passes on the failures of a real server.
                   .or(oneOf("java.io.IOException")));
 
   private static final ArchRule HAS_NO_THREAD_AND_NO_HOST =

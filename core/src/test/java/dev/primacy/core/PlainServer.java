@@ -50,7 +50,7 @@ public record PlainServer(Path binDir, Path dataDir, List<String> asUser) {
     execute(program, arguments);
   }
 
-  /** Runs any of PostgreSQL's programs, and returns its output. */
+  /** Runs any of PostgreSQL's binaries, and returns its output. */
   public String execute(String program, List<String> arguments) {
     List<String> command = new ArrayList<>(asUser);
     command.add(binDir.resolve(program).toString());

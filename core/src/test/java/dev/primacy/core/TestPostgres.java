@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Chooses the directory of PostgreSQL's programs for a test on real servers. {@code
+ * Chooses the directory of PostgreSQL's binaries for a test on real servers. {@code
  * -Dpostgresql=17} selects a major version. A test that cannot run on it is not skipped, but takes
  * another version from the method that names the reason.
  */

@@ -20,7 +20,7 @@ import java.util.zip.CRC32C;
  * words for operators, a number, the state as an {@link AgentState} in Base64, and a checksum.
  *
  * <p>Protobuf's own text format would be one line fewer, but its first use takes more than 0.1 s of
- * processor time.
+ * CPU time.
  */
 final class AgentStateText {
 

@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * <p>A failure is returned in words that every reader of the status may see. The program's own
  * output goes only to the log.
  *
- * @param secretsFile more such lines, for passwords; read anew for each run
+ * @param secretsFile more such lines, for passwords; read again for each run
  * @param timeout for all runs of one fence, or of one test
  */
 public record FenceCommand(

@@ -2,7 +2,7 @@ package dev.primacy.fencing;
 
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.api.v1.ServerFindingKind;
-import dev.primacy.core.node.WatchdogDuty;
+import dev.primacy.core.node.WatchdogAction;
 import dev.primacy.core.order.Lease;
 import dev.primacy.core.report.AgentMemory;
 import dev.primacy.core.report.ObservedServer;
@@ -65,7 +65,7 @@ public final class HostWatchdog implements AutoCloseable {
 
   /** Takes a goal that the agent has saved. A pause must not wait for a server that hangs. */
   public synchronized void onGoalAccepted(AgentMemory memory) {
-    if (WatchdogDuty.isRuledOut(memory)) {
+    if (WatchdogAction.isRuledOut(memory)) {
       disarm();
     }
   }
@@ -77,13 +77,13 @@ public final class HostWatchdog implements AutoCloseable {
    */
   public synchronized Optional<Duration> armOrDisarm(AgentMemory memory, ObservedServer server) {
     onGoalAccepted(memory);
-    WatchdogDuty duty = WatchdogDuty.of(memory, server);
-    if (duty == WatchdogDuty.DISARM || (isWithdrawn() && WatchdogDuty.mayWithdraw(memory))) {
+    WatchdogAction duty = WatchdogAction.of(memory, server);
+    if (duty == WatchdogAction.DISARM || (isWithdrawn() && WatchdogAction.mayWithdraw(memory))) {
       disarm();
     }
     if (!device.isOpen() && !inherited) {
       testDeviceIfDue();
-      if (duty == WatchdogDuty.ARM && !leaving && obstacle.isEmpty() && !now().isBefore(armAt)) {
+      if (duty == WatchdogAction.ARM && !leaving && obstacle.isEmpty() && !now().isBefore(armAt)) {
         validLease().ifPresent(this::arm);
       }
     }

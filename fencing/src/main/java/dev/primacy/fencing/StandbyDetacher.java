@@ -6,7 +6,7 @@ import dev.primacy.os.linux.Libc;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.SettingsWriter;
-import dev.primacy.postgres.WalOriginals;
+import dev.primacy.postgres.WalFileBackups;
 import dev.primacy.postgres.datadir.WalEndAtFollow;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.process.Postmaster;
@@ -88,7 +88,7 @@ public record StandbyDetacher(LocalInstance instance, IncarnationObservations ob
             });
     if (gone) {
       terminateSlotSyncWorker(session);
-      new WalEndAtFollow(instance.directory()).restore(new WalOriginals(instance)::saveCopy);
+      new WalEndAtFollow(instance.directory()).restore(new WalFileBackups(instance)::saveCopy);
     }
     return EffectOutcome.doneIf(gone, "the WAL receiver process does not exit");
   }

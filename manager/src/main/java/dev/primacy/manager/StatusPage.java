@@ -13,7 +13,7 @@ import dev.primacy.core.id.ClusterId;
 import dev.primacy.core.id.Names;
 import dev.primacy.manager.operator.ClusterSummaries;
 import dev.primacy.manager.operator.StatusQueries;
-import dev.primacy.manager.rpc.LimitedAnswers;
+import dev.primacy.manager.rpc.ResponseFilter;
 import dev.primacy.tls.CertificateLimits;
 import java.io.IOException;
 import java.io.InputStream;
@@ -47,7 +47,7 @@ public record StatusPage(
                   && limits.allowsCluster(name)
                   && queries.clusters().snapshots().containsKey(new ClusterId(name));
           StatusResponse status = queries.buildStatus(isKnown ? name : "", limits);
-          return ClusterSummaries.summarize(new LimitedAnswers(limits).filter(status));
+          return ClusterSummaries.summarize(new ResponseFilter(limits).filter(status));
         },
         queries::buildHistory);
   }

@@ -21,8 +21,8 @@ public enum AgentMetric implements Metric {
       GAUGE,
       "The time since the agent last checked its server. It checks every 250 ms, and an idle"
           + " standby every 500 ms."),
-  LOOK(
-      "primacy_agent_look_seconds",
+  OBSERVATION(
+      "primacy_agent_observation_seconds",
       LATENCY,
       "How long each of the agent's checks of the server and its files took."),
   EPOCH(
@@ -171,8 +171,8 @@ public enum AgentMetric implements Metric {
       "primacy_agent_on_role_change_failed",
       GAUGE,
       "1 if the last run of `on_role_change` failed or did not end in time; 0 otherwise."),
-  CLONE_GIVEN_UP(
-      "primacy_agent_clone_given_up",
+  CLONE_RETRIES_EXHAUSTED(
+      "primacy_agent_clone_retries_exhausted",
       GAUGE,
       "1 while the agent no longer retries a clone by itself, because it failed too often; 0"
           + " otherwise.");

@@ -55,8 +55,8 @@ public enum ManagerMetric implements Metric {
       LEADING_MANAGER,
       "How long another manager (peer) has not answered the leader.",
       "peer"),
-  NODE_HEARD(
-      "primacy_node_heard",
+  NODE_AGENT_UP(
+      "primacy_node_agent_up",
       GAUGE,
       EVERY_MANAGER,
       "1 while the node's agent is connected to this manager and has reported recently; 0"
@@ -326,7 +326,7 @@ public enum ManagerMetric implements Metric {
           + " while the primary's reports come late, because hosts are starved or stall.",
       "cluster"),
   CLUSTER_DEGRADED(
-      "primacy_cluster_durability_degraded",
+      "primacy_cluster_durability_reduced",
       GAUGE,
       LEADING_MANAGER,
       "1 while commits may be acknowledged by fewer standbys than the policy requires; 0"

@@ -1,16 +1,16 @@
 package dev.primacy.monitor;
 
 import dev.primacy.core.id.Epoch;
+import dev.primacy.core.reconciliation.ChangeKind;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.report.ObservedServer.Upstream;
-import dev.primacy.core.upkeep.ChangeKind;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
-import dev.primacy.postgres.WalOriginals;
+import dev.primacy.postgres.WalFileBackups;
 import dev.primacy.postgres.datadir.AutoConf;
 import dev.primacy.postgres.datadir.IntactWal;
 import dev.primacy.postgres.process.Postmaster;
@@ -136,7 +136,7 @@ final class ClosedStandbyCheck {
     toExamine = 0;
     if (wanted != 0) {
       examination.start(
-          BEFORE_NEXT, () -> instance.gate().run(ChangeKind.NOTES, () -> findWalEnd(wanted)));
+          BEFORE_NEXT, () -> instance.gate().run(ChangeKind.STATE_FILES, () -> findWalEnd(wanted)));
     }
   }
 
@@ -144,8 +144,8 @@ final class ClosedStandbyCheck {
     try {
       IntactWal.findEnd(
               instance.config(),
-              new WalOriginals(instance)::saveCopy,
-              Deadline.after(LIMIT, () -> !instance.gate().allows(ChangeKind.NOTES)))
+              new WalFileBackups(instance)::saveCopy,
+              Deadline.after(LIMIT, () -> !instance.gate().allows(ChangeKind.STATE_FILES)))
           .ifPresent(end -> observations.recordClosedStandbyWalEnd(forIncarnation, end));
     } catch (IOException e) {
       // The next attempt follows. Until then the server counts as one that does not answer.

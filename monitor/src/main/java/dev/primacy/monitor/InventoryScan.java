@@ -348,7 +348,7 @@ public final class InventoryScan {
                         name,
                         versions.actual().isEmpty() ? "none" : versions.actual(),
                         versions.recorded()))
-            .setCure(
+            .setFix(
                 "in %1$s: reindex database %1$s; %2$s"
                     .formatted(versions.quotedDatabase(), refresh))
             .build());

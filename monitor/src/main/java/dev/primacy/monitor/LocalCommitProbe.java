@@ -1,6 +1,6 @@
 package dev.primacy.monitor;
 
-import dev.primacy.core.upkeep.ChangeKind;
+import dev.primacy.core.reconciliation.ChangeKind;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.IdleBackoff;
@@ -99,7 +99,7 @@ final class LocalCommitProbe implements AutoCloseable {
       SuperuserSession open = session;
       if (open == null || !open.isKept()) {
         close();
-        open = SuperuserSession.openForPolls(config, config.times().patience());
+        open = SuperuserSession.openForPolls(config, config.times().busyTimeout());
         open.disableTimeout();
         session = open;
         idleUntil = Deadline.after(Duration.ZERO);

@@ -3,11 +3,11 @@ package dev.primacy.monitor;
 import dev.primacy.api.v1.ReplayPace;
 import dev.primacy.api.v1.ServerDetails;
 import dev.primacy.core.id.Epoch;
+import dev.primacy.core.reconciliation.AgentMode;
+import dev.primacy.core.reconciliation.ChangeKind;
 import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.time.MonoTime;
-import dev.primacy.core.upkeep.AgentMode;
-import dev.primacy.core.upkeep.ChangeKind;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
@@ -19,12 +19,12 @@ import dev.primacy.postgres.ApplyDelay;
 import dev.primacy.postgres.EpochMarkerTable;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
-import dev.primacy.postgres.WalOriginals;
+import dev.primacy.postgres.WalFileBackups;
 import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.AutoConf;
 import dev.primacy.postgres.datadir.DataDirectory;
-import dev.primacy.postgres.datadir.DrillNote;
-import dev.primacy.postgres.datadir.StandbyNote;
+import dev.primacy.postgres.datadir.DrillMarkerFile;
+import dev.primacy.postgres.datadir.StandbyMarkerFile;
 import dev.primacy.postgres.disk.DataMountCheck;
 import dev.primacy.postgres.disk.DataMover;
 import dev.primacy.postgres.disk.UnloggedHints;
@@ -34,8 +34,8 @@ import dev.primacy.postgres.session.Checkpoints;
 import dev.primacy.postgres.session.ConnInfo;
 import dev.primacy.postgres.session.ReplayBlockReason;
 import dev.primacy.postgres.session.ServerState;
+import dev.primacy.postgres.wal.DuplicateTimelines;
 import dev.primacy.postgres.wal.HistoryFiles;
-import dev.primacy.postgres.wal.TwinTimelines;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -87,7 +87,7 @@ public final class LocalFactsCollector implements AutoCloseable {
   private long hintsNoted;
   private boolean moveInterrupted;
   private @Nullable ServerState lastState;
-  private TwinTimelines twins;
+  private DuplicateTimelines twins;
   private ReplayMeter replay = new ReplayMeter();
   private final ServerDetails.Builder details = ServerDetails.newBuilder();
 
@@ -104,9 +104,9 @@ public final class LocalFactsCollector implements AutoCloseable {
     this.checkpoints = checkpoints;
     this.observeSoon = observeSoon;
     this.oldestWal = new OldestWal(instance.directory().segments());
-    this.twins = new TwinTimelines(instance.directory().historyFiles());
+    this.twins = new DuplicateTimelines(instance.directory().historyFiles());
     this.closed = new ClosedStandbyCheck(instance, observations);
-    this.volume = new DataMountCheck(instance.config().volumeNoteFile());
+    this.volume = new DataMountCheck(instance.config().volumeMarkerFile());
     this.commits = new LocalCommitProbe(instance.config(), committed);
   }
 
@@ -184,7 +184,7 @@ public final class LocalFactsCollector implements AutoCloseable {
    * Saves what the last facts rest on, which must be done before they are reported. If that
    * corrects a file, it returns new facts.
    */
-  public LocalFacts saveNotes(LocalFacts seen) {
+  public LocalFacts saveStateFiles(LocalFacts seen) {
     ChangeGate gate = instance.gate();
     try {
       LocalFacts facts =
@@ -192,7 +192,7 @@ public final class LocalFactsCollector implements AutoCloseable {
               ? collect()
               : seen;
       return facts.systemId().isPresent()
-              && gate.call(ChangeKind.NOTES, () -> writeNotes(facts)).orElse(false)
+              && gate.call(ChangeKind.STATE_FILES, () -> writeStateFiles(facts)).orElse(false)
           ? collect()
           : facts;
     } catch (IOException | SQLException e) {
@@ -201,7 +201,7 @@ public final class LocalFactsCollector implements AutoCloseable {
   }
 
   /** Returns whether the standby's history has changed by that. */
-  private boolean writeNotes(LocalFacts facts) throws IOException {
+  private boolean writeStateFiles(LocalFacts facts) throws IOException {
     DataDirectory directory = instance.directory();
     long incarnation = facts.incarnation();
     if (volumeNoted != incarnation
@@ -221,15 +221,15 @@ public final class LocalFactsCollector implements AutoCloseable {
       case ObservedServer.Standby standby -> {
         if (standby.upstream().filter(ObservedServer.Upstream::isOfStandbyCluster).isPresent()
             && Files.exists(AgentFile.OTHER_SITE.pathIn(directory.path()))) {
-          new StandbyNote(directory).write(standby.end().timeline());
+          new StandbyMarkerFile(directory).write(standby.end().timeline());
         }
         return twins.correctHistory(
-            standby.end().timeline().number(), new WalOriginals(instance)::saveCopy);
+            standby.end().timeline().number(), new WalFileBackups(instance)::saveCopy);
       }
       case ObservedServer.Primary primary -> twins.forget(primary.lineage().current().number());
       case ObservedServer.Down(var _, var cleanEnd) when cleanEnd.isPresent() ->
           directory.historyFiles().saveIds(cleanEnd.get().timeline().number());
-      default -> new StandbyNote(directory).saveDivergence();
+      default -> new StandbyMarkerFile(directory).saveDivergence();
     }
     return false;
   }
@@ -256,9 +256,9 @@ public final class LocalFactsCollector implements AutoCloseable {
   }
 
   private LocalFacts collectWithData(long systemId) throws IOException {
-    StandbyNote note = new StandbyNote(instance.directory());
+    StandbyMarkerFile marker = new StandbyMarkerFile(instance.directory());
     ServerObservation seen =
-        note.hasDiverged()
+        marker.hasDiverged()
             ? new ServerObservation(new ObservedServer.Absent(), false, Optional.of(DIVERGED))
             : observeServer();
     return new LocalFacts(
@@ -275,10 +275,10 @@ public final class LocalFactsCollector implements AutoCloseable {
     if (observations.resetIfNew(running.map(Postmaster::incarnation).orElse(0L))) {
       marker.forgetReplayed();
       replay = new ReplayMeter();
-      twins = new TwinTimelines(instance.directory().historyFiles());
+      twins = new DuplicateTimelines(instance.directory().historyFiles());
       markerReadAt = Lsn.ZERO;
     }
-    if (new DrillNote(instance.directory()).exists()) {
+    if (new DrillMarkerFile(instance.directory()).exists()) {
       return new ServerObservation(observeDrill(running));
     }
     if (running.isEmpty()) {
@@ -321,7 +321,7 @@ public final class LocalFactsCollector implements AutoCloseable {
     }
   }
 
-  /** Tells no role and no WAL, so that no decision, health check or upkeep uses a drill's data. */
+  /** Tells no role and no WAL, so that no decision, health check or reconciliation uses a drill's data. */
   private ObservedServer observeDrill(Optional<Postmaster> running) throws IOException {
     if (running.isEmpty()) {
       return new ObservedServer.Down(instance.isSharedMemoryAttached());
@@ -372,7 +372,7 @@ public final class LocalFactsCollector implements AutoCloseable {
     List<ObservedServer.Walsender> walsenders = new ArrayList<>();
     silent.observe(state.walsenders(), System.nanoTime());
     for (ObservedServer.Walsender walsender : silent.listConnectedWalsenders()) {
-      walsenders.add(roundDownToWholeRecord(flushed, state, walsender));
+      walsenders.add(roundDownToCompleteRecord(flushed, state, walsender));
     }
     return new ObservedServer.Primary(
         instance.directory().historyFiles().readLineage(timeline),
@@ -392,7 +392,7 @@ public final class LocalFactsCollector implements AutoCloseable {
    * record acknowledges no commit. A position beyond the primary's own WAL stays as it is, so that
    * the divergence is noticed.
    */
-  private ObservedServer.Walsender roundDownToWholeRecord(
+  private ObservedServer.Walsender roundDownToCompleteRecord(
       Lsn flushed, ServerState state, ObservedServer.Walsender walsender) throws IOException {
     Lsn reported = walsender.flushed();
     if (reported.isAfter(state.flushed())
@@ -471,7 +471,7 @@ public final class LocalFactsCollector implements AutoCloseable {
         });
   }
 
-  static ReplayPace.Builder readReplayHindrances(ServerState state) {
+  static ReplayPace.Builder readReplayObstacles(ServerState state) {
     return ReplayPace.newBuilder()
         .setDelayMillis(Math.toIntExact(state.settings().applyDelayMillis()))
         .setStreaming(state.isStreaming())
@@ -481,7 +481,7 @@ public final class LocalFactsCollector implements AutoCloseable {
   }
 
   private ReplayPace measureReplayPace(ServerState state, Lsn end) {
-    ReplayPace.Builder pace = readReplayHindrances(state);
+    ReplayPace.Builder pace = readReplayObstacles(state);
     replay
         .observe(new MonoTime(System.nanoTime()), end, state.replayed(), state.heldUp().isPresent())
         .ifPresent(pace::setBytesPerSecond);

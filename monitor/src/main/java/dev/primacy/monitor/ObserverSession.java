@@ -4,7 +4,7 @@ import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.process.Postmaster;
-import dev.primacy.postgres.session.KeptSession;
+import dev.primacy.postgres.session.PersistentSession;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -34,7 +34,7 @@ final class ObserverSession implements AutoCloseable {
   private record Situation(long incarnation, long rulesChanged) {}
 
   private final LocalServerSettings config;
-  private final KeptSession session;
+  private final PersistentSession session;
   private Optional<SuperuserSession> quiet = Optional.empty();
   private Situation situation = new Situation(0, 0);
   private Optional<String> refusal = Optional.empty();
@@ -43,13 +43,13 @@ final class ObserverSession implements AutoCloseable {
 
   ObserverSession(LocalServerSettings config) {
     this.config = config;
-    this.session = new KeptSession(config, Optional.of(config.admin().database()));
+    this.session = new PersistentSession(config, Optional.of(config.admin().database()));
   }
 
   /** Returns the session. Pass each failure, also of a statement, to {@link #recordFailure}. */
   SuperuserSession getOrOpen(Postmaster server) throws SQLException, IOException {
     // A smart shutdown waits for every session, and pg_upgrade drops the database postgres.
-    boolean upgrades = MajorUpgradeSigns.isStartedByPgUpgrade(server);
+    boolean upgrades = MajorUpgradeDetector.isStartedByPgUpgrade(server);
     if (upgrades || !server.acceptsSessions()) {
       close();
       throw new SQLException(upgrades ? "pg_upgrade works on it" : server.status(), NOT_NOW);

@@ -50,7 +50,7 @@ public final class UnmanagedServerObserver implements AutoCloseable {
   public UnmanagedServerObserver(LocalServerSettings config) {
     this.config = config;
     this.directory = config.directory();
-    this.volume = new DataMountCheck(config.volumeNoteFile());
+    this.volume = new DataMountCheck(config.volumeMarkerFile());
     this.session = new ObserverSession(config);
     this.oldestWal = new OldestWal(directory.segments());
   }
@@ -64,7 +64,7 @@ public final class UnmanagedServerObserver implements AutoCloseable {
     details.clear();
     try {
       DataDirectory.Contents contents = directory.inspectContents();
-      MajorUpgradeSigns.find(config).ifPresent(details::addFindings);
+      MajorUpgradeDetector.find(config).ifPresent(details::addFindings);
       if (contents instanceof DataDirectory.Contents.Data(long systemId)
           && !directory.isBeingBootstrapped()) {
         return collectWithData(systemId);
@@ -147,7 +147,7 @@ public final class UnmanagedServerObserver implements AutoCloseable {
     if (end.isEmpty()) {
       return new ObservedServer.Unresponsive("no WAL file contains the end of its WAL");
     }
-    details.setReplayPace(LocalFactsCollector.readReplayHindrances(state));
+    details.setReplayPace(LocalFactsCollector.readReplayObstacles(state));
     Lineage lineage = directory.historyFiles().readLineageWithoutSaving(end.get().timeline());
     Optional<ObservedServer.Upstream> upstream = readUpstream(state, open);
     return new ObservedServer.Standby(

@@ -4,8 +4,8 @@ import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.session.ServerState;
+import dev.primacy.postgres.wal.CompleteWalRecords;
 import dev.primacy.postgres.wal.HistoryFiles;
-import dev.primacy.postgres.wal.WholeRecords;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -76,7 +76,7 @@ public final class WalEndFinder {
 
   private static Lsn findRecordEnd(
       DataDirectory directory, int timeline, Lsn upTo, long segmentBytes) throws IOException {
-    return new WholeRecords(directory.walDirectory(), segmentBytes)
+    return new CompleteWalRecords(directory.walDirectory(), segmentBytes)
         .findEndBefore(timeline, upTo)
         .orElse(upTo);
   }

@@ -40,7 +40,7 @@ class CatalogueTest {
     if (Boolean.getBoolean("approve")) {
       Files.writeString(PAGE, generated);
     }
-    assertThat(Files.readString(PAGE)).as("written anew by -Dapprove=true").isEqualTo(generated);
+    assertThat(Files.readString(PAGE)).as("written again by -Dapprove=true").isEqualTo(generated);
   }
 
   @ParameterizedTest

@@ -23,13 +23,13 @@ class MetricsTest {
   @Test
   void aNodeThatLeftLeavesNoSeriesBehind() {
     metrics.setGaugeSource(page -> {
-      page.set(ManagerMetric.NODE_HEARD, true, "orders", "a");
-      page.set(ManagerMetric.NODE_HEARD, false, "orders", "b");
+      page.set(ManagerMetric.NODE_AGENT_UP, true, "orders", "a");
+      page.set(ManagerMetric.NODE_AGENT_UP, false, "orders", "b");
     });
-    assertThat(page().of("primacy_node_heard")).hasSize(2);
-    metrics.setGaugeSource(page -> page.set(ManagerMetric.NODE_HEARD, true, "orders", "a"));
-    assertThat(page().of("primacy_node_heard"))
-        .containsExactly("primacy_node_heard{cluster=\"orders\",manager=\"m1\",node=\"a\"}");
+    assertThat(page().of("primacy_node_agent_up")).hasSize(2);
+    metrics.setGaugeSource(page -> page.set(ManagerMetric.NODE_AGENT_UP, true, "orders", "a"));
+    assertThat(page().of("primacy_node_agent_up"))
+        .containsExactly("primacy_node_agent_up{cluster=\"orders\",manager=\"m1\",node=\"a\"}");
   }
 
   @Test
@@ -68,7 +68,7 @@ class MetricsTest {
   void anUnknownOrWronglyLabelledMetricIsRefused() {
     metrics.setGaugeSource(page -> page.set(AgentMetric.TIMELINE, 1));
     assertThatThrownBy(metrics::renderPage).hasMessageContaining("TIMELINE");
-    metrics.setGaugeSource(page -> page.set(ManagerMetric.NODE_HEARD, true, "orders"));
+    metrics.setGaugeSource(page -> page.set(ManagerMetric.NODE_AGENT_UP, true, "orders"));
     assertThatThrownBy(metrics::renderPage).hasMessageContaining("[cluster, node]");
   }
 

@@ -34,7 +34,7 @@ final class ObservedDurationTest {
   }
 
   @Test
-  void theNextOneBeginsAnew() {
+  void theNextOneBeginsAgain() {
     observe(BEGAN, 250);
     observe(BEGAN, 250);
     long next = now;

@@ -11,7 +11,7 @@ import java.util.function.BooleanSupplier;
  *
  * <p>Each method that waits or runs a program takes a deadline, so that none can wait forever.
  */
-public record Deadline(long atNanos, BooleanSupplier givenUp) {
+public record Deadline(long atNanos, BooleanSupplier cancelled) {
 
   private static final Duration LONGEST_INTERVAL = Duration.ofMillis(20);
 
@@ -26,13 +26,13 @@ public record Deadline(long atNanos, BooleanSupplier givenUp) {
     return after(time, () -> false);
   }
 
-  public static Deadline after(Duration time, BooleanSupplier givenUp) {
-    return new Deadline(System.nanoTime() + time.toNanos(), givenUp);
+  public static Deadline after(Duration time, BooleanSupplier cancelled) {
+    return new Deadline(System.nanoTime() + time.toNanos(), cancelled);
   }
 
   /** Returns the earlier of this deadline and {@code time} from now. */
   public Deadline limitTo(Duration time) {
-    Deadline other = after(time, givenUp);
+    Deadline other = after(time, cancelled);
     return other.atNanos - atNanos < 0 ? other : this;
   }
 
@@ -41,7 +41,7 @@ public record Deadline(long atNanos, BooleanSupplier givenUp) {
   }
 
   public boolean isCancelled() {
-    return givenUp.getAsBoolean();
+    return cancelled.getAsBoolean();
   }
 
   public Duration remaining() {

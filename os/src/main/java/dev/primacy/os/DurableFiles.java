@@ -52,7 +52,7 @@ public final class DurableFiles {
    * PostgreSQL with group access. There, a backup by a member of the group would fail at it.
    */
   public static void write(Path file, String content) throws IOException {
-    write(file, TextWithAnyBytes.encode(content));
+    write(file, LosslessText.encode(content));
   }
 
   public static void write(Path file, byte[] content) throws IOException {
@@ -79,7 +79,7 @@ public final class DurableFiles {
     Files.copy(real, draft, REPLACE_EXISTING, StandardCopyOption.COPY_ATTRIBUTES);
     Files.setPosixFilePermissions(draft, OWNER_ONLY);
     try (FileChannel channel = FileChannel.open(draft, WRITE)) {
-      Channels.newOutputStream(channel.truncate(0)).write(TextWithAnyBytes.encode(content));
+      Channels.newOutputStream(channel.truncate(0)).write(LosslessText.encode(content));
       Files.setPosixFilePermissions(draft, Files.getPosixFilePermissions(real));
       channel.force(true);
     }
@@ -90,7 +90,7 @@ public final class DurableFiles {
   /** Replaces {@code file} by one with these permissions, whatever the umask is. */
   public static void write(Path file, String content, Set<PosixFilePermission> permissions)
       throws IOException {
-    write(file, new ByteArrayInputStream(TextWithAnyBytes.encode(content)), permissions);
+    write(file, new ByteArrayInputStream(LosslessText.encode(content)), permissions);
   }
 
   public static void write(Path file, InputStream content, Set<PosixFilePermission> permissions)
@@ -141,7 +141,7 @@ public final class DurableFiles {
    */
   public static Optional<String> read(Path file) throws IOException {
     try {
-      return Optional.of(TextWithAnyBytes.decode(Files.readAllBytes(file)));
+      return Optional.of(LosslessText.decode(Files.readAllBytes(file)));
     } catch (NoSuchFileException e) {
       return Optional.empty();
     }

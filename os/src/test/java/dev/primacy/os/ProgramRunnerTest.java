@@ -38,7 +38,7 @@ final class ProgramRunnerTest {
   }
 
   @Test
-  void aProgramIsKilledWhenItsDeadlineIsGivenUp() throws IOException {
+  void aProgramIsKilledWhenItsDeadlineIsCancelled() throws IOException {
     CompletableFuture<ProcessHandle> started = new CompletableFuture<>();
     ProgramRunner.Ended ended =
         new ProgramRunner(List.of("sh", "-c", "echo $$; exec sleep 600"))

@@ -6,7 +6,7 @@ import dev.primacy.os.Deadline;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.session.BackgroundSession;
-import dev.primacy.postgres.session.OwnDatabase;
+import dev.primacy.postgres.session.PrimacyDatabase;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.sql.Connection;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * primacy.epoch}, under the loaded durability rule. This happens in the background, because
  * PostgreSQL has no time limit for a commit that waits for a standby.
  *
- * <p>If the table is missing or not {@linkplain OwnDatabase trusted}, the commit holds a WAL
+ * <p>If the table is missing or not {@linkplain PrimacyDatabase trusted}, the commit holds a WAL
  * message instead. So writes resume all the same. Standbys then show no marker until the table is
  * back.
  */
@@ -92,7 +92,7 @@ public final class EpochMarkerTable implements AutoCloseable {
   public static SuperuserSession openSession(LocalServerSettings config, Duration answer)
       throws SQLException {
     try {
-      return SuperuserSession.open(config, OwnDatabase.NAME, answer);
+      return SuperuserSession.open(config, PrimacyDatabase.NAME, answer);
     } catch (SQLException e) {
       if (!SuperuserSession.lacksDatabase(e)) {
         throw e;
@@ -107,7 +107,7 @@ public final class EpochMarkerTable implements AutoCloseable {
     connection.setAutoCommit(false);
     session.execute("set local synchronous_commit = on");
     if (session.queryOne(HAS_TABLE, row -> row.getBoolean(1))
-        && OwnDatabase.explainIfUntrusted(connection).isEmpty()) {
+        && PrimacyDatabase.explainIfUntrusted(connection).isEmpty()) {
       try (PreparedStatement insert = connection.prepareStatement(WRITE)) {
         insert.setLong(1, effect.epoch().number());
         insert.setString(2, effect.node().name());
@@ -146,12 +146,12 @@ public final class EpochMarkerTable implements AutoCloseable {
       return replayed;
     }
     try {
-      if (isUnread() && !OwnDatabase.exists(instance.session())) {
+      if (isUnread() && !PrimacyDatabase.exists(instance.session())) {
         notBefore = Deadline.after(RETRY); // the server would log each refused login
         return replayed;
       }
       SuperuserSession session = instance.markerSession();
-      if (OwnDatabase.explainIfUntrusted(session.connectionForQueries()).isEmpty()) {
+      if (PrimacyDatabase.explainIfUntrusted(session.connectionForQueries()).isEmpty()) {
         replayed = session.queryOne(NEWEST, row -> new Epoch(row.getLong(1)));
         notBefore = null;
       } else {

@@ -8,8 +8,8 @@ import dev.primacy.postgres.datadir.ReplacementPaths;
 import dev.primacy.postgres.gate.ChangeGate;
 import dev.primacy.postgres.process.Postmaster;
 import dev.primacy.postgres.process.ServerProcesses;
-import dev.primacy.postgres.session.KeptSession;
-import dev.primacy.postgres.session.OwnDatabase;
+import dev.primacy.postgres.session.PersistentSession;
+import dev.primacy.postgres.session.PrimacyDatabase;
 import dev.primacy.postgres.session.ServerState;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.File;
@@ -33,10 +33,10 @@ public final class LocalInstance implements AutoCloseable {
   private LocalServerSettings written; // as in this host's configuration file
   private ClusterConfiguration cluster;
   private volatile LocalServerSettings config;
-  private final KeptSession session;
-  private final KeptSession markerSession;
+  private final PersistentSession session;
+  private final PersistentSession markerSession;
   private final Map<String, String> defaults = new TreeMap<>();
-  private final KeptSession spareSession;
+  private final PersistentSession spareSession;
   private final ServerStateLock lock = new ServerStateLock();
   private final ChangeGate gate = new ChangeGate();
   private final Findings findings = new Findings();
@@ -56,9 +56,9 @@ public final class LocalInstance implements AutoCloseable {
     this.cluster = config.cluster();
     this.config = OwnedParameters.removeFrom(config.withClusterConfiguration(cluster));
     this.queryTimeout = config.times().observation();
-    this.session = new KeptSession(config, Optional.empty());
-    this.markerSession = new KeptSession(config, Optional.of(OwnDatabase.NAME));
-    this.spareSession = new KeptSession(config, Optional.empty());
+    this.session = new PersistentSession(config, Optional.empty());
+    this.markerSession = new PersistentSession(config, Optional.of(PrimacyDatabase.NAME));
+    this.spareSession = new PersistentSession(config, Optional.empty());
   }
 
   public LocalServerSettings config() {
@@ -303,7 +303,7 @@ public final class LocalInstance implements AutoCloseable {
         throw e;
       }
     }
-    // Somebody has ended the session, for example by dropping its database. The server may be well.
+    // Somebody has ended the session, for example by dropping its database. The server may be healthy.
     lastFound = Optional.empty();
     return ServerState.read(session());
   }

@@ -1,7 +1,7 @@
 package dev.primacy.postgres;
 
 import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.postgres.datadir.AdoptionNote;
+import dev.primacy.postgres.datadir.AdoptionMarkerFile;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.sql.SQLException;
@@ -92,7 +92,7 @@ public final class OwnedSettings {
   /** Sessions from before an adoption follow the files, and must not lose {@code remote_apply}. */
   public static String chooseSynchronousCommit(LocalServerSettings config) {
     return config.cluster().policy().remoteApply()
-            && AdoptionNote.hasFact(config.dataDir(), AdoptionNote.Fact.REMOTE_APPLY)
+            && AdoptionMarkerFile.hasFact(config.dataDir(), AdoptionMarkerFile.Fact.REMOTE_APPLY)
         ? "remote_apply"
         : "on";
   }

@@ -65,9 +65,9 @@ public final class PostgresPrerequisites {
           "PostgreSQL refuses to run as root; start the agent as the user that owns the data");
     }
     for (String program : PROGRAMS) {
-      if (!Files.isExecutable(config.programPath(program))) {
+      if (!Files.isExecutable(config.binaryPath(program))) {
         missing.add(
-            config.programPath(program)
+            config.binaryPath(program)
                 + " is missing; install PostgreSQL, or correct agent.postgres.bin_dir");
       }
     }
@@ -141,7 +141,7 @@ public final class PostgresPrerequisites {
       DataDirectory directory = config.directory();
       int data = directory.readMajorVersion();
       int programs =
-          Files.isExecutable(config.programPath("postgres"))
+          Files.isExecutable(config.binaryPath("postgres"))
               ? InstalledVersion.readMajor(config)
               : data;
       if (data != programs) {

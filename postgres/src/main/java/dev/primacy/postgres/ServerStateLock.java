@@ -16,7 +16,7 @@ public final class ServerStateLock {
   // Fair, because otherwise an effect that polls every millisecond would keep the agent from
   // reading the state.
   private final ReentrantLock lock = new ReentrantLock(true);
-  private volatile boolean givenUp;
+  private volatile boolean cancelled;
   // Guarded by the lock. True while an effect is in progress but only waits.
   private boolean waiting;
 
@@ -38,21 +38,21 @@ public final class ServerStateLock {
 
   /** Prepares for the next effect: an earlier request to give up no longer counts. */
   public void beginEffect() {
-    givenUp = false;
+    cancelled = false;
   }
 
   public void cancelEffect() {
-    givenUp = true;
+    cancelled = true;
   }
 
   /** Whether the last effect was asked to end early. */
   public boolean isEffectCancelled() {
-    return givenUp;
+    return cancelled;
   }
 
   /** Returns a deadline for a long effect. It passes at once when the effect is given up. */
   public Deadline createDeadline(Duration time) {
-    return Deadline.after(time, () -> givenUp);
+    return Deadline.after(time, () -> cancelled);
   }
 
   public void lock() {

@@ -23,7 +23,7 @@ import dev.primacy.api.v1.Standing;
 import dev.primacy.api.v1.SwitchoverCheck;
 import dev.primacy.api.v1.TakeoverObstacle;
 import dev.primacy.api.v1.ZoneLossOutcome;
-import dev.primacy.core.cluster.RebuildGround;
+import dev.primacy.core.cluster.RebuildJustification;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.config.LossPolicy;
 import dev.primacy.core.config.PromotionPriority;
@@ -106,8 +106,8 @@ public final class ApiEnums {
   public static final EnumMapping<RebuildReason, dev.primacy.api.v1.RebuildReason> REBUILD_REASON =
       EnumMapping.of(RebuildReason.class, dev.primacy.api.v1.RebuildReason.class);
 
-  public static final EnumMapping<RebuildGround, dev.primacy.api.v1.RebuildGround> REBUILD_GROUND =
-      EnumMapping.of(RebuildGround.class, dev.primacy.api.v1.RebuildGround.class);
+  public static final EnumMapping<RebuildJustification, dev.primacy.api.v1.RebuildJustification> REBUILD_JUSTIFICATION =
+      EnumMapping.of(RebuildJustification.class, dev.primacy.api.v1.RebuildJustification.class);
 
   public static final EnumMapping<ClusterTopology.Role, Role> ROLE =
       EnumMapping.of(ClusterTopology.Role.class, Role.class);

@@ -56,7 +56,7 @@ public final class FitnessMapper {
             HostDefect.newBuilder()
                 .setKind(ApiEnums.DEFECT_KIND.write(d.kind()))
                 .setSubject(d.subject())
-                .setCure(d.cure())
+                .setFix(d.fix())
                 .build())
         .toList();
   }
@@ -67,7 +67,7 @@ public final class FitnessMapper {
         .flatMap(d ->
             ApiEnums.DEFECT_KIND
                 .find(d.getKind())
-                .map(kind -> new Defect(kind, d.getSubject(), d.getCure()))
+                .map(kind -> new Defect(kind, d.getSubject(), d.getFix()))
                 .stream())
         .toList();
   }

@@ -22,7 +22,7 @@ import dev.primacy.core.order.CloneOptions;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.order.Lease;
-import dev.primacy.core.order.NodeToAsk;
+import dev.primacy.core.order.LeasePeer;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.order.RecordCopy;
@@ -236,8 +236,8 @@ public final class OrderMapper {
         primary.getNodesList().stream().map(OrderMapper::read).toList());
   }
 
-  private static NodeToAsk read(dev.primacy.api.v1.Goal.NodeToAsk node) {
-    return new NodeToAsk(
+  private static LeasePeer read(dev.primacy.api.v1.Goal.LeasePeer node) {
+    return new LeasePeer(
         new NodeId(node.getNode()),
         node.getAddress(),
         node.hasGrant() ? Optional.of(ValueMapper.read(node.getGrant())) : Optional.empty(),
@@ -259,7 +259,7 @@ public final class OrderMapper {
 
   private static BePrimary write(Goal.BePrimary primary) {
     var builder = BePrimary.newBuilder();
-    for (NodeToAsk node : primary.nodes()) {
+    for (LeasePeer node : primary.nodes()) {
       var added =
           builder
               .addNodesBuilder()

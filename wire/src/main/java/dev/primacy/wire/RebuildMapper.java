@@ -18,7 +18,7 @@ public final class RebuildMapper {
             .setAtMillis(entry.atMillis())
             .setNode(entry.node().name())
             .setReason(ApiEnums.REBUILD_REASON.write(entry.reason()))
-            .setGround(ApiEnums.REBUILD_GROUND.write(entry.ground()));
+            .setJustification(ApiEnums.REBUILD_JUSTIFICATION.write(entry.justification()));
     entry.wal().map(RebuildMapper::write).ifPresent(builder::setWal);
     return builder.build();
   }
@@ -39,7 +39,7 @@ public final class RebuildMapper {
         entry.getAtMillis(),
         new NodeId(entry.getNode()),
         ApiEnums.REBUILD_REASON.read(entry.getReason()),
-        ApiEnums.REBUILD_GROUND.read(entry.getGround()),
+        ApiEnums.REBUILD_JUSTIFICATION.read(entry.getJustification()),
         entry.hasWal() ? Optional.of(read(entry.getWal())) : Optional.empty());
   }
 

@@ -10,7 +10,7 @@ import java.util.Optional;
  * Restores the reports of one stream from the messages of a {@link ReportEncoder}. Not thread-safe.
  */
 public final class ReportDecoder {
-  private dev.primacy.api.v1.AgentReport lastWhole =
+  private dev.primacy.api.v1.AgentReport lastComplete =
       dev.primacy.api.v1.AgentReport.getDefaultInstance();
   private Optional<AgentReport> last = Optional.empty();
   private ServerDetails details = ServerDetails.getDefaultInstance();
@@ -18,9 +18,9 @@ public final class ReportDecoder {
   /** Takes a report or an update. Returns empty if it has a value that this build does not know. */
   public Optional<AgentReport> decode(AgentMessage message) {
     if (message.hasReport()) {
-      lastWhole = message.getReport();
-      details = lastWhole.getDetails();
-      last = ReportMapper.read(lastWhole);
+      lastComplete = message.getReport();
+      details = lastComplete.getDetails();
+      last = ReportMapper.read(lastComplete);
     } else {
       ReportUpdate update = message.getUpdate();
       updateDetails(update);
@@ -50,8 +50,8 @@ public final class ReportDecoder {
   /** The update may replace the value that made the last report unreadable. */
   private Optional<AgentReport> readAgain(ReportUpdate update) {
     return ReportMapper.read(
-        lastWhole.toBuilder()
-            .setFacts(lastWhole.getFacts().toBuilder().setServer(update.getServer()))
+        lastComplete.toBuilder()
+            .setFacts(lastComplete.getFacts().toBuilder().setServer(update.getServer()))
             .setAskedNanos(update.getAskedNanos())
             .build());
   }

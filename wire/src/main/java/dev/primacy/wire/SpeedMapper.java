@@ -16,7 +16,7 @@ public final class SpeedMapper {
     var builder = dev.primacy.api.v1.NodeSpeed.newBuilder().setRetransmits(speed.retransmits());
     speed.measurements().forEach(each -> builder.addMeasurements(write(each)));
     speed.commit().map(TimeUnit.MICROSECONDS::convert).ifPresent(builder::setCommitMicros);
-    speed.sinceSick().map(Duration::toMillis).ifPresent(builder::setSickMillisAgo);
+    speed.sinceDegraded().map(Duration::toMillis).ifPresent(builder::setDegradedMillisAgo);
     return builder.build();
   }
 
@@ -42,8 +42,8 @@ public final class SpeedMapper {
     return new NodeSpeed(
         speed.getMeasurementsList().stream().flatMap(each -> read(each).stream()).toList(),
         Optional.of(ofMicros(speed.getCommitMicros())).filter(_ -> speed.hasCommitMicros()),
-        Optional.of(Duration.ofMillis(speed.getSickMillisAgo()))
-            .filter(_ -> speed.hasSickMillisAgo()),
+        Optional.of(Duration.ofMillis(speed.getDegradedMillisAgo()))
+            .filter(_ -> speed.hasDegradedMillisAgo()),
         speed.getRetransmits());
   }
 

@@ -157,13 +157,13 @@ public final class ValueMapper {
             .setRemoteApply(policy.remoteApply())
             .setOtherZone(policy.otherZone())
             .setAsyncFallback(write(policy.asyncFallback()))
-            .setKeepsSickPrimary(!policy.replacesSickPrimary())
+            .setKeepsDegradedPrimary(!policy.replacesDegradedPrimary())
             .setSkipsAnalyze(!policy.analyzes())
             .setTimes(write(policy.times()));
     builder
         .getBudgetBuilder()
         .setFailovers(policy.budget().failovers())
-        .setCalm(write(policy.budget().calm()));
+        .setResetAfter(write(policy.budget().resetAfter()));
     policy.loss().maxDataLoss().ifPresent(builder::setLossBoundBytes);
     policy.loss().maxLagLastSeen().ifPresent(builder::setMaxLagLastSeenBytes);
     if (policy.loss().fence() != LossPolicy.Fence.LEASE) {
@@ -195,13 +195,13 @@ public final class ValueMapper {
         readLoss(policy),
         read(policy.getTimes()),
         policy.hasLease() ? Optional.of(read(policy.getLease())) : Optional.empty(),
-        new Policy.Budget(policy.getBudget().getFailovers(), read(policy.getBudget().getCalm())),
+        new Policy.Budget(policy.getBudget().getFailovers(), read(policy.getBudget().getResetAfter())),
         policy.hasIsolationLimit()
             ? Optional.of(read(policy.getIsolationLimit()))
             : Optional.empty(),
         policy.getRemoteApply(),
         policy.getOtherZone(),
-        !policy.getKeepsSickPrimary(),
+        !policy.getKeepsDegradedPrimary(),
         !policy.getSkipsAnalyze());
   }
 

@@ -15,7 +15,7 @@ import dev.primacy.core.order.CloneOptions;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.order.Lease;
-import dev.primacy.core.order.NodeToAsk;
+import dev.primacy.core.order.LeasePeer;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.order.RecordCopy;
@@ -77,8 +77,8 @@ class RoundTripTest {
             List.of(
                 new OrderedTimeline(new Timeline(2, 9), new Position(Timeline.FIRST, new Lsn(96)))),
             List.of(
-                new NodeToAsk(N1, "a:5432", Optional.empty(), 3),
-                new NodeToAsk(grant.node(), "b:5432", Optional.of(grant), 4))),
+                new LeasePeer(N1, "a:5432", Optional.empty(), 3),
+                new LeasePeer(grant.node(), "b:5432", Optional.of(grant), 4))),
         new Goal.BePrimary(
             new Epoch(6),
             PrimaryEpoch.Origin.REINSTATED,
@@ -129,8 +129,8 @@ class RoundTripTest {
                     new OrderedTimeline(
                         new Timeline(2, 9), new Position(Timeline.FIRST, new Lsn(96)))),
                 List.of(
-                    new NodeToAsk(N1, "a:5432", Optional.empty(), 3),
-                    new NodeToAsk(grant.node(), "b:5432", Optional.of(grant), 4))),
+                    new LeasePeer(N1, "a:5432", Optional.empty(), 3),
+                    new LeasePeer(grant.node(), "b:5432", Optional.of(grant), 4))),
             77),
         new Goal.StopPrimary(),
         new Goal.Rebuild(
@@ -281,7 +281,7 @@ class RoundTripTest {
                         new Measurement(
                             Measurement.Part.LINK,
                             "n2",
-                            Measurement.State.SICK,
+                            Measurement.State.DEGRADED,
                             Duration.ofSeconds(3),
                             Duration.ofMillis(2),
                             Duration.ofMillis(1),

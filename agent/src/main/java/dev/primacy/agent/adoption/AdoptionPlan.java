@@ -2,7 +2,7 @@ package dev.primacy.agent.adoption;
 
 import dev.primacy.api.v1.AdoptionObstacle;
 import dev.primacy.api.v1.NodeAdoptionPlan;
-import dev.primacy.core.upkeep.Gate;
+import dev.primacy.core.reconciliation.Gate;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.process.EffectOutcome;
 import java.io.IOException;

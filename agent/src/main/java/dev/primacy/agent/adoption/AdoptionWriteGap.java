@@ -7,7 +7,7 @@ import java.time.Duration;
 
 /**
  * The second step of an adoption, in which commits wait until a standby streams under its new name.
- * The first round of upkeep is slow, so it comes afterwards.
+ * The first round of reconciliation is slow, so it comes afterwards.
  *
  * @param goal the first goal after the adoption
  */

@@ -38,7 +38,7 @@ record HostFileMatch(LocalServerSettings config, AdoptionPlan plan) {
       return false;
     }
     Path program = RunningProcesses.readExecutable(running.get().pid());
-    Path own = config.programPath("postgres");
+    Path own = config.binaryPath("postgres");
     if (Files.notExists(own)
         || !isSame(DurableFiles.parentOf(own.toRealPath()), DurableFiles.parentOf(program))) {
       addMismatchObstacle("runs from", DurableFiles.parentOf(program), "bin_dir", config.binDir());
@@ -66,7 +66,7 @@ record HostFileMatch(LocalServerSettings config, AdoptionPlan plan) {
   }
 
   /** Returns whether the agent would edit the files that the server reads. */
-  boolean checkPaths(FoundSettings settings) throws IOException {
+  boolean checkPaths(ExistingSettings settings) throws IOException {
     boolean same = checkPath(settings, "config_file", config.configFile(), "postgresql.conf");
     same &= checkPath(settings, "hba_file", config.hbaFile(), "pg_hba.conf");
     if (!isSame(Path.of(settings.getValue("data_directory")), config.dataDir())) {
@@ -84,7 +84,7 @@ record HostFileMatch(LocalServerSettings config, AdoptionPlan plan) {
     return same;
   }
 
-  private boolean checkPath(FoundSettings settings, String key, Path own, String usualName)
+  private boolean checkPath(ExistingSettings settings, String key, Path own, String usualName)
       throws IOException {
     Path real = Path.of(settings.getValue(key));
     if (!isSame(real, own)) {
@@ -123,7 +123,7 @@ record HostFileMatch(LocalServerSettings config, AdoptionPlan plan) {
   /**
    * @param next the value of {@code listen_addresses} at the next start
    */
-  void checkAddresses(FoundServer server, String next) {
+  void checkAddresses(ExistingServer server, String next) {
     String now = server.settings().getValue(HostOwnedFiles.LISTEN);
     if (server.settings().hasValue(HostOwnedFiles.LISTEN, next)) {
       return;

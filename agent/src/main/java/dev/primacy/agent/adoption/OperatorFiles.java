@@ -6,7 +6,7 @@ import dev.primacy.postgres.config.ClientRulesFile;
 import dev.primacy.postgres.config.ConfigurationFiles;
 import dev.primacy.postgres.config.HostOwnedFiles;
 import dev.primacy.postgres.config.SlotLimit;
-import dev.primacy.postgres.datadir.AdoptionNote;
+import dev.primacy.postgres.datadir.AdoptionMarkerFile;
 import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.AgentFile.Fates;
 import dev.primacy.postgres.datadir.LocalServerSettings;
@@ -21,44 +21,44 @@ import java.util.stream.Stream;
 
 /** Adds Primacy's include file and client rules to the operator's files. */
 final class OperatorFiles {
-  private final FoundServer server;
+  private final ExistingServer server;
   private final LocalServerSettings config;
-  private final FoundSettings found;
+  private final ExistingSettings found;
   private final AdoptionPlan plan;
-  private final AdoptionNote note;
+  private final AdoptionMarkerFile marker;
   private final SortedMap<String, String> carried;
   private final HostOwnedFiles files;
   private final SortedMap<String, String> wanted;
 
-  OperatorFiles(FoundServer server, AdoptionPlan plan) throws IOException, SQLException {
+  OperatorFiles(ExistingServer server, AdoptionPlan plan) throws IOException, SQLException {
     this.server = server;
     this.config = server.config();
     this.found = server.settings();
     this.plan = plan;
-    this.note = findFacts();
+    this.marker = findFacts();
     this.carried = findInheritedSettings();
-    this.files = HostOwnedFiles.previewAfterAdoption(config, note, carried);
+    this.files = HostOwnedFiles.previewAfterAdoption(config, marker, carried);
     this.wanted = files.buildSettings();
   }
 
-  private AdoptionNote findFacts() throws SQLException, IOException {
-    Set<AdoptionNote.Fact> facts = EnumSet.noneOf(AdoptionNote.Fact.class);
+  private AdoptionMarkerFile findFacts() throws SQLException, IOException {
+    Set<AdoptionMarkerFile.Fact> facts = EnumSet.noneOf(AdoptionMarkerFile.Fact.class);
     if (server.queryBoolean("current_setting('data_checksums') = 'on'")) {
-      facts.add(AdoptionNote.Fact.CHECKSUMS);
+      facts.add(AdoptionMarkerFile.Fact.CHECKSUMS);
     }
     if (found.hasValue(OwnedSettings.COMMIT, "remote_apply")) {
-      facts.add(AdoptionNote.Fact.REMOTE_APPLY);
+      facts.add(AdoptionMarkerFile.Fact.REMOTE_APPLY);
     }
     // A node that has verified others in an earlier cluster goes on, so they must be able to verify
     // it.
     if (found
             .findEffectiveLine("ssl_cert_file")
-            .filter(FoundSettings.Line::isWrittenByPrimacy)
+            .filter(ExistingSettings.Line::isWrittenByPrimacy)
             .isPresent()
         || ReplicationTls.hasVerified(config)) {
-      facts.add(AdoptionNote.Fact.AGENT_CERTIFICATE);
+      facts.add(AdoptionMarkerFile.Fact.AGENT_CERTIFICATE);
     }
-    return new AdoptionNote(facts);
+    return new AdoptionMarkerFile(facts);
   }
 
   /** Returns the settings that are in force without a file, and that the next start would lose. */
@@ -84,11 +84,11 @@ final class OperatorFiles {
   /** Returns the value that the files will give to a setting. */
   String findValueAfterReload(String name) {
     return findOverridingLine(name)
-        .map(FoundSettings.Line::value)
+        .map(ExistingSettings.Line::value)
         .orElseGet(() -> wanted.getOrDefault(name, found.getValue(name)));
   }
 
-  private Optional<FoundSettings.Line> findOverridingLine(String name) {
+  private Optional<ExistingSettings.Line> findOverridingLine(String name) {
     return found
         .findEffectiveLine(name)
         .filter(line ->
@@ -96,7 +96,7 @@ final class OperatorFiles {
                 || (!line.isWrittenByPrimacy()
                     && found.lines.stream()
                         .takeWhile(other -> !other.equals(line))
-                        .anyMatch(FoundSettings.Line::isWrittenByPrimacy)));
+                        .anyMatch(ExistingSettings.Line::isWrittenByPrimacy)));
   }
 
   boolean isLeftToOperator(String name) {
@@ -108,7 +108,7 @@ final class OperatorFiles {
     plan.addChange(
         "add Primacy's notes (primacy.*) to the data directory, and remove any from an earlier cluster",
         () -> {
-          note.write(config.dataDir());
+          marker.write(config.dataDir());
           AgentFile.deleteStale(Fates::atAdoption, config);
         });
   }
@@ -125,7 +125,7 @@ final class OperatorFiles {
     carried.forEach((name, value) ->
         plan.addLaterChange(
             "write %s = %s into postgresql.conf, so that the next start keeps it"
-                .formatted(name, FoundSettings.redactSecret(name, value))));
+                .formatted(name, ExistingSettings.redactSecret(name, value))));
     wanted.forEach(this::announce);
     found.written.values().stream()
         .filter(line ->
@@ -136,8 +136,8 @@ final class OperatorFiles {
             plan.addLaterChange(
                 "remove %s = %s from primacy.conf, because the configuration does not have it"
                     .formatted(
-                        line.name(), FoundSettings.redactSecret(line.name(), line.value()))));
-    if (!note.has(AdoptionNote.Fact.CHECKSUMS) && !found.hasValue("wal_log_hints", "on")) {
+                        line.name(), ExistingSettings.redactSecret(line.name(), line.value()))));
+    if (!marker.has(AdoptionMarkerFile.Fact.CHECKSUMS) && !found.hasValue("wal_log_hints", "on")) {
       plan.addNote(
           "the data have no checksums, so a failed primary is cloned instead of rewound, unless it ran with wal_log_hints = on");
     }
@@ -157,12 +157,12 @@ final class OperatorFiles {
     if (found.hasValue(name, value)) {
       return;
     }
-    Optional<FoundSettings.Line> stronger = findOverridingLine(name);
+    Optional<ExistingSettings.Line> stronger = findOverridingLine(name);
     if (stronger.isPresent()) {
       plan.addNote(
           "%s does not become %s, because %s overrides it"
               .formatted(
-                  name, FoundSettings.redactSecret(name, value), stronger.get().formatLocation()));
+                  name, ExistingSettings.redactSecret(name, value), stronger.get().formatLocation()));
     } else if (found.needsRestart(name)) {
       plan.addChangeAfterRestart("change " + found.describeChange(name, value));
     } else {

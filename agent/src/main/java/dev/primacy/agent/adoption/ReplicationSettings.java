@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 
 /** Checks and prepares the settings that Primacy owns, and announces how they will change. */
-record ReplicationSettings(FoundServer server, FoundSettings found, AdoptionPlan plan) {
+record ReplicationSettings(ExistingServer server, ExistingSettings found, AdoptionPlan plan) {
   static final String CONSUMERS_WAIT = "synchronized_standby_slots";
   private static final String TRIGGER = "promote_trigger_file";
   private static final String TIMELINE = "recovery_target_timeline";

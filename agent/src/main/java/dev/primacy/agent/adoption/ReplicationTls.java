@@ -24,7 +24,7 @@ record ReplicationTls(LocalServerSettings config, AdoptionPlan plan) {
   }
 
   /** Returns whether replication will need TLS. */
-  boolean addToPlan(FoundServer server, boolean offersTls) throws IOException {
+  boolean addToPlan(ExistingServer server, boolean offersTls) throws IOException {
     boolean ofPrimary =
         server
             .upstream()
@@ -46,7 +46,7 @@ record ReplicationTls(LocalServerSettings config, AdoptionPlan plan) {
         && server
             .settings()
             .findEffectiveLine("ssl_cert_file")
-            .filter(FoundSettings.Line::isWrittenByPrimacy)
+            .filter(ExistingSettings.Line::isWrittenByPrimacy)
             .isEmpty()) {
       plan.addNote(
           "a clone never gets the certificate %s; give a new host its own, in agent.postgres.tls"

@@ -7,7 +7,7 @@ import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.config.HostOwnedFiles;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
-import dev.primacy.postgres.session.OwnDatabase;
+import dev.primacy.postgres.session.PrimacyDatabase;
 import dev.primacy.postgres.session.ScramSecret;
 import dev.primacy.postgres.session.SqlText;
 import dev.primacy.postgres.session.SuperuserSession;
@@ -40,13 +40,13 @@ final class RoleAndDatabase {
         or exists (select from pg_proc where oid >= 16384) or exists (select from pg_largeobject_metadata))
       """;
 
-  private final FoundServer server;
+  private final ExistingServer server;
   private final LocalServerSettings config;
   private final AdoptionPlan plan;
   private final String role;
   private final String literal;
 
-  RoleAndDatabase(FoundServer server, AdoptionPlan plan) {
+  RoleAndDatabase(ExistingServer server, AdoptionPlan plan) {
     this.server = server;
     this.config = server.config();
     this.plan = plan;
@@ -154,7 +154,7 @@ final class RoleAndDatabase {
             .formatted(exists ? "use" : "create", role),
         () -> {
           new CatalogObjects(server.session())
-              .createDatabase(OwnDatabase.NAME, config.admin().user());
+              .createDatabase(PrimacyDatabase.NAME, config.admin().user());
           if (isForeignDatabase()) {
             throw new SQLException("somebody else has just created a database primacy");
           }
@@ -171,7 +171,7 @@ final class RoleAndDatabase {
       return true;
     }
     try (SuperuserSession inside = openOwnDatabase()) {
-      return OwnDatabase.explainIfUntrusted(inside.connection()).isPresent()
+      return PrimacyDatabase.explainIfUntrusted(inside.connection()).isPresent()
           || inside.queryOne(IS_FOREIGN, row -> row.getBoolean(1));
     }
   }
@@ -201,11 +201,11 @@ final class RoleAndDatabase {
       try (SuperuserSession inside = openOwnDatabase()) {
         if (inside.queryOne(
                 "select to_regclass('primacy.epoch') is not null", row -> row.getBoolean(1))
-            && OwnDatabase.explainIfUntrusted(inside.connection()).isEmpty()
+            && PrimacyDatabase.explainIfUntrusted(inside.connection()).isEmpty()
             && !server
                 .deadline()
                 .await(
-                    FoundServer.INTERVAL,
+                    ExistingServer.INTERVAL,
                     () -> inside.queryOne(caughtUp, row -> row.getBoolean(1)))) {
           throw new IOException(
               "this standby still shows the epoch markers of an earlier cluster; let its replay catch up");
@@ -215,7 +215,7 @@ final class RoleAndDatabase {
   }
 
   private SuperuserSession openOwnDatabase() throws SQLException {
-    return SuperuserSession.open(config, OwnDatabase.NAME, config.times().patience());
+    return SuperuserSession.open(config, PrimacyDatabase.NAME, config.times().busyTimeout());
   }
 
   // initdb trusts the loopback addresses, which matters only if the role uses them.

@@ -1,6 +1,6 @@
 package dev.primacy.agent.adoption;
 
-import dev.primacy.agent.adoption.othertools.OtherTools;
+import dev.primacy.agent.adoption.othertools.OtherFailoverTools;
 import dev.primacy.agent.server.settings.ReceivedConfiguration;
 import dev.primacy.api.v1.NodeAdoptionPlan;
 import dev.primacy.api.v1.PlanAdoption;
@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Plans the adoption of this node's server, and carries out its first step: additions that leave
- * replication as it is. Each attempt plans anew, so it continues an interrupted one.
+ * replication as it is. Each attempt plans again, so it continues an interrupted one.
  *
  * @param node this node's name
  * @param nodes the names of all nodes
@@ -141,7 +141,7 @@ public record ServerAdoption(
   /** Plans what every host needs, also one whose data are missing or discarded. It only reads. */
   private void planHostSteps(AdoptionPlan plan) throws IOException {
     LocalServerSettings config = instance.config();
-    OtherTools tools = new OtherTools(config.dataDir());
+    OtherFailoverTools tools = new OtherFailoverTools(config.dataDir());
     tools.find().forEach(tool -> plan.addObstacle(tool.problem(), tool.remedy()));
     tools.describeManualCheck().ifPresent(plan::addNote);
     DiskStep.addToPlan(config, plan);
@@ -201,13 +201,13 @@ public record ServerAdoption(
       Deadline deadline)
       throws IOException, SQLException {
     LocalServerSettings config = instance.config();
-    FoundSettings settings = new FoundSettings(session, config.dataDir());
+    ExistingSettings settings = new ExistingSettings(session, config.dataDir());
     HostFileMatch match = new HostFileMatch(config, plan);
     if (!match.checkPaths(settings)) {
       return;
     }
-    FoundServer server =
-        new FoundServer(
+    ExistingServer server =
+        new ExistingServer(
             config,
             session,
             settings,
@@ -219,7 +219,7 @@ public record ServerAdoption(
             deadline);
     OperatorFiles files = new OperatorFiles(server, plan);
     ReplicationSettings replication = new ReplicationSettings(server, settings, plan);
-    FoundSlots slots = new FoundSlots(server, plan);
+    ExistingSlots slots = new ExistingSlots(server, plan);
     match.checkAddresses(server, files.findValueAfterReload(HostOwnedFiles.LISTEN));
     new UnloadedEdits(server, plan).check(replication.listHarmlessSettings());
 

@@ -4,7 +4,7 @@ import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.core.config.SourceSettings;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.preflight.ForeignStandbyNames;
-import dev.primacy.core.upkeep.slots.SlotNames;
+import dev.primacy.core.reconciliation.slots.SlotNames;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.session.ConnInfo;
 import java.io.IOException;
@@ -14,7 +14,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 
 /** Checks that the source is not harmed when this server's present stream from it ends. */
-record StreamFromSource(FoundServer server, AdoptionPlan plan) {
+record StreamFromSource(ExistingServer server, AdoptionPlan plan) {
 
   void check() throws SQLException, IOException {
     SourceSettings source = server.config().source();

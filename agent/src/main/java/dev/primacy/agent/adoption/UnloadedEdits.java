@@ -15,7 +15,7 @@ import java.util.Optional;
  * Finds mistakes and edits in the server's files. Primacy's first reload would fail, or bring them
  * in.
  */
-record UnloadedEdits(FoundServer server, AdoptionPlan plan) {
+record UnloadedEdits(ExistingServer server, AdoptionPlan plan) {
   private static final String RELOAD = "undo that edit, or load it: select pg_reload_conf()";
 
   /**
@@ -27,12 +27,12 @@ record UnloadedEdits(FoundServer server, AdoptionPlan plan) {
             server.queryLong(
                 "select ceil(extract(epoch from pg_conf_load_time()) * 1000)::bigint"));
     if (checkErrors()) {
-      for (FoundSettings.Loaded setting : server.settings().loaded.values()) {
+      for (ExistingSettings.Loaded setting : server.settings().loaded.values()) {
         check(setting, own, loadedAt);
       }
     }
     server.settings().lines.stream()
-        .map(FoundSettings.Line::file)
+        .map(ExistingSettings.Line::file)
         .distinct()
         .filter(file -> isNewer(file, loadedAt))
         .forEach(file ->
@@ -57,8 +57,8 @@ record UnloadedEdits(FoundServer server, AdoptionPlan plan) {
 
   private boolean checkErrors() {
     boolean good = true;
-    for (FoundSettings.Line line : server.settings().lines) {
-      FoundSettings.Loaded setting = server.settings().loaded.get(line.name());
+    for (ExistingSettings.Line line : server.settings().lines) {
+      ExistingSettings.Loaded setting = server.settings().loaded.get(line.name());
       if (!line.error().isEmpty()
           && !line.error().endsWith("without restarting the server")
           && (setting == null || !setting.pending())) {
@@ -75,12 +75,12 @@ record UnloadedEdits(FoundServer server, AdoptionPlan plan) {
     return good;
   }
 
-  private void check(FoundSettings.Loaded setting, Map<String, String> own, Instant loadedAt) {
-    FoundSettings all = server.settings();
+  private void check(ExistingSettings.Loaded setting, Map<String, String> own, Instant loadedAt) {
+    ExistingSettings all = server.settings();
     String name = setting.name();
-    Optional<FoundSettings.Line> line = all.findEffectiveLine(name);
-    String next = line.map(FoundSettings.Line::value).orElse(setting.byDefault());
-    String file = line.map(FoundSettings.Line::file).orElse(setting.file());
+    Optional<ExistingSettings.Line> line = all.findEffectiveLine(name);
+    String next = line.map(ExistingSettings.Line::value).orElse(setting.byDefault());
+    String file = line.map(ExistingSettings.Line::file).orElse(setting.file());
     if (all.commandLine.containsKey(name)
         || setting.isHidden()
         || file.endsWith("/" + AgentFile.SETTINGS.path())
@@ -94,7 +94,7 @@ record UnloadedEdits(FoundServer server, AdoptionPlan plan) {
           "%s already changes %s".formatted(file, all.describeChange(name, next)));
     } else if (!setting.needsRestart()
         && (isNewer(file, loadedAt)
-            || !line.map(FoundSettings.Line::file).orElse("").equals(setting.file()))
+            || !line.map(ExistingSettings.Line::file).orElse("").equals(setting.file()))
         && !all.hasValue(name, next)
         && !isRespelled(setting.value(), next)) {
       plan.addObstacle(

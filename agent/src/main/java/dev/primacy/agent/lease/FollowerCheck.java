@@ -5,7 +5,7 @@ import dev.primacy.core.id.Address;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.AgentAction;
 import dev.primacy.core.node.AgentEvent;
-import dev.primacy.core.order.NodeToAsk;
+import dev.primacy.core.order.LeasePeer;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.FailureText;
 import dev.primacy.os.TaskSupervisor;
@@ -60,7 +60,7 @@ public final class FollowerCheck {
         });
   }
 
-  private boolean isFollowing(NodeToAsk node, AgentAction.AskNodes round) {
+  private boolean isFollowing(LeasePeer node, AgentAction.AskNodes round) {
     CompletableFuture<Optional<String>> ofServer =
         TaskSupervisor.supplyAsync("follower-check", () -> findDoubt(node));
     // A server that hangs must not use up the time in which its agent could answer.
@@ -82,7 +82,7 @@ public final class FollowerCheck {
     return doubt.isEmpty();
   }
 
-  private boolean isConfirmedByAgent(NodeToAsk node, AgentAction.AskNodes round) {
+  private boolean isConfirmedByAgent(LeasePeer node, AgentAction.AskNodes round) {
     Optional<Address> own = Address.parse(round.primary());
     if (own.isEmpty()) {
       return false;
@@ -100,7 +100,7 @@ public final class FollowerCheck {
     }
   }
 
-  private Optional<String> findDoubt(NodeToAsk node) {
+  private Optional<String> findDoubt(LeasePeer node) {
     Optional<Address> address = Address.parse(node.address());
     if (node.grant().isEmpty() || address.isEmpty()) {
       return Optional.of("it is no standby yet");

@@ -2,9 +2,9 @@ package dev.primacy.agent.local;
 
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
-import dev.primacy.core.upkeep.Schedule;
-import dev.primacy.core.upkeep.Turn;
-import dev.primacy.core.upkeep.UpkeepRunner;
+import dev.primacy.core.reconciliation.ReconciliationRunner;
+import dev.primacy.core.reconciliation.Schedule;
+import dev.primacy.core.reconciliation.Turn;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.LocalInstance;
@@ -30,9 +30,9 @@ record ChecksumWatch(LocalInstance instance) {
       from pg_stat_database
       """;
 
-  void addTo(UpkeepRunner upkeep) {
-    upkeep.addCheck(
-        turn -> Schedule.every(INTERVAL).anewWhen(turn.answers()),
+  void addTo(ReconciliationRunner reconciliation) {
+    reconciliation.addCheck(
+        turn -> Schedule.every(INTERVAL).rerunOnChange(turn.answers()),
         this::check,
         new TaskWorker("checksum-watch"));
   }
@@ -59,7 +59,7 @@ record ChecksumWatch(LocalInstance instance) {
 
   private ChecksumFailures addReading(ChecksumFailures known) {
     try (SuperuserSession session =
-        SuperuserSession.openForPolls(instance.config(), instance.config().times().patience())) {
+        SuperuserSession.openForPolls(instance.config(), instance.config().times().busyTimeout())) {
       return session.queryOne(QUERY, row -> known.withReading(row.getLong(1), row.getLong(2)));
     } catch (SQLException e) {
       return known; // the observation reports a server that takes no session

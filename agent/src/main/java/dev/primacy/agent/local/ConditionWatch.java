@@ -68,7 +68,7 @@ public final class ConditionWatch {
             Stream.concat(
                     details.getFindingsList().stream()
                         .flatMap(finding -> describeLoss(finding).stream()),
-                    costs.list(isPrimary && speed.isSick()).stream())
+                    costs.list(isPrimary && speed.isDegraded()).stream())
                 .toList(),
             ClientProbeResult.PENDING));
   }

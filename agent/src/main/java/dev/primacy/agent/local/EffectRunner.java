@@ -37,7 +37,7 @@ import dev.primacy.core.effect.LocalEffect.Stop;
 import dev.primacy.core.effect.LocalEffect.StopCleanly;
 import dev.primacy.core.effect.LocalEffect.WriteMarker;
 import dev.primacy.core.effect.LongRunningEffects;
-import dev.primacy.core.upkeep.ChangeKind;
+import dev.primacy.core.reconciliation.ChangeKind;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
 import dev.primacy.fencing.StandbyDetacher;
@@ -125,7 +125,7 @@ record EffectRunner(
     return switch (effect) {
       case CreateDatabaseCluster _ -> instance.config().times().bootstrap();
       case Promote _, StartDetached _, LocalEffect.TakeOver _, LocalEffect.LetGo _ ->
-          instance.config().times().patience();
+          instance.config().times().busyTimeout();
       case Clone _, Rewind _, LocalEffect.OpenDrill _ -> instance.config().times().copy();
       case Stop _, StopCleanly _, Checkpoint _, Detach _, Attach _, LoadRule _, WriteMarker _ ->
           instance.config().times().effect();

@@ -20,11 +20,11 @@ import dev.primacy.core.effect.LocalEffect.Stop;
 import dev.primacy.core.effect.LocalServer;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.reconciliation.AgentMode;
+import dev.primacy.core.reconciliation.ChangeKind;
+import dev.primacy.core.reconciliation.Turn;
 import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.report.ObservedServer;
-import dev.primacy.core.upkeep.AgentMode;
-import dev.primacy.core.upkeep.ChangeKind;
-import dev.primacy.core.upkeep.Turn;
 import dev.primacy.monitor.HostNames;
 import dev.primacy.monitor.UnmanagedServerObserver;
 import dev.primacy.os.Deadline;
@@ -132,7 +132,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     if (next.managesServer()) {
       observer.close();
       if (goal instanceof Goal.Adopt) {
-        postponeUpkeepDuring(new AdoptionWriteGap(next));
+        postponeReconciliationDuring(new AdoptionWriteGap(next));
       }
     } else if (!next.getClass().equals(goal.getClass())) {
       managed.recordGoal(next);
@@ -146,8 +146,8 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     managed.recordGoal(next);
   }
 
-  /** Postpones all upkeep that the waiting commits do not need. */
-  public void postponeUpkeepDuring(AdoptionWriteGap begun) {
+  /** Postpones all reconciliation that the waiting commits do not need. */
+  public void postponeReconciliationDuring(AdoptionWriteGap begun) {
     adoptionWriteGap = Optional.of(begun);
   }
 
@@ -173,7 +173,7 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
   }
 
   /**
-   * Holds the lock over observation and upkeep. If a promotion could end between them, the new
+   * Holds the lock over observation and reconciliation. If a promotion could end between them, the new
    * primary would get the settings of a standby.
    */
   private LocalFacts runLocked(Supplier<LocalFacts> steps) {
@@ -193,9 +193,9 @@ public final class LocalPostgres implements LocalServer, AutoCloseable {
     adoptionWriteGap = adoptionWriteGap.filter(begun -> begun.isOngoing(turn.server()));
     if (adoptionWriteGap.isPresent()) {
       details = managed.collectBasicDetails(turn.facts()).build();
-      return managed.runUrgentUpkeep(turn);
+      return managed.runUrgentReconciliation(turn);
     }
-    LocalFacts facts = addPlannedStop(managed.runUpkeep(turn));
+    LocalFacts facts = addPlannedStop(managed.runReconciliation(turn));
     details = managed.collectDetails(facts);
     return facts;
   }

@@ -32,18 +32,18 @@ import dev.primacy.api.v1.TroubleKind;
 import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.reconciliation.ConninfoPlan;
+import dev.primacy.core.reconciliation.ReconciliationRunner;
+import dev.primacy.core.reconciliation.RepairPlan;
+import dev.primacy.core.reconciliation.ReplayPlan;
+import dev.primacy.core.reconciliation.SettingsPlan;
+import dev.primacy.core.reconciliation.StreamPlan;
+import dev.primacy.core.reconciliation.Turn;
+import dev.primacy.core.reconciliation.shutdown.ShutdownPlan;
 import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
-import dev.primacy.core.upkeep.ConninfoPlan;
-import dev.primacy.core.upkeep.RepairPlan;
-import dev.primacy.core.upkeep.ReplayPlan;
-import dev.primacy.core.upkeep.SettingsPlan;
-import dev.primacy.core.upkeep.StreamPlan;
-import dev.primacy.core.upkeep.Turn;
-import dev.primacy.core.upkeep.UpkeepRunner;
-import dev.primacy.core.upkeep.shutdown.ShutdownPlan;
 import dev.primacy.monitor.HostNames;
 import dev.primacy.monitor.IncarnationObservations;
 import dev.primacy.monitor.LocalFactsCollector;
@@ -63,7 +63,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Composes the observation, upkeep and effects of a server under Primacy. A release replaces this
+ * Composes the observation, reconciliation and effects of a server under Primacy. A release replaces this
  * object, because the data may then be exchanged.
  */
 final class ManagedServer implements AutoCloseable {
@@ -95,11 +95,11 @@ final class ManagedServer implements AutoCloseable {
   private volatile Optional<String> failure = Optional.empty(); // of the last effect
 
   // Rests in the middle of an effect, and on data that are not this node's.
-  private final UpkeepRunner repairs;
+  private final ReconciliationRunner repairs;
   // Runs even then.
-  private final UpkeepRunner watches;
+  private final ReconciliationRunner watches;
   // Runs instead of both while commits wait in an adoption.
-  private final UpkeepRunner urgentRepairs;
+  private final ReconciliationRunner urgentRepairs;
 
   ManagedServer(
       LocalInstance instance,
@@ -159,7 +159,7 @@ final class ManagedServer implements AutoCloseable {
             shutdown::recordRequest,
             new StandbyPromoter(instance));
 
-    repairs = new UpkeepRunner(instance.gate());
+    repairs = new ReconciliationRunner(instance.gate());
     backlog.addTo(repairs);
     timelines.addTo(repairs);
     rebuilder.addTo(repairs);
@@ -177,7 +177,7 @@ final class ManagedServer implements AutoCloseable {
     slots.addTo(repairs);
     unlogged.addTo(repairs);
 
-    watches = new UpkeepRunner(instance.gate());
+    watches = new ReconciliationRunner(instance.gate());
     watches.addCheck(catalog::clearOldFindings);
     prewarmer.addTo(watches);
     tls.addTo(watches);
@@ -186,7 +186,7 @@ final class ManagedServer implements AutoCloseable {
     new ChecksumWatch(instance).addTo(watches);
 
     // An adopted standby gets its settings when it is detached.
-    urgentRepairs = new UpkeepRunner(instance.gate());
+    urgentRepairs = new ReconciliationRunner(instance.gate());
     urgentRepairs.addIf(
         turn -> turn.primary().isPresent(), new SettingsPlan(Safeguards.ALL), settings);
     urgentRepairs.add(new ReplayPlan(Safeguards.ALL), replay);
@@ -199,10 +199,10 @@ final class ManagedServer implements AutoCloseable {
   }
 
   /**
-   * Observes, and saves what the facts rest on. The caller holds the lock until the upkeep has run.
+   * Observes, and saves what the facts rest on. The caller holds the lock until the reconciliation has run.
    */
   Turn beginTurn(Goal goal) {
-    LocalFacts facts = addEffectResults(collector.saveNotes(collector.collect()));
+    LocalFacts facts = addEffectResults(collector.saveStateFiles(collector.collect()));
     collector.startProbes(facts);
     return new Turn(facts, goal, new MonoTime(System.nanoTime()), isClosedStandby());
   }
@@ -215,8 +215,8 @@ final class ManagedServer implements AutoCloseable {
     }
   }
 
-  /** Runs the upkeep that is due, and returns the facts with what it has found. */
-  LocalFacts runUpkeep(Turn turn) {
+  /** Runs the reconciliation that is due, and returns the facts with what it has found. */
+  LocalFacts runReconciliation(Turn turn) {
     LocalFacts facts = turn.facts();
     if (!instance.lock().isEffectWaiting() && facts.token().isPresent()) {
       facts = shutdown.addShutdown(facts, turn.now());
@@ -242,7 +242,7 @@ final class ManagedServer implements AutoCloseable {
         .withArchivedTimeline(timelines.archivedTimeline());
   }
 
-  LocalFacts runUrgentUpkeep(Turn turn) {
+  LocalFacts runUrgentReconciliation(Turn turn) {
     return urgentRepairs
         .run(turn)
         .map(cause -> turn.facts().withTrouble("cannot check the adopted server: " + cause))

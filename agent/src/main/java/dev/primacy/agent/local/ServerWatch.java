@@ -209,7 +209,7 @@ public final class ServerWatch {
   }
 
   private List<ServerFinding> compareVersions(String running) throws IOException {
-    long modified = config.programPath("postgres").toFile().lastModified();
+    long modified = config.binaryPath("postgres").toFile().lastModified();
     if (modified != installedAt) {
       installed = InstalledVersion.read(config);
       installedAt = modified;
@@ -230,7 +230,7 @@ public final class ServerWatch {
                 SERVER_FINDING_KIND_OTHER_VERSION_INSTALLED,
                 "",
                 cause + ", and would not start again",
-                "set agent.postgres.bin_dir to the programs of PostgreSQL %d, and restart only the agent"
+                "set agent.postgres.bin_dir to the binaries of PostgreSQL %d, and restart only the agent"
                     .formatted(major)));
   }
 

@@ -55,7 +55,7 @@ public final class AgentLoopThread implements Runnable {
   private final BlockingQueue<AgentEvent> inbox = new ArrayBlockingQueue<>(INBOX);
 
   private volatile boolean running = true;
-  private volatile boolean cloneGivenUp;
+  private volatile boolean cloneRetriesExhausted;
   // The result of the last action that this thread carried out itself. The loop receives it after
   // the events that arrived meanwhile.
   private Optional<AgentEvent> pendingResult = Optional.empty();
@@ -117,8 +117,8 @@ public final class AgentLoopThread implements Runnable {
   }
 
   /** Returns whether the agent has given up a clone after too many failures. */
-  public boolean hasGivenUpClone() {
-    return cloneGivenUp;
+  public boolean hasExhaustedCloneRetries() {
+    return cloneRetriesExhausted;
   }
 
   @Override
@@ -134,7 +134,7 @@ public final class AgentLoopThread implements Runnable {
           return;
         }
         loop.handle(event, now()).forEach(this::execute);
-        cloneGivenUp = loop.hasGivenUpClone();
+        cloneRetriesExhausted = loop.hasExhaustedCloneRetries();
         if (event instanceof AgentEvent.ObservationFinished) {
           logStep();
         }
@@ -172,7 +172,7 @@ public final class AgentLoopThread implements Runnable {
         passGoalToServer();
         pendingResult = Optional.of(new AgentEvent.EffectFinished(server.perform(effect)));
       }
-      case AgentAction.GiveUp _ -> server.cancelEffect();
+      case AgentAction.CancelEffect _ -> server.cancelEffect();
       case AgentAction.Publish(AgentReport report) -> {
         published = Optional.of(report);
         publish.accept(report);

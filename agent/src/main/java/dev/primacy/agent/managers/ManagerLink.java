@@ -172,7 +172,7 @@ public final class ManagerLink implements AutoCloseable {
             HandoverServiceGrpc.newBlockingStub(link.channel)
                 .withDeadlineAfter(HANDOVER_SECONDS, TimeUnit.SECONDS)
                 .handOver(request)
-                .getHindrancesList());
+                .getObstaclesList());
       } catch (StatusRuntimeException e) {
         LOGGER.debug("manager={} does not hand over", link.manager, e);
       }

@@ -159,7 +159,7 @@ public final class MessageLimits {
       Omitted rest =
           Omitted.of(ofKind.stream().skip(kept.size()).map(HostDefect::getSubject).toList());
       if (rest.count() > 0) {
-        limited.add(kept.getFirst().toBuilder().setSubject(rest.describe()).clearCure().build());
+        limited.add(kept.getFirst().toBuilder().setSubject(rest.describe()).clearFix().build());
       }
     }
     return limited;

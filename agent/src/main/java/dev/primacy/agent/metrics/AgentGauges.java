@@ -23,7 +23,7 @@ import java.util.function.Supplier;
 public record AgentGauges(
     Supplier<Optional<TimedReport>> last,
     Supplier<Optional<InstrumentedLocalServer.Running>> running,
-    BooleanSupplier cloneGivenUp,
+    BooleanSupplier cloneRetriesExhausted,
     Supplier<List<ManagerLink>> links)
     implements Consumer<GaugeReadings> {
 
@@ -43,7 +43,7 @@ public record AgentGauges(
     running
         .get()
         .ifPresent(r -> page.set(AgentMetric.EFFECT_RUNNING, secondsSince(r.since()), r.effect()));
-    page.set(AgentMetric.CLONE_GIVEN_UP, cloneGivenUp.getAsBoolean());
+    page.set(AgentMetric.CLONE_RETRIES_EXHAUSTED, cloneRetriesExhausted.getAsBoolean());
     links
         .get()
         .forEach(

@@ -37,7 +37,7 @@ public final class InstrumentedLocalServer implements LocalServer {
   public LocalFacts observeAndMaintain() {
     long since = System.nanoTime();
     LocalFacts facts = server.observeAndMaintain();
-    metrics.recordDuration(AgentMetric.LOOK, Duration.ofNanos(System.nanoTime() - since));
+    metrics.recordDuration(AgentMetric.OBSERVATION, Duration.ofNanos(System.nanoTime() - since));
     return facts;
   }
 

@@ -14,7 +14,7 @@ import dev.primacy.os.DurableFiles;
 import dev.primacy.os.FailureText;
 import dev.primacy.os.NoSpaceException;
 import dev.primacy.postgres.LocalInstance;
-import dev.primacy.postgres.WalOriginals;
+import dev.primacy.postgres.WalFileBackups;
 import dev.primacy.postgres.datadir.ControlData;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.process.EffectOutcome;
@@ -56,7 +56,7 @@ final class ArchiveReplay {
   private final Deadline deadline;
   private final long segmentBytes;
   private final ArchivedSegments archive;
-  private final Duration patience;
+  private final Duration archiveTimeout;
 
   private CopySource.Identity goal;
   private boolean reserved; // from then on the primary keeps its WAL, and the goal stays
@@ -87,7 +87,7 @@ final class ArchiveReplay {
     this.deadline = deadline;
     this.segmentBytes = ControlData.of(instance.config(), data, deadline).segmentBytes();
     this.archive = new ArchivedSegments(instance, data, segmentBytes);
-    this.patience = archive.computeWaitLimit(deadline);
+    this.archiveTimeout = archive.computeWaitLimit(deadline);
     this.goal = primary.identifySystem();
   }
 
@@ -176,7 +176,7 @@ final class ArchiveReplay {
     Path own = data.walDirectory().resolve(name);
     if (stuck && !keptOriginal && Files.exists(own)) {
       keptOriginal = true;
-      new WalOriginals(instance).saveCopy(own);
+      new WalFileBackups(instance).saveCopy(own);
     }
     if (stuck || (Files.notExists(own) && !(supplied && start == furthest))) {
       fetchWithRetries(name);
@@ -198,13 +198,13 @@ final class ArchiveReplay {
       progress.accept(Copying.newBuilder().setMethod("waiting for disk space").build());
       var _ = deadline.await(RETRY, () -> !lacksSpace());
     }
-    Deadline limit = deadline.limitTo(patience);
+    Deadline limit = deadline.limitTo(archiveTimeout);
     while (fetch(name) instanceof EffectOutcome.Failed(String reason, var cause)) {
       progress.accept(
           Copying.newBuilder()
               .setMethod(
                   "waiting up to %s before it is cloned: %s"
-                      .formatted(Amounts.formatMillis(patience.toMillis()), reason))
+                      .formatted(Amounts.formatMillis(archiveTimeout.toMillis()), reason))
               .build());
       if (!WalArchive.of(instance).isConfigured()
           || limit.limitTo(RETRY).await(Duration.ofMillis(5), limit::hasPassed)) {
@@ -235,7 +235,7 @@ final class ArchiveReplay {
     }
     EffectOutcome fetched =
         archive.fetch(
-            name, ReplayServer.inboxDirectory(data).resolve(name), deadline.limitTo(patience));
+            name, ReplayServer.inboxDirectory(data).resolve(name), deadline.limitTo(archiveTimeout));
     if (fetched instanceof EffectOutcome.Done
         && !CopySpace.lacksSpace(data.walDirectory(), 2 * SEGMENTS_AHEAD * segmentBytes)) {
       prefetchAfter(archive.computeStartPosition(name));
@@ -252,7 +252,7 @@ final class ArchiveReplay {
           .begin(
               archive.computeFileName(next, goal.timeline()),
               ReplayServer.inboxDirectory(data),
-              deadline.limitTo(patience));
+              deadline.limitTo(archiveTimeout));
     }
   }
 

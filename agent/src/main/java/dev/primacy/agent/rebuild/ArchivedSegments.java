@@ -8,8 +8,8 @@ import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.wal.DuplicateTimelines;
 import dev.primacy.postgres.wal.HistoryFiles;
-import dev.primacy.postgres.wal.TwinTimelines;
 import dev.primacy.postgres.wal.WalFileNames;
 import java.io.IOException;
 import java.io.InputStream;
@@ -61,7 +61,7 @@ final class ArchivedSegments {
         Math.min(
             CopySpace.measureSize(data.path(), deadline) / BYTES_PER_SECOND_OF_PATIENCE,
             MOST_PATIENCE.toSeconds());
-    return instance.config().times().patience().plusSeconds(seconds);
+    return instance.config().times().busyTimeout().plusSeconds(seconds);
   }
 
   long computeStartPosition(String name) {
@@ -119,7 +119,7 @@ final class ArchivedSegments {
       WalArchive.Answer answer = archive.fetch(String.valueOf(file.getFileName()), file, deadline);
       if (answer instanceof WalArchive.Answer.Found
           && (!archived.readForks(timeline).equals(data.historyFiles().readForks(timeline))
-              || new TwinTimelines(data.historyFiles())
+              || new DuplicateTimelines(data.historyFiles())
                   .isTwin(timeline, DurableFiles.read(file).orElse("")))) {
         throw new IOException(
             "the archive has another timeline %d than the cluster".formatted(timeline));

@@ -62,7 +62,7 @@ record BackupReplay(
           .fetch(
               HistoryFiles.fileName(timeline),
               fetched,
-              deadline.limitTo(instance.config().times().patience()))) {
+              deadline.limitTo(instance.config().times().busyTimeout()))) {
         case WalArchive.Answer.Found _ -> {
           DurableFiles.copy(fetched, data.historyFiles().file(timeline));
           Files.delete(fetched);
@@ -79,7 +79,7 @@ record BackupReplay(
 
   private EffectOutcome replay(ReplayServer server, ArchivedSegments archive, int timeline)
       throws IOException, SQLException {
-    Duration patience = archive.computeWaitLimit(deadline);
+    Duration archiveTimeout = archive.computeWaitLimit(deadline);
     String furthest = "";
     int requests = 0;
     Deadline limit = deadline;
@@ -90,7 +90,7 @@ record BackupReplay(
         if (name.compareTo(furthest) > 0) {
           furthest = name;
           requests = 0;
-          limit = deadline.limitTo(patience);
+          limit = deadline.limitTo(archiveTimeout);
         }
         if (name.equals(furthest) && ++requests >= REQUESTS_WHEN_STUCK) {
           if (server.isConsistent()
@@ -104,7 +104,7 @@ record BackupReplay(
         // Without it, the server reads the file that the backup has brought, or asks again.
         EffectOutcome _ =
             archive.fetch(
-                name, ReplayServer.inboxDirectory(data).resolve(name), deadline.limitTo(patience));
+                name, ReplayServer.inboxDirectory(data).resolve(name), deadline.limitTo(archiveTimeout));
       }
       server.answerSegmentRequest();
     }

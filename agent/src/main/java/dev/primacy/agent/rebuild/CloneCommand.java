@@ -31,7 +31,7 @@ final class CloneCommand {
   private final Deadline deadline;
 
   /** A restore that compares files writes nothing for hours, but uses the processor. */
-  private record Work(long bytes, long processorSeconds) {}
+  private record Work(long bytes, long cpuSeconds) {}
 
   private volatile Optional<ProcessHandle> shell = Optional.empty();
   private Work work = new Work(0, 0);

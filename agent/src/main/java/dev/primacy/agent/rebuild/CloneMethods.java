@@ -12,7 +12,7 @@ import dev.primacy.os.FailureText;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.datadir.DataDirectory;
-import dev.primacy.postgres.datadir.StandbyNote;
+import dev.primacy.postgres.datadir.StandbyMarkerFile;
 import dev.primacy.postgres.process.EffectOutcome;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -71,7 +71,7 @@ final class CloneMethods {
         options.lacksOnlyWal()
             && WalArchive.of(instance).isConfigured()
             && data.inspectContents() instanceof DataDirectory.Contents.Data
-            && !new StandbyNote(data).hasDiverged();
+            && !new StandbyMarkerFile(data).hasDiverged();
     try {
       return catchingUp
           && tryMethod("the WAL archive", () -> cloner.catchUpFromArchive(deadline), deadline);

@@ -14,7 +14,7 @@ import dev.primacy.os.DurableFiles;
 import dev.primacy.os.FailureText;
 import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.LocalInstance;
-import dev.primacy.postgres.WalOriginals;
+import dev.primacy.postgres.WalFileBackups;
 import dev.primacy.postgres.config.HostFileBackup;
 import dev.primacy.postgres.config.HostOwnedFiles;
 import dev.primacy.postgres.datadir.AgentFile;
@@ -70,7 +70,7 @@ final class DataDirectoryCloner {
   private final long token;
   private final Consumer<Copying> progress;
   // Names the directories that get tablespaces, until the copy itself links to them.
-  private final Path tablespaceNote;
+  private final Path tablespaceStateFile;
 
   DataDirectoryCloner(
       LocalInstance instance,
@@ -83,7 +83,7 @@ final class DataDirectoryCloner {
     this.source = source;
     this.token = token;
     this.progress = progress;
-    this.tablespaceNote = AgentFile.CLONE_TABLESPACES.pathIn(instance.config());
+    this.tablespaceStateFile = AgentFile.CLONE_TABLESPACES.pathIn(instance.config());
   }
 
   /**
@@ -97,7 +97,7 @@ final class DataDirectoryCloner {
     Optional<String> obstacle =
         DataMountCheck.findObstacle(instance.config())
             .or(() ->
-                TestedVersions.checkPrograms(instance.config().binDir()).map(Untested::describe));
+                TestedVersions.checkBinaries(instance.config().binDir()).map(Untested::describe));
     if (obstacle.isPresent()) {
       return EffectOutcome.failed(obstacle.get());
     }
@@ -112,7 +112,7 @@ final class DataDirectoryCloner {
   /** Brings the present data up to date with archived WAL, so that no copy is needed. */
   EffectOutcome catchUpFromArchive(Deadline deadline) throws SQLException, IOException {
     DataDirectory data = instance.directory();
-    new WalEndAtFollow(data).restore(new WalOriginals(instance)::saveCopy);
+    new WalEndAtFollow(data).restore(new WalFileBackups(instance)::saveCopy);
     return replay(data, deadline)
         .then(() -> {
           DurableFiles.delete(instance.config().deleteOldDataSignalFile()); // they count again
@@ -169,9 +169,9 @@ final class DataDirectoryCloner {
                 : EffectOutcome.DONE)
         .then(() -> {
           if (!delta || !directory.isReusable(tablespaces)) {
-            new CloneRemains(instance).delete();
+            new CloneLeftovers(instance).delete();
           }
-          DurableFiles.delete(tablespaceNote);
+          DurableFiles.delete(tablespaceStateFile);
           directory.prepare();
           EffectOutcome restored =
               new CloneCommand(draft.path(), stallTimeout(), progress, deadline).run(command);
@@ -213,7 +213,7 @@ final class DataDirectoryCloner {
   /** Moves the present data away before there is a copy, after saving WAL that only they have. */
   private EffectOutcome moveOldDataAway(Path to, DataMover.Purpose purpose, Deadline deadline)
       throws SQLException, IOException {
-    new CloneRemains(instance).delete();
+    new CloneLeftovers(instance).delete();
     ReplacementPaths paths = instance.replacementPaths();
     DataDirectory draft = new DataDirectory(paths.cloneDirectory());
     DurableFiles.createPrivateDirectories(draft.walDirectory());
@@ -235,7 +235,7 @@ final class DataDirectoryCloner {
 
   /** Returns how long a way to copy may make no progress, if another one is left. */
   private Duration stallTimeout() {
-    return instance.config().times().patience().multipliedBy(10);
+    return instance.config().times().busyTimeout().multipliedBy(10);
   }
 
   /** Makes the copy from another standby. The primary keeps the WAL that is written meanwhile. */
@@ -282,7 +282,7 @@ final class DataDirectoryCloner {
       throws SQLException, IOException {
     LocalServerSettings config = instance.config();
     Path draft = instance.replacementPaths().cloneDirectory();
-    new CloneRemains(instance).delete();
+    new CloneLeftovers(instance).delete();
     Collection<Path> tablespaces = new CopySource(config, from).readTablespaces().values();
     SortedSet<Path> disks = new TreeSet<>(List.of(config.dataDir()));
     for (Path tablespace : tablespaces) {
@@ -325,14 +325,14 @@ final class DataDirectoryCloner {
         .then(() -> {
           new HostFileBackup(config).save();
           EffectOutcome adopted = adoptCopy(new DataDirectory(draft), deadline);
-          DurableFiles.delete(tablespaceNote);
+          DurableFiles.delete(tablespaceStateFile);
           return adopted;
         });
   }
 
   private EffectOutcome verify(Path draft, Deadline deadline) throws IOException {
     progress.accept(CopyProgress.ofPhase("verifying the copy"));
-    Path program = instance.config().programPath("pg_verifybackup");
+    Path program = instance.config().binaryPath("pg_verifybackup");
     return EffectOutcome.of(
         new ProgramRunner(List.of(program.toString(), draft.toString())).run(deadline));
   }
@@ -370,7 +370,7 @@ final class DataDirectoryCloner {
       Address from, Path draft, Collection<Path> tablespaces) throws IOException, SQLException {
     LocalServerSettings config = instance.config();
     List<String> command = new ArrayList<>();
-    command.add(config.programPath("pg_basebackup").toString());
+    command.add(config.binaryPath("pg_basebackup").toString());
     command.add("--pgdata=" + draft);
     command.addAll(SeparateWalDisk.buildWaldirOption(config, draft));
     StringBuilder note = new StringBuilder();
@@ -379,7 +379,7 @@ final class DataDirectoryCloner {
       note.append(here).append('\n');
       command.add("--tablespace-mapping=" + escapePath(tablespace) + "=" + escapePath(here));
     }
-    DurableFiles.write(tablespaceNote, note.toString());
+    DurableFiles.write(tablespaceStateFile, note.toString());
     if (from.equals(requireSource())) {
       command.addAll(slots.create(from));
     }

@@ -33,9 +33,9 @@ import dev.primacy.postgres.disk.LostAndFound;
 import dev.primacy.postgres.disk.UnloggedHints;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.session.SessionOptions;
+import dev.primacy.postgres.wal.CompleteWalRecords;
 import dev.primacy.postgres.wal.HistoryFiles.Fork;
 import dev.primacy.postgres.wal.WalFileNames;
-import dev.primacy.postgres.wal.WholeRecords;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -143,7 +143,7 @@ final class DataDirectoryRewinder {
 
   /** Checks whether this data directory can be rewound at all, before any time is spent on it. */
   EffectOutcome checkRewindable(Deadline deadline) throws IOException, SQLException {
-    var untested = TestedVersions.checkPrograms(config.binDir());
+    var untested = TestedVersions.checkBinaries(config.binDir());
     if (untested.isPresent()) {
       return EffectOutcome.failed(untested.get().describe());
     }
@@ -316,7 +316,7 @@ final class DataDirectoryRewinder {
     ControlData control = ControlData.of(config, targetDirectory(), deadline);
     long bytes = control.segmentBytes();
     ArchivedSegments archive = new ArchivedSegments(instance, targetDirectory(), bytes);
-    Duration patience = archive.computeWaitLimit(deadline);
+    Duration archiveTimeout = archive.computeWaitLimit(deadline);
     Path wal = targetDirectory().walDirectory();
     Path fetched = wal.resolve(AgentFile.REWIND_WAL.fileName());
     CopySpace.require(wal, bytes);
@@ -326,13 +326,13 @@ final class DataDirectoryRewinder {
               ? last
               : archive.computeFileName(
                   Math.max(0, archive.computeStartPosition(last) - i * bytes), control.timeline());
-      Deadline limit = deadline.limitTo(i == 0 ? patience : Duration.ZERO);
+      Deadline limit = deadline.limitTo(i == 0 ? archiveTimeout : Duration.ZERO);
       if (Files.exists(wal.resolve(name))
           || CopySpace.lacksSpace(wal, bytes)
           || !limit.await(
               Duration.ofMillis(200),
               () ->
-                  archive.fetch(name, fetched, deadline.limitTo(patience))
+                  archive.fetch(name, fetched, deadline.limitTo(archiveTimeout))
                       instanceof EffectOutcome.Done)) {
         return i > 0;
       }
@@ -429,7 +429,7 @@ final class DataDirectoryRewinder {
       return lacksWal();
     }
     redo =
-        new WholeRecords(targetDirectory().walDirectory(), control.segmentBytes())
+        new CompleteWalRecords(targetDirectory().walDirectory(), control.segmentBytes())
             .readRedoLsn(control.timeline(), common.get());
     if (isRepeated()) {
       return instance.replacementPaths().journal().beginsAt(common.get())
@@ -611,7 +611,7 @@ final class DataDirectoryRewinder {
   private ProgramRunner buildRewindRunner(
       DataDirectory target, List<String> options, Consumer<String> onLine) throws IOException {
     List<String> command = new ArrayList<>();
-    command.add(config.programPath("pg_rewind").toString());
+    command.add(config.binaryPath("pg_rewind").toString());
     command.add("--target-pgdata=" + target.path());
     command.add("--source-server=" + conninfo);
     // Otherwise pg_rewind would start a server itself, perhaps with the wrong configuration file.

@@ -5,9 +5,9 @@ import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.datadir.ControlData;
 import dev.primacy.postgres.datadir.DataDirectory;
+import dev.primacy.postgres.wal.CompleteWalRecords;
 import dev.primacy.postgres.wal.HistoryFiles;
 import dev.primacy.postgres.wal.WalFileNames;
-import dev.primacy.postgres.wal.WholeRecords;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,7 +19,7 @@ record RecoveryWal(LocalInstance instance, Lsn start, ControlData control) {
   static RecoveryWal read(LocalInstance instance) throws IOException {
     // In this order, because PostgreSQL updates the control file before it renames the label.
     Optional<Lsn> label = instance.directory().readBackupStart();
-    Deadline deadline = Deadline.after(instance.config().times().patience());
+    Deadline deadline = Deadline.after(instance.config().times().busyTimeout());
     ControlData control = ControlData.of(instance.config(), instance.directory(), deadline);
     return new RecoveryWal(instance, label.orElse(control.redo()), control);
   }
@@ -52,8 +52,8 @@ record RecoveryWal(LocalInstance instance, Lsn start, ControlData control) {
   Optional<String> findGap() throws IOException {
     Lsn end =
         new Lsn(Math.max(control.consistentFrom().value(), control.checkpoint().lsn().value() + 1));
-    WholeRecords records =
-        new WholeRecords(instance.directory().walDirectory(), control.segmentBytes());
+    CompleteWalRecords records =
+        new CompleteWalRecords(instance.directory().walDirectory(), control.segmentBytes());
     Lsn intact = records.findIntactEnd(control.timeline(), start, end);
     if (!intact.isBefore(end)) {
       return Optional.empty();

@@ -97,7 +97,7 @@ final class ReplayServer implements AutoCloseable {
     settings.put("config_file", file.toString());
     List<String> command =
         new ArrayList<>(
-            List.of(config.programPath("postgres").toString(), "-D", data.path().toString()));
+            List.of(config.binaryPath("postgres").toString(), "-D", data.path().toString()));
     settings.forEach((name, value) -> command.addAll(List.of("-c", name + "=" + value)));
     return command;
   }

@@ -8,7 +8,7 @@ import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.InstalledVersion;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.ReplacementPaths;
-import dev.primacy.postgres.datadir.StandbyNote;
+import dev.primacy.postgres.datadir.StandbyMarkerFile;
 import dev.primacy.postgres.datadir.Tablespaces;
 import dev.primacy.postgres.disk.DataMountCheck;
 import dev.primacy.postgres.disk.SeparateWalDisk;
@@ -121,7 +121,7 @@ record RestoreDirectory(LocalServerSettings config, DataDirectory draft) {
     makePrivate();
     DurableFiles.delete(home.resolve("postmaster.pid"));
     DurableFiles.delete(home.resolve("promote"));
-    new StandbyNote(draft).delete();
+    new StandbyMarkerFile(draft).delete();
     SeparateWalDisk.relocateRestoredWal(config, draft);
     return EffectOutcome.doneIf(
         draft.historyFiles().findNewestNumber()

@@ -23,7 +23,7 @@ final class RewindAttempts {
   // Connection errors, a lack of resources, and a server that starts, stops or is in recovery.
   private static final Pattern TRANSIENT_STATE = Pattern.compile("(08|53|57)...|55000|25006");
 
-  // PostgreSQL's programs have one exit status for all errors, so their words must tell.
+  // PostgreSQL's binaries have one exit status for all errors, so their words must tell.
   private static final Pattern TRANSIENT_MESSAGE =
       Pattern.compile(
           "connection|could not connect|could not (send|receive) data|SSL SYSCALL|could not translate host|replication stream was terminated|canceling statement");
@@ -51,7 +51,7 @@ final class RewindAttempts {
   private long currentToken;
   private int errors;
   private volatile boolean failed;
-  private volatile boolean givenUp;
+  private volatile boolean isAborted;
 
   /** Says why another attempt makes no sense before space is freed; empty if it does. */
   Optional<String> findSpaceWait(long token, List<Disk> disks) {
@@ -65,7 +65,7 @@ final class RewindAttempts {
     errors = token == currentToken ? errors : 0;
     currentToken = token;
     failed = false;
-    givenUp = false;
+    isAborted = false;
   }
 
   /** Records a failed attempt, and returns it as operators should see it. */
@@ -87,7 +87,7 @@ final class RewindAttempts {
       return EffectOutcome.failed(message);
     }
     errors += isTransient ? 0 : 1;
-    givenUp = givenUp || errors >= MOST_ERRORS;
+    isAborted = isAborted || errors >= MOST_ERRORS;
     return attempt;
   }
 
@@ -100,8 +100,8 @@ final class RewindAttempts {
     return spaceWait.isPresent();
   }
 
-  void giveUp() {
-    givenUp = true;
+  void abort() {
+    isAborted = true;
   }
 
   /**
@@ -110,7 +110,7 @@ final class RewindAttempts {
    * @param interrupted whether half rewound data wait, perhaps since before this process began
    */
   boolean isPending(boolean hasData, boolean interrupted) {
-    return !givenUp && (hasData ? failed : interrupted);
+    return !isAborted && (hasData ? failed : interrupted);
   }
 
   static boolean isTransient(SQLException e) {

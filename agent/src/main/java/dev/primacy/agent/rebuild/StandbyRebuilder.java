@@ -14,12 +14,12 @@ import dev.primacy.core.effect.LocalEffect.Rewind;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.node.RebuildCosts;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.reconciliation.ChangeKind;
+import dev.primacy.core.reconciliation.ReconciliationRunner;
+import dev.primacy.core.reconciliation.RepairPlan;
 import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.units.Amounts;
-import dev.primacy.core.upkeep.ChangeKind;
-import dev.primacy.core.upkeep.RepairPlan;
-import dev.primacy.core.upkeep.UpkeepRunner;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.monitor.DiskSpace;
 import dev.primacy.monitor.IncarnationObservations;
@@ -29,8 +29,8 @@ import dev.primacy.os.FailureText;
 import dev.primacy.os.TaskSupervisor;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.datadir.DataDirectory;
-import dev.primacy.postgres.datadir.DrillNote;
-import dev.primacy.postgres.datadir.StandbyNote;
+import dev.primacy.postgres.datadir.DrillMarkerFile;
+import dev.primacy.postgres.datadir.StandbyMarkerFile;
 import dev.primacy.postgres.disk.DataMover;
 import dev.primacy.postgres.gate.TaskWorker;
 import dev.primacy.postgres.process.EffectOutcome;
@@ -129,8 +129,8 @@ public final class StandbyRebuilder {
    * Frees the space of abandoned copies while the node streams. The runner must rest during
    * effects.
    */
-  public void addTo(UpkeepRunner upkeep) {
-    upkeep.add(RepairPlan.CLONE_REMAINS, new CloneRemains(instance), new TaskWorker(cleanup));
+  public void addTo(ReconciliationRunner reconciliation) {
+    reconciliation.add(RepairPlan.CLONE_REMAINS, new CloneLeftovers(instance), new TaskWorker(cleanup));
   }
 
   /** The cleanup would delete the new copy too. */
@@ -181,7 +181,7 @@ public final class StandbyRebuilder {
     DataMover.of(instance.config()).recover();
     return instance.directory().inspectContents() instanceof DataDirectory.Contents.Data
         && instance.directory().readToken().equals(OptionalLong.of(token))
-        && !new StandbyNote(instance.directory()).hasDiverged();
+        && !new StandbyMarkerFile(instance.directory()).hasDiverged();
   }
 
   private EffectOutcome prepareClone(DataDirectoryCloner cloner) throws IOException, SQLException {
@@ -202,9 +202,9 @@ public final class StandbyRebuilder {
     if (isDone(effect.token())) {
       return EffectOutcome.DONE;
     }
-    DrillNote drill = new DrillNote(instance.directory());
+    DrillMarkerFile drill = new DrillMarkerFile(instance.directory());
     if (drill.isUnused()) { // pg_rewind would find nothing to do, and a clone would follow
-      new StandbyNote(instance.directory()).write();
+      new StandbyMarkerFile(instance.directory()).write();
       drill.delete();
       instance.directory().writeToken(effect.token());
       return EffectOutcome.DONE;
@@ -222,7 +222,7 @@ public final class StandbyRebuilder {
           runWithoutLock(() -> rewinder.checkRewindable(deadline))
               .then(() -> rewindOrClone(rewinder, source.get(), effect.token(), deadline));
       if (rewinder.isImpossible()) {
-        attempts.giveUp();
+        attempts.abort();
       } else if (outcome instanceof EffectOutcome.Failed failed) {
         return recordFailure(failed, deadline.hasPassed() || RewindAttempts.isTransient(failed));
       }
@@ -324,7 +324,7 @@ public final class StandbyRebuilder {
       throws IOException, SQLException {
     return runWithoutLock(
             () -> {
-              CloneRemains remains = new CloneRemains(instance);
+              CloneLeftovers remains = new CloneLeftovers(instance);
               if (!rewinder.isRepeated() && remains.exist()) {
                 remains.delete(); // the rewind may need their space
               }

@@ -7,7 +7,7 @@ import dev.primacy.agent.local.HandMadeServers;
 import dev.primacy.agent.local.OrdinaryUser;
 import dev.primacy.agent.local.TestCluster;
 import dev.primacy.agent.local.TestServer;
-import dev.primacy.core.VersionedPrograms;
+import dev.primacy.core.VersionedBinaries;
 import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.order.Goal;
@@ -68,7 +68,7 @@ class AdoptionObstaclesIT {
   private static void hostFile(AdoptedServers servers, TestServer a) throws Exception {
     LocalServerSettings c = a.config;
     Path other = c.stateDir();
-    Path untested = VersionedPrograms.create(other.resolveSibling("programs"), "19devel");
+    Path untested = VersionedBinaries.create(other.resolveSibling("programs"), "19devel");
     servers.restartAgent(a, changed(c, untested, c.configFile(), c.listen(), c.admin()));
     servers.refuses(a, "has PostgreSQL 19, but Primacy is tested");
     servers.restartAgent(

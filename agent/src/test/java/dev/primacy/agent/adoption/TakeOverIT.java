@@ -28,7 +28,7 @@ import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.PostgresTls;
-import dev.primacy.postgres.datadir.StandbyNote;
+import dev.primacy.postgres.datadir.StandbyMarkerFile;
 import dev.primacy.postgres.session.Queries;
 import dev.primacy.postgres.session.SuperuserSession;
 import dev.primacy.tls.TestCa;
@@ -102,7 +102,7 @@ class TakeOverIT {
               a.address(),
               b.admission(2),
               new MaxWalEndToFollow(a.primary().lineage(), Optional.empty()));
-      b.local.postponeUpkeepDuring(
+      b.local.postponeReconciliationDuring(
           new AdoptionWriteGap(follow, Deadline.after(Duration.ofHours(1))));
       assertThat(b.facts().limits()).as("settings are not reviewed while commits wait").isEmpty();
       servers.attach(b, 2);
@@ -243,7 +243,7 @@ class TakeOverIT {
           "alter system set synchronous_commit = remote_apply");
       a.config.directory().removeStandbySignal();
       AdoptedServers.restart(a);
-      new StandbyNote(a.config.directory()).write();
+      new StandbyMarkerFile(a.config.directory()).write();
       Path backlog = Files.writeString(a.config.dataDir().resolve("primacy.backlog"), "old");
       Path consent = Files.createFile(AgentFile.DELETE_OLD_DATA.pathIn(a.config));
       String rules = Files.readString(a.config.hbaFile());

@@ -358,7 +358,7 @@ class ClusterConfigurationIT {
 
   private static boolean hasIcu(TestServer server) {
     List<String> command =
-        List.of(server.config.programPath("pg_config").toString(), "--configure");
+        List.of(server.config.binaryPath("pg_config").toString(), "--configure");
     if (ProgramRunner.run(command, "", Duration.ofMinutes(1))
         .lastLine()
         .contains("--without-icu")) {

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.core.given.DamagedInput;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.postgres.session.ConnInfo;
+import dev.primacy.postgres.wal.CompleteWalRecords;
 import dev.primacy.postgres.wal.HistoryFiles;
-import dev.primacy.postgres.wal.WholeRecords;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -31,10 +31,10 @@ class DamagedInputTest {
     DamagedInput.feed(
         input -> {
           Files.write(wal.resolve("000000010000000000000001"), input);
-          new WholeRecords(wal, SEGMENT)
+          new CompleteWalRecords(wal, SEGMENT)
               .findEndBefore(1, end)
               .ifPresent(found -> assertThat(found.isAfter(highest)).isFalse());
-          var _ = new WholeRecords(wal, SEGMENT).continuesInNextSegment(1, new Lsn(SEGMENT + 40));
+          var _ = new CompleteWalRecords(wal, SEGMENT).continuesInNextSegment(1, new Lsn(SEGMENT + 40));
         },
         segment(24),
         segment(5000));

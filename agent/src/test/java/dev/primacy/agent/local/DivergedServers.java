@@ -85,7 +85,7 @@ public final class DivergedServers implements AutoCloseable {
     Path script = programs.resolve(program);
     Files.delete(script);
     Files.writeString(
-        script, "#!/bin/sh\nREAL=%s\n%s\n".formatted(c.programPath(program), command));
+        script, "#!/bin/sh\nREAL=%s\n%s\n".formatted(c.binaryPath(program), command));
     assertThat(script.toFile().setExecutable(true)).isTrue();
     return with(programs, c.times());
   }
@@ -100,7 +100,7 @@ public final class DivergedServers implements AutoCloseable {
         t.observation(),
         t.effect(),
         t.immediate(),
-        t.patience(),
+        t.busyTimeout(),
         t.bootstrap(),
         TestServer.PATIENCE);
   }

@@ -75,7 +75,7 @@ class MountPointsIT {
   }
 
   @Test
-  void ownSlotsAndCopiesAreNamedAndThenGivenUpBeforeTheDiskIsFull() throws Exception {
+  void ownSlotsAndCopiesAreNamedAndThenDroppedBeforeTheDiskIsFull() throws Exception {
     try (TestServer d = new TestServer(ROOT, "d", false);
         TestServer e = new TestServer(ROOT, "e", false)) {
       d.does(new CreateDatabaseCluster(1));
@@ -207,7 +207,7 @@ class MountPointsIT {
       a.does(new Rewind(b.address(), 20));
       assertThat(unused).as("a permission that a much later clone would use").doesNotExist();
       TestCluster.attach(TablespacesIT.startedDetached(a), b, 21);
-      assertThat(a.config.volumeNoteFile())
+      assertThat(a.config.volumeMarkerFile())
           .content()
           .contains("/a/data\n", "/pg_wal\n", "/space\n");
       Path precious =
@@ -237,10 +237,10 @@ class MountPointsIT {
 
   private static void aSmallDiskIsEmptiedOnlyOnRequest(TestServer c, TestServer source)
       throws IOException {
-    Files.writeString(c.config.volumeNoteFile(), ROOT + "/c\n");
+    Files.writeString(c.config.volumeMarkerFile(), ROOT + "/c\n");
     c.refuses(new Clone(source.address(), 3));
     assertThat(DivergedServers.names(c.config.dataDir())).containsExactly("lost+found");
-    Files.delete(c.config.volumeNoteFile());
+    Files.delete(c.config.volumeMarkerFile());
 
     c.does(new Clone(source.address(), 3));
     assertThat(LostAndFound.review(c.config.directory()))

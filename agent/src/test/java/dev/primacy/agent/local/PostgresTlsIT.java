@@ -147,7 +147,7 @@ class PostgresTlsIT {
         var program =
             new ProgramRunner(
                     List.of(
-                        fresh.config.programPath("pg_basebackup").toString(),
+                        fresh.config.binaryPath("pg_basebackup").toString(),
                         "-D",
                         fresh.config.dataDir().toString(),
                         "-d",

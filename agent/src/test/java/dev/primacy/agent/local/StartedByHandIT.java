@@ -14,7 +14,7 @@ import dev.primacy.core.effect.LocalEffect.Stop;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Timeline;
-import dev.primacy.postgres.datadir.StandbyNote;
+import dev.primacy.postgres.datadir.StandbyMarkerFile;
 import dev.primacy.postgres.process.Postmaster;
 import java.io.IOException;
 import java.util.Optional;
@@ -114,7 +114,7 @@ class StartedByHandIT {
 
     startWithoutSignalFile(c);
     assertThat(c.facts().server()).isInstanceOf(ObservedServer.Absent.class);
-    assertThat(new StandbyNote(b.config.directory()).file()).doesNotExist();
+    assertThat(new StandbyMarkerFile(b.config.directory()).file()).doesNotExist();
   }
 
   @Test

@@ -114,9 +114,9 @@ final class HostShutdownTest {
     return Duration.ofSeconds(5).toNanos() * asked.get();
   }
 
-  private Optional<List<String>> answer(String... hindrances) {
+  private Optional<List<String>> answer(String... obstacles) {
     asked.incrementAndGet();
-    return Optional.of(List.of(hindrances));
+    return Optional.of(List.of(obstacles));
   }
 
   private static Optional<AgentReport> report(Goal goal) {

@@ -17,7 +17,7 @@ final class SlowServer implements LocalServer {
   private final List<LocalEffect> begun = new CopyOnWriteArrayList<>();
   private final AtomicReference<CountDownLatch> end = new AtomicReference<>(new CountDownLatch(1));
   private final AtomicInteger observations = new AtomicInteger();
-  private volatile boolean givenUp;
+  private volatile boolean cancelled;
   private volatile boolean broken;
 
   SlowServer(LocalFacts facts) {
@@ -66,15 +66,15 @@ final class SlowServer implements LocalServer {
     if (broken) {
       throw new StackOverflowError("in " + effect);
     }
-    boolean done = !givenUp;
-    givenUp = false;
+    boolean done = !cancelled;
+    cancelled = false;
     end.set(new CountDownLatch(1));
     return done;
   }
 
   @Override
   public void cancelEffect() {
-    givenUp = true;
+    cancelled = true;
     letGo();
   }
 }

@@ -111,7 +111,7 @@ final class AgentGaugesTest {
     assertThat(page.of("primacy_agent_effect_running_seconds"))
         .containsExactly(
             "primacy_agent_effect_running_seconds{cluster=\"orders\",effect=\"clone\",node=\"a\"}");
-    assertThat(page.value("primacy_agent_clone_given_up", NODE)).isEqualTo(1);
+    assertThat(page.value("primacy_agent_clone_retries_exhausted", NODE)).isEqualTo(1);
   }
 
   private static LocalFacts facts(ObservedServer server) {

@@ -22,7 +22,7 @@ final class InstrumentedLocalServerTest {
   void observationsAreTimed() {
     InstrumentedLocalServer server = new InstrumentedLocalServer(new Dutiful(true), metrics);
     assertThat(server.observeAndMaintain()).isEqualTo(FactsBuilder.facts().build());
-    assertThat(page().value("primacy_agent_look_seconds_count", NODE.formatted("", "")))
+    assertThat(page().value("primacy_agent_observation_seconds_count", NODE.formatted("", "")))
         .isEqualTo(1);
   }
 

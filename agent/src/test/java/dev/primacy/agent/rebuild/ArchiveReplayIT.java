@@ -130,7 +130,7 @@ class ArchiveReplayIT extends ArchivingFixture {
 
     String missing = writeAndRemove(a, 3);
     Files.delete(archive.resolve(missing));
-    patience = Duration.ofMillis(200);
+    busyTimeout = Duration.ofMillis(200);
     b.does(order(b, a, CloneSettings.DEFAULT, LACKS_WAL));
     assertThat(fallbacks(b)).singleElement().asString().contains(missing);
     follows(b, a, "1 2 3");
@@ -167,7 +167,7 @@ class ArchiveReplayIT extends ArchivingFixture {
       String copy =
           "cp -a %s %s; cp %s %2$s/pg_wal"
               .formatted(a.config.dataDir(), backup, archive.resolve(during));
-      assertThat(new ShellCommand(copy).run(Deadline.after(patience)).failure()).isEmpty();
+      assertThat(new ShellCommand(copy).run(Deadline.after(busyTimeout)).failure()).isEmpty();
       RebuildCheckIT.damage(backup.resolve("pg_wal").resolve(during));
       Files.writeString(
           backup.resolve("backup_label"),
@@ -189,7 +189,7 @@ class ArchiveReplayIT extends ArchivingFixture {
     String copy = "cp -a %s %s; rm %2$s/pg_wal/0*".formatted(a.config.dataDir(), backup);
     try (SuperuserSession session = a.session()) {
       session.execute("select pg_backup_start('test', true)");
-      assertThat(new ShellCommand(copy).run(Deadline.after(patience)).failure()).isEmpty();
+      assertThat(new ShellCommand(copy).run(Deadline.after(busyTimeout)).failure()).isEmpty();
       Files.writeString(
           backup.resolve("backup_label"),
           session.<String>queryOne(

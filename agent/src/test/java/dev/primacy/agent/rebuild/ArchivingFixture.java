@@ -42,7 +42,7 @@ abstract class ArchivingFixture {
   TestServer a;
   Path archive;
   String restoreCommand;
-  Duration patience = TestServer.PATIENCE;
+  Duration busyTimeout = TestServer.PATIENCE;
 
   Path binDir() {
     return TestPostgres.selected();
@@ -126,7 +126,7 @@ abstract class ArchivingFixture {
                 t.observation(),
                 t.effect(),
                 t.immediate(),
-                patience,
+                busyTimeout,
                 t.bootstrap(),
                 Duration.ofMinutes(1))));
     long order = cluster.number();

@@ -47,7 +47,7 @@ class CloneMethodsIT extends ArchivingFixture {
   @Test
   void aCommandThatHangsIsKilledAndThePrimaryIsCopiedAtTheGivenRate() throws Exception {
     TestServer b = cluster.server("b");
-    patience = Duration.ofMillis(10);
+    busyTimeout = Duration.ofMillis(10);
     LocalEffect effect =
         order(
             b,

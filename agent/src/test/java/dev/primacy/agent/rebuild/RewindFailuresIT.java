@@ -42,7 +42,7 @@ class RewindFailuresIT extends RejoinFixture {
   void dataWithoutChecksumsAreLeftToAClone() throws Exception {
     a.does(new StartDetached());
     a.stopCleanly();
-    String program = a.config.programPath("pg_checksums").toString();
+    String program = a.config.binaryPath("pg_checksums").toString();
     List<String> disable = List.of(program, "--disable", "-D", a.config.dataDir().toString());
     assertThat(
             EffectOutcome.of(new ProgramRunner(disable).run(Deadline.after(TestServer.PATIENCE))))
@@ -99,7 +99,7 @@ class RewindFailuresIT extends RejoinFixture {
     server.stopCleanly();
     List<String> command =
         List.of(
-            server.config.programPath("pg_checksums").toString(),
+            server.config.binaryPath("pg_checksums").toString(),
             option,
             server.config.dataDir().toString());
     assertThat(

@@ -72,7 +72,7 @@ class WalQuarantineIT extends RejoinFixture {
 
   private List<String> records(Path wal) throws IOException {
     List<String> records = new ArrayList<>();
-    List<String> command = new ArrayList<>(List.of(a.config.programPath("pg_waldump").toString()));
+    List<String> command = new ArrayList<>(List.of(a.config.binaryPath("pg_waldump").toString()));
     command.addAll(List.of("-p", wal.toString(), "-t", "1", "-r", "Transaction"));
     command.addAll(List.of("-s", b.primary().lineage().branches().getFirst().lsn().toString()));
     // pg_waldump fails at the end of the records, as at the end of any WAL.

@@ -120,7 +120,7 @@ public final class ReleaseCommand extends FormattedCommand {
           Exit.FAILED, "the cluster was adopted again meanwhile; see: primacy history");
     }
     return status.getNodesList().stream()
-        .filter(node -> node.getLettingGo() || !node.hasReportedMillisAgo())
+        .filter(node -> node.getReleasing() || !node.hasReportedMillisAgo())
         .filter(node -> !force || !OUT_OF_REACH.contains(node.getState()))
         .map(node -> node.getName() + ": " + describeActivity(node))
         .toList();

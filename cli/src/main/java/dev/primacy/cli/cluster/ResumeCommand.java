@@ -48,12 +48,12 @@ public final class ResumeCommand extends FormattedCommand {
   private String primary = "";
 
   @Option(
-      names = "--give-up",
+      names = "--discard",
       paramLabel = "NODE",
       split = ",",
       description =
           "Resume although this node is silent or was changed. Data that only it holds may be LOST.")
-  private List<String> giveUp = new ArrayList<>();
+  private List<String> discard = new ArrayList<>();
 
   @Option(
       names = "--wait",
@@ -85,7 +85,7 @@ public final class ResumeCommand extends FormattedCommand {
             .setCluster(name)
             .setNode(node == null ? "" : node)
             .setPrimary(primary)
-            .addAllGiveUp(giveUp)
+            .addAllDiscard(discard)
             .setDryRun(dryRun)
             .build();
     ResumeResponse answer = managers.sendChange(o -> o.resume(request));
@@ -107,7 +107,7 @@ public final class ResumeCommand extends FormattedCommand {
     List<String> resumed =
         answer.getFindingsList().stream()
             .map(ResumeFinding::getNode)
-            .filter(n -> !giveUp.contains(n))
+            .filter(n -> !discard.contains(n))
             .toList();
     Predicate<ClusterStatus> works =
         s ->

@@ -133,7 +133,7 @@ public final class SiteCommand implements Runnable {
         context
             .out()
             .println(
-                "%s is primary, and this site takes writes. When the other site is back, type for it: primacy site follow %s -c SITE_TO_GIVE_UP --source SITE_TO_KEEP"
+                "%s is primary, and this site takes writes. When the other site is back, type for it: primacy site follow %s -c SITE_TO_DISCARD --source SITE_TO_KEEP"
                     .formatted(site.status().getPrimary(), site.cluster()));
       }
     }

@@ -112,7 +112,7 @@ public final class SwitchoverRequests {
     if (first.getPrewarmRequest() == 0) {
       return first;
     }
-    new PrewarmFollower(managers, request.getCluster(), first, progress)
+    new PrewarmProgressPrinter(managers, request.getCluster(), first, progress)
         .await(limitIfWarm(prewarming, before, first.getTo()));
     requireNoNewCost(first.getTo());
     // Without a name, the managers might now choose another standby.

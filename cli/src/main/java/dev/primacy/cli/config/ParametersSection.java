@@ -41,12 +41,12 @@ final class ParametersSection {
   /**
    * Reports the settings that Primacy or PostgreSQL cannot use.
    *
-   * @param runsPostgres whether this process may run PostgreSQL's programs
+   * @param runsPostgres whether this process may run PostgreSQL's binaries
    */
   void check(LocalServerSettings config, boolean runsPostgres) {
     OwnedParameters.findConflicts(config)
         .forEach(c -> reportProblem(c.parameter(), c.reason(), c.hint()));
-    if (runsPostgres && config.programPath("postgres").toFile().canExecute()) {
+    if (runsPostgres && config.binaryPath("postgres").toFile().canExecute()) {
       checkWithPostgres(config.binDir(), OwnedParameters.removeFrom(config).parameters());
     }
   }

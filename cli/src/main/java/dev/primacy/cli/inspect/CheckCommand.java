@@ -163,7 +163,7 @@ public final class CheckCommand implements Callable<Integer> {
       return end.hasPassed() ? Optional.of(result) : Optional.empty();
     } catch (CommandFailure e) {
       if (e.exit() == Exit.USAGE || e.exit() == Exit.CONFIGURATION || end.hasPassed()) {
-        throw e; // waiting does not mend it
+        throw e; // waiting does not fix it
       }
       printProblemOnce(String.valueOf(e.getMessage()));
       return Optional.empty();

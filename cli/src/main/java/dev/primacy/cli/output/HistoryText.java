@@ -3,7 +3,7 @@ package dev.primacy.cli.output;
 import dev.primacy.api.v1.HistoryResponse;
 import dev.primacy.api.v1.Loss;
 import dev.primacy.api.v1.OperationRecord;
-import dev.primacy.api.v1.RebuildGround;
+import dev.primacy.api.v1.RebuildJustification;
 import dev.primacy.api.v1.RebuildRecord;
 import dev.primacy.api.v1.RequestRecord;
 import dev.primacy.api.v1.Seen;
@@ -83,43 +83,43 @@ public final class HistoryText {
       columns.addRow(
           Cell.of(TIME.format(Instant.ofEpochMilli(rebuild.getAtMillis()).atZone(zone))),
           Cell.of(rebuild.getNode()),
-          Cell.of(describeGivenUp(rebuild)),
-          Cell.of(describeGround(rebuild.getGround())));
+          Cell.of(describeDiscarded(rebuild)),
+          Cell.of(describeJustification(rebuild.getJustification())));
     }
     return columns.render(WIDTH);
   }
 
-  private static String describeGivenUp(RebuildRecord rebuild) {
+  private static String describeDiscarded(RebuildRecord rebuild) {
     if (rebuild.hasWal()) {
       return "%s of WAL after %s"
           .formatted(
               Amounts.formatBytes(rebuild.getWal().getBytes()),
               rebuild.getWal().getFork().getLsn());
     }
-    return rebuild.getGround() == RebuildGround.REBUILD_GROUND_NO_DATA
+    return rebuild.getJustification() == RebuildJustification.REBUILD_JUSTIFICATION_NO_DATA
         ? "nothing"
         : "its copy of the data";
   }
 
-  private static String describeGround(RebuildGround ground) {
-    return switch (ground) {
-      case REBUILD_GROUND_NO_DATA -> "proof: it had no data";
-      case REBUILD_GROUND_PRIMARY_HAS_ALL -> "proof: the primary has all its commits";
-      case REBUILD_GROUND_NEVER_ACKNOWLEDGED ->
+  private static String describeJustification(RebuildJustification justification) {
+    return switch (justification) {
+      case REBUILD_JUSTIFICATION_NO_DATA -> "proof: it had no data";
+      case REBUILD_JUSTIFICATION_PRIMARY_HAS_ALL -> "proof: the primary has all its commits";
+      case REBUILD_JUSTIFICATION_NEVER_ACKNOWLEDGED ->
           "proof: the failover kept every acknowledged commit";
-      case REBUILD_GROUND_FAILOVER_LIMIT ->
+      case REBUILD_JUSTIFICATION_FAILOVER_LIMIT ->
           "limit: failover.max_data_loss or failover.max_lag_last_seen";
-      case REBUILD_GROUND_SOURCE_LIMIT -> "limit: source.max_data_loss";
-      case REBUILD_GROUND_LOSS_ACCEPTED ->
+      case REBUILD_JUSTIFICATION_SOURCE_LIMIT -> "limit: source.max_data_loss";
+      case REBUILD_JUSTIFICATION_LOSS_ACCEPTED ->
           "consent: the loss was accepted when the primary was replaced";
-      case REBUILD_GROUND_REINIT -> "consent: primacy reinit";
-      case REBUILD_GROUND_RESUME -> "consent: primacy resume --give-up";
-      case REBUILD_GROUND_ADOPT -> "consent: primacy adopt --discard";
-      case REBUILD_GROUND_RECOVER -> "consent: primacy managers recover --gone";
-      case REBUILD_GROUND_DRILL -> "consent: primacy site promote --drill";
-      case REBUILD_GROUND_SITE_FOLLOW -> "consent: primacy site follow";
-      case REBUILD_GROUND_GIVEN_UP_BEFORE -> "an earlier rebuild, or primacy managers recover";
-      case REBUILD_GROUND_UNSPECIFIED, UNRECOGNIZED -> "unknown to this version of primacy";
+      case REBUILD_JUSTIFICATION_REINIT -> "consent: primacy reinit";
+      case REBUILD_JUSTIFICATION_RESUME -> "consent: primacy resume --discard";
+      case REBUILD_JUSTIFICATION_ADOPT -> "consent: primacy adopt --discard";
+      case REBUILD_JUSTIFICATION_RECOVER -> "consent: primacy managers recover --gone";
+      case REBUILD_JUSTIFICATION_DRILL -> "consent: primacy site promote --drill";
+      case REBUILD_JUSTIFICATION_SITE_FOLLOW -> "consent: primacy site follow";
+      case REBUILD_JUSTIFICATION_DISCARDED_BEFORE -> "an earlier rebuild, or primacy managers recover";
+      case REBUILD_JUSTIFICATION_UNSPECIFIED, UNRECOGNIZED -> "unknown to this version of primacy";
     };
   }
 

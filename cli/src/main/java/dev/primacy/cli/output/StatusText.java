@@ -59,7 +59,7 @@ import java.util.stream.Stream;
 /** The output of the {@code status} command: each cluster with its nodes, then the managers. */
 public final class StatusText {
 
-  /** What is well is shown only if it has figures or names. */
+  /** What is healthy is shown only if it has figures or names. */
   private static final List<DiagnosticCode> SHOWN_BELOW =
       List.of(ARCHIVER_WORKS, BACKUP_VERIFICATION, POOLERS_READY);
 
@@ -216,8 +216,8 @@ public final class StatusText {
     if (DiagnosticCode.NEW_CLIENTS_FAIL.isIn(found)) {
       return style.colorize(Tone.BAD, "new clients fail");
     }
-    if (DiagnosticCode.PRIMARY_SICK.isIn(found)) {
-      return style.colorize(Tone.BAD, "primary sick");
+    if (DiagnosticCode.PRIMARY_DEGRADED.isIn(found)) {
+      return style.colorize(Tone.BAD, "primary degraded");
     }
     if (NO_PRIMARY.isIn(found)) {
       return style.colorize(Tone.BAD, "primary failed");

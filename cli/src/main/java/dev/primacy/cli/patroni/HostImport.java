@@ -221,7 +221,7 @@ final class HostImport {
   private String reportUnknownBinDir() {
     remarks.addUnsupported(
         "postgresql.bin_dir",
-        "is missing; write the directory of PostgreSQL's programs into agent.postgres.bin_dir");
+        "is missing; write the directory of PostgreSQL's binaries into agent.postgres.bin_dir");
     return "/usr/bin";
   }
 

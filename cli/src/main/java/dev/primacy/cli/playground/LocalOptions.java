@@ -1,6 +1,6 @@
 package dev.primacy.cli.playground;
 
-import dev.primacy.localcluster.PostgresPrograms;
+import dev.primacy.localcluster.PostgresBinaries;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
 import dev.primacy.postgres.datadir.TestedVersions;
@@ -21,7 +21,7 @@ final class LocalOptions {
   @Option(
       names = "--bin-dir",
       paramLabel = "DIR",
-      description = "The directory of PostgreSQL's programs. Default: the newest tested one.")
+      description = "The directory of PostgreSQL's binaries. Default: the newest tested one.")
   private @Nullable Path binDir;
 
   Path chooseDirectory() {
@@ -29,15 +29,15 @@ final class LocalOptions {
   }
 
   boolean isPostgresMissing() {
-    return binDir == null && PostgresPrograms.find().isEmpty();
+    return binDir == null && PostgresBinaries.find().isEmpty();
   }
 
-  /** Returns the directory of PostgreSQL's programs. */
+  /** Returns the directory of PostgreSQL's binaries. */
   Path requirePostgres() {
     if (binDir != null) {
-      return PostgresPrograms.requireIn(binDir.toAbsolutePath());
+      return PostgresBinaries.requireIn(binDir.toAbsolutePath());
     }
-    return PostgresPrograms.find().orElseThrow(LocalOptions::buildMissingPostgresFailure);
+    return PostgresBinaries.find().orElseThrow(LocalOptions::buildMissingPostgresFailure);
   }
 
   /** Returns the error that says how to install PostgreSQL. */

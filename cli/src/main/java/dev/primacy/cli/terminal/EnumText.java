@@ -24,7 +24,7 @@ public final class EnumText {
           VERDICT_DUPLICATE,
           VERDICT_PROMOTION_FAILED,
           VERDICT_NOT_FOLLOWED,
-          VERDICT_SICK ->
+          VERDICT_DEGRADED ->
           Tone.BAD;
       case VERDICT_AGENT_SILENT,
           VERDICT_CUT_OFF,

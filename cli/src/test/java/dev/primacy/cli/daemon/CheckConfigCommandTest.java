@@ -3,7 +3,7 @@ package dev.primacy.cli.daemon;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.cli.command.CommandFixture;
-import dev.primacy.localcluster.PostgresPrograms;
+import dev.primacy.localcluster.PostgresBinaries;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,7 +41,7 @@ final class CheckConfigCommandTest extends CommandFixture {
   }
 
   private static String example() throws IOException {
-    Optional<Path> programs = PostgresPrograms.find();
+    Optional<Path> programs = PostgresBinaries.find();
     assertThat(programs).as("PostgreSQL: apt-get install postgresql").isPresent();
     return Files.readString(Path.of("../packages/src/etc/primacy.yaml"))
         .replace("/usr/lib/postgresql/15/bin", programs.orElseThrow().toString());

@@ -6,7 +6,7 @@ import dev.primacy.agent.Agent;
 import dev.primacy.agent.config.AgentSettings;
 import dev.primacy.cli.command.CommandFixture;
 import dev.primacy.cli.config.HostConfiguration;
-import dev.primacy.core.VersionedPrograms;
+import dev.primacy.core.VersionedBinaries;
 import dev.primacy.core.given.MemoryBuilder;
 import dev.primacy.fencing.AgentStateFile;
 import java.io.IOException;
@@ -34,7 +34,7 @@ final class UntestedPostgresTest extends CommandFixture {
     "check-config, 19.1 (Debian 19.1-1), 19",
     "check-config, 9.6.24, 9"
   })
-  void refusesTheProgramsOfAHost(String command, String version, int major) throws IOException {
+  void refusesTheBinariesOfAHost(String command, String version, int major) throws IOException {
     assertRefused(major, command, "--config=" + writeHostFile(version));
   }
 
@@ -72,15 +72,15 @@ final class UntestedPostgresTest extends CommandFixture {
             listen: "127.0.0.1:3"
             replication: {password_file: %3$s}
         """
-            .formatted(untouched, VersionedPrograms.create(home, version), secret);
+            .formatted(untouched, VersionedBinaries.create(home, version), secret);
     return Files.writeString(home.resolve("primacy.yaml"), text);
   }
 
   @ParameterizedTest
   @CsvSource({"playground, 14.19, 14", "rehearse, 19rc1, 19"})
-  void refusesTheProgramsOfALocalCluster(String command, String version, int major)
+  void refusesTheBinariesOfALocalCluster(String command, String version, int major)
       throws IOException {
-    Path programs = VersionedPrograms.create(home, version);
+    Path programs = VersionedBinaries.create(home, version);
 
     assertRefused(major, command, "--bin-dir=" + programs, "--dir=" + untouched);
   }

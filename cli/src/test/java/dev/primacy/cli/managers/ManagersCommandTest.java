@@ -106,7 +106,7 @@ final class ManagersCommandTest {
   }
 
   @Test
-  void missingNodesAreForTheOperatorToGiveUp() {
+  void missingNodesAreForTheOperatorToDiscard() {
     manager.recovery().lose("m1", "m2", "m3");
     manager.recovery().miss("n3");
     assertThat(run("managers recover --yes"))

@@ -212,7 +212,7 @@ public final class Answers {
         .setMayServeReads(mayServeReads);
   }
 
-  /** Returns what {@code status} prints of the cluster, while its only manager is well. */
+  /** Returns what {@code status} prints of the cluster, while its only manager is healthy. */
   static List<String> printStatus(ClusterStatus cluster) {
     return printStatus(withManager(cluster));
   }

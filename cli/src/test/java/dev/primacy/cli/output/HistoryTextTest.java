@@ -3,7 +3,7 @@ package dev.primacy.cli.output;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.HistoryResponse;
-import dev.primacy.api.v1.RebuildGround;
+import dev.primacy.api.v1.RebuildJustification;
 import dev.primacy.cli.terminal.TerminalCapabilities;
 import java.time.ZoneOffset;
 import java.util.List;
@@ -33,7 +33,7 @@ final class HistoryTextTest {
       String change = "+ parameters.work_mem: 64MB, ".repeat(length);
       var history = HistoryResponse.newBuilder().addOperations(Answers.failover());
       history.addOperationsBuilder().getPlannedBuilder().setTo(node).setRequestedBy("ada");
-      history.addRebuildsBuilder().setNode(node).setGround(RebuildGround.REBUILD_GROUND_REINIT);
+      history.addRebuildsBuilder().setNode(node).setJustification(RebuildJustification.REBUILD_JUSTIFICATION_REINIT);
       history.addRequestsBuilder().setRequest("reinit " + node).setAnswer("accepted").setBy("bob");
       history.addRequestsBuilder().setRequest("config apply").setAnswer(change).setBy(CALLER);
 

@@ -206,7 +206,7 @@ final class StatusTextTest {
   }
 
   @Test
-  void checkNamesEachProblemAndThenWhatIsWell() {
+  void checkNamesEachProblemAndThenWhatIsHealthy() {
     StatusResponse.Builder status = Answers.status().toBuilder();
     status
         .getClustersBuilder(0)
@@ -244,7 +244,7 @@ final class StatusTextTest {
   @Test
   void statusAndExplainSayHowLongAFailoverIsDelayed() {
     FailoverBudget.Builder budget =
-        FailoverBudget.newBuilder().setCalmMillis(600_000).setUsed(6).setPrimaryUp(true);
+        FailoverBudget.newBuilder().setResetAfterMillis(600_000).setUsed(6).setPrimaryUp(true);
     ClusterStatus.Builder cluster = Answers.cluster().toBuilder().setFailoverBudget(budget);
     assertThat(Answers.printStatus(cluster.build())).noneMatch(l -> l.contains("resume"));
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.cli.command.CommandFixture;
 import dev.primacy.cli.config.HostConfiguration;
 import dev.primacy.cli.document.DocumentReader;
-import dev.primacy.core.VersionedPrograms;
+import dev.primacy.core.VersionedBinaries;
 import dev.primacy.core.config.ClusterConfiguration;
 import dev.primacy.core.document.ConfigurationEdit;
 import dev.primacy.core.document.Setting;
@@ -203,7 +203,7 @@ final class ImportPatroniTest extends CommandFixture {
   void writesNothingForAnUntestedPostgresql(@TempDir Path programs) throws IOException {
     local =
         local.replaceFirst(
-            "bin_dir: .*", "bin_dir: " + VersionedPrograms.create(programs, "19devel"));
+            "bin_dir: .*", "bin_dir: " + VersionedBinaries.create(programs, "19devel"));
 
     assertThat(runImport()).isNotZero();
     assertThat(err()).contains("has PostgreSQL 19, but Primacy is tested");

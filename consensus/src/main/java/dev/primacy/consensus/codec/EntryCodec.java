@@ -187,9 +187,9 @@ final class EntryCodec {
           builder.setRemoveNode(CommandProto.RemoveNode.newBuilder().setNode(node.name()));
       case ReplicatedCommand.BeginPause(var node, var pause) ->
           builder.setBeginPause(PauseMapper.write(node, pause));
-      case ReplicatedCommand.ResumeNode(var node, boolean givenUp) ->
+      case ReplicatedCommand.ResumeNode(var node, boolean discardAllowed) ->
           builder.setResumeNode(
-              CommandProto.ResumeNode.newBuilder().setNode(node.name()).setGivenUp(givenUp));
+              CommandProto.ResumeNode.newBuilder().setNode(node.name()).setDiscardAllowed(discardAllowed));
       case ReplicatedCommand.ResumeCluster resume -> builder.setResumeCluster(write(resume));
       case ReplicatedCommand.BeginAdoption(var request) ->
           builder.setBeginAdoption(AdoptionCodec.write(request));
@@ -227,7 +227,7 @@ final class EntryCodec {
         CommandProto.OrderRebuild.newBuilder()
             .setNode(order.node().name())
             .setReason(ApiEnums.REBUILD_REASON.write(order.reason()))
-            .setGround(ApiEnums.REBUILD_GROUND.write(order.ground()))
+            .setJustification(ApiEnums.REBUILD_JUSTIFICATION.write(order.justification()))
             .setTakenTimeline(order.takenTimeline());
     order.wal().map(RebuildMapper::write).ifPresent(builder::setWal);
     return builder.build();
@@ -235,7 +235,7 @@ final class EntryCodec {
 
   private static CommandProto.ResumeCluster write(ReplicatedCommand.ResumeCluster resume) {
     var builder = CommandProto.ResumeCluster.newBuilder();
-    resume.givenUp().forEach(node -> builder.addGivenUp(node.name()));
+    resume.discardAllowed().forEach(node -> builder.addDiscardAllowed(node.name()));
     resume
         .primary()
         .ifPresent(p ->
@@ -321,7 +321,7 @@ final class EntryCodec {
               PauseMapper.read(command.getBeginPause()));
       case RESUME_NODE ->
           new ReplicatedCommand.ResumeNode(
-              new NodeId(command.getResumeNode().getNode()), command.getResumeNode().getGivenUp());
+              new NodeId(command.getResumeNode().getNode()), command.getResumeNode().getDiscardAllowed());
       case RESUME_CLUSTER -> read(command.getResumeCluster());
       case BEGIN_ADOPTION ->
           new ReplicatedCommand.BeginAdoption(AdoptionCodec.read(command.getBeginAdoption()));
@@ -363,7 +363,7 @@ final class EntryCodec {
     return new ReplicatedCommand.OrderRebuild(
         new NodeId(order.getNode()),
         ApiEnums.REBUILD_REASON.read(order.getReason()),
-        ApiEnums.REBUILD_GROUND.read(order.getGround()),
+        ApiEnums.REBUILD_JUSTIFICATION.read(order.getJustification()),
         order.getTakenTimeline(),
         order.hasWal() ? Optional.of(RebuildMapper.read(order.getWal())) : Optional.empty());
   }
@@ -378,6 +378,6 @@ final class EntryCodec {
                     new Epoch(p.getEpoch()),
                     ValueMapper.read(p.getLineage()),
                     new Lsn(p.getFlushed()))),
-        resume.getGivenUpList().stream().map(NodeId::new).toList());
+        resume.getDiscardAllowedList().stream().map(NodeId::new).toList());
   }
 }

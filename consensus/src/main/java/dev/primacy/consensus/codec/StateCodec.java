@@ -112,7 +112,7 @@ final class StateCodec {
     state.nodes().byId().forEach((id, node) -> builder.addNodes(write(id, node)));
     state.history().forEach(record -> builder.addHistory(OperationMapper.write(record)));
     state.rebuilds().history().forEach(entry -> builder.addRebuilds(RebuildMapper.write(entry)));
-    state.rebuilds().givenUp().forEach(node -> builder.addGivenUp(node.name()));
+    state.rebuilds().discardAllowed().forEach(node -> builder.addDiscardAllowed(node.name()));
     return builder.build();
   }
 
@@ -137,7 +137,7 @@ final class StateCodec {
         state.getHistoryList().stream().map(OperationMapper::read).toList(),
         new Rebuilds(
             state.getRebuildsList().stream().map(RebuildMapper::read).toList(),
-            state.getGivenUpList().stream().map(NodeId::new).toList()),
+            state.getDiscardAllowedList().stream().map(NodeId::new).toList()),
         state.getRevision());
   }
 

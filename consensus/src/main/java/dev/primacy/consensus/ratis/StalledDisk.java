@@ -5,7 +5,7 @@ package dev.primacy.consensus.ratis;
  * written, and none gets written.
  *
  * <p>It counts checks, not time. After a pause of the whole process, the disk therefore gets its
- * time anew.
+ * time again.
  */
 final class StalledDisk {
 

@@ -226,7 +226,7 @@ final class RatisLogTest {
   }
 
   @Test
-  void closingGivesUpOnAThreadThatHangsAndKeepsTheDirectoryLocked(@TempDir Path elsewhere)
+  void closingTimesOutOnAThreadThatHangsAndKeepsTheDirectoryLocked(@TempDir Path elsewhere)
       throws IOException {
     Semaphore mayApply = new Semaphore(0);
     TestGroup alone =

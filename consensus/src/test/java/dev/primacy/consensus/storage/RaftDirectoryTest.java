@@ -206,17 +206,17 @@ final class RaftDirectoryTest {
   @Test
   void joiningAgainKeepsTheFilesOfTheFormerIncarnation() throws IOException {
     liveOnce();
-    Member anew = new Member(new ManagerId("m1"), 7, "127.0.0.1:1", "127.0.0.1:2");
+    Member rejoined = new Member(new ManagerId("m1"), 7, "127.0.0.1:1", "127.0.0.1:2");
 
-    assertReady(RaftDirectory.join(group.directory("m1"), anew, new UUID(1, 2)));
+    assertReady(RaftDirectory.join(group.directory("m1"), rejoined, new UUID(1, 2)));
 
     MemberIdentity joined = MemberIdentity.read(group.directory("m1").resolve("identity"));
-    assertThat(joined.self()).isEqualTo(anew);
+    assertThat(joined.self()).isEqualTo(rejoined);
     assertThat(joined.members()).isEmpty();
     Path kept = group.directory("m1").resolve("set-aside").resolve("1");
     assertThat(kept.resolve("identity")).exists();
     assertThat(kept.resolve("raft")).isDirectory();
-    assertReady(RaftDirectory.recover(group.directory("m1"), anew.id(), anew.address()));
+    assertReady(RaftDirectory.recover(group.directory("m1"), rejoined.id(), rejoined.address()));
   }
 
   @Test

@@ -167,7 +167,7 @@ public final class TestGroup implements AutoCloseable {
   }
 
   /**
-   * Starts a member anew, whatever its directory holds, as one that the group has yet to take in.
+   * Starts a member again, whatever its directory holds, as one that the group has yet to take in.
    */
   public Member startNewcomer(String id, long incarnation) throws IOException {
     return startNewcomer(

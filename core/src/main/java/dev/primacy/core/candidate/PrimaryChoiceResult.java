@@ -70,11 +70,11 @@ public record PrimaryChoiceResult(
   }
 
   /**
-   * Whether a sick primary runs on, and is not reinstated yet. It is needed only if the standbys
+   * Whether a degraded primary runs on, and is not reinstated yet. It is needed only if the standbys
    * fail, and a crash recovery on its disk would then take very long.
    */
   public static boolean isPrimaryInReserve(ClusterView view, ChoosingPrimary begun) {
-    return begun.cause().verdict() == Verdict.SICK
+    return begun.cause().verdict() == Verdict.DEGRADED
         && !view.hasOperationLasted(view.times().stuck());
   }
 
@@ -260,7 +260,7 @@ public record PrimaryChoiceResult(
       if (hasEnough && detached.contains(next)) {
         return choose(view, begun, next, excludeAhead(detached, next), ranking);
       }
-      Duration limit = hasEnough ? view.times().patience() : view.times().stuck();
+      Duration limit = hasEnough ? view.times().busyTimeout() : view.times().stuck();
       if ((hasEnough || catchUp.isPresent()) && !isStalled(view, next, limit)) {
         return catchingUp(catchUp.filter(_ -> !doesWithout));
       }

@@ -22,7 +22,7 @@ import java.util.Optional;
  * it, but to another node. Nothing is lost, because it has acknowledged nothing. The choice of the
  * next primary needs the same evidence as always. If the next one is not followed either, the
  * managers wait for an operator. More attempts would leave WAL of its own on each node, and each
- * would have to be copied anew.
+ * would have to be copied again.
  */
 public final class UnfollowedPrimary {
 
@@ -51,7 +51,7 @@ public final class UnfollowedPrimary {
    */
   public static Optional<NodeId> findNodeWithStandbys(ClusterView view) {
     ClusterState state = view.state();
-    if (!isWaitingFor(view, view.times().patience())
+    if (!isWaitingFor(view, view.times().busyTimeout())
         || state.asyncFallbackDelay().isPresent()
         || state.history().getLast().forced().isPresent()) {
       return Optional.empty();
@@ -100,7 +100,7 @@ public final class UnfollowedPrimary {
             && othersAreReached
             && isUnreachable(view)
             && isWaitingFor(
-                view, connections.isSlow(primary) ? view.times().patience() : view.times().stuck());
+                view, connections.isSlow(primary) ? view.times().busyTimeout() : view.times().stuck());
     return isDue ? connections.collectEvidenceAgainst(primary) : List.of();
   }
 
@@ -111,6 +111,6 @@ public final class UnfollowedPrimary {
   public static boolean isPassedOver(ClusterView view, ChoosingPrimary begun, NodeId node) {
     return begun.cause().verdict() == Verdict.NOT_FOLLOWED
         && begun.cause().node().equals(node)
-        && !view.hasOperationLasted(view.times().patience());
+        && !view.hasOperationLasted(view.times().busyTimeout());
   }
 }

@@ -374,7 +374,7 @@ public record ClusterState(
         if (c.reason() != RebuildReason.REQUESTED || !(hasLivePrimary() || isStandbyCluster())) {
           return this;
         }
-        draft.discard(c.node(), c.ground(), atMillis);
+        draft.discard(c.node(), c.justification(), atMillis);
       }
       case OrderRebuild c when (hasLivePrimary() || isStandbyCluster()) && mayLoseData(c.node()) ->
           draft.orderRebuild(c, atMillis);
@@ -384,8 +384,8 @@ public record ClusterState(
       case RemoveNode(NodeId node) when isRemovable(node) -> draft.remove(node);
       case BeginPause c when isManaged() && c.node().map(this::isStandby).orElse(true) ->
           draft.pause(c, atMillis);
-      case ResumeNode(NodeId node, boolean givenUp) when pauses.isNodePaused(node) ->
-          draft.resume(node, givenUp);
+      case ResumeNode(NodeId node, boolean discardAllowed) when pauses.isNodePaused(node) ->
+          draft.resume(node, discardAllowed);
       case ResumeCluster c when isPaused() && c.primary().map(this::mayAdopt).orElse(true) ->
           draft.resume(c, atMillis);
       case BeginAdoption(Adoption request) when mayBegin(request) ->
@@ -804,9 +804,9 @@ public record ClusterState(
                   observed,
                   joined));
       if (c.outdated()) {
-        giveUpData(
+        discardData(
             new OrderRebuild(
-                c.node(), RebuildReason.MISSED_RECOVERY, RebuildGround.GIVEN_UP_BEFORE),
+                c.node(), RebuildReason.MISSED_RECOVERY, RebuildJustification.DISCARDED_BEFORE),
             true,
             atMillis);
       }
@@ -941,8 +941,8 @@ public record ClusterState(
       nodes = nodes.updateAll(Node::withoutGrant);
       for (NodeId node : c.gone()) {
         if (nodes.find(node).filter(n -> !n.isDiscarded() && n.observed().isEmpty()).isPresent()) {
-          giveUpData(
-              new OrderRebuild(node, RebuildReason.MISSED_RECOVERY, RebuildGround.RECOVER),
+          discardData(
+              new OrderRebuild(node, RebuildReason.MISSED_RECOVERY, RebuildJustification.RECOVER),
               true,
               atMillis);
         }
@@ -1140,19 +1140,19 @@ public record ClusterState(
     }
 
     void orderRebuild(OrderRebuild c, long atMillis) {
-      giveUpData(c, false, atMillis);
+      discardData(c, false, atMillis);
     }
 
     /** Gives every order to rebuild. Only the first copy of a new node leaves no entry. */
-    private void giveUpData(OrderRebuild c, boolean voidsData, long atMillis) {
+    private void discardData(OrderRebuild c, boolean voidsData, long atMillis) {
       lastTimeline = Math.max(lastTimeline, c.takenTimeline());
       Node.Rebuild order = new Node.Rebuild(index, c.reason(), voidsData);
       nodes = nodes.update(c.node(), node -> node.withRebuild(order));
-      if (c.ground() != RebuildGround.NO_DATA
+      if (c.justification() != RebuildJustification.NO_DATA
           || nodes.find(c.node()).filter(Node::joined).isPresent()) {
         rebuilds =
             rebuilds.with(
-                new Rebuilds.Ordered(index, atMillis, c.node(), c.reason(), c.ground(), c.wal()));
+                new Rebuilds.Ordered(index, atMillis, c.node(), c.reason(), c.justification(), c.wal()));
       }
     }
 
@@ -1179,8 +1179,8 @@ public record ClusterState(
      * Takes the node's grant, so that its WAL is compared with the primary's before it counts
      * again.
      */
-    void resume(NodeId node, boolean givenUp) {
-      rebuilds = rebuilds.withConsent(givenUp ? List.of(node) : List.of());
+    void resume(NodeId node, boolean discardAllowed) {
+      rebuilds = rebuilds.withConsent(discardAllowed ? List.of(node) : List.of());
       if (before.isOutOfService(node) && nodes.grantOf(node).isPresent()) {
         nodes = nodes.update(node, Node::withoutGrant);
       }
@@ -1192,7 +1192,7 @@ public record ClusterState(
       pauses = pauses.withClusterResumed(index);
       resumeFailovers();
       c.primary().ifPresent(promoted -> adopt(promoted, atMillis));
-      rebuilds = rebuilds.withConsent(c.givenUp());
+      rebuilds = rebuilds.withConsent(c.discardAllowed());
       if (operation instanceof Steady || operation instanceof Promoting) {
         changeRule(primaryEpochs.getLast().newestRule().rule());
       }
@@ -1256,14 +1256,14 @@ public record ClusterState(
       Optional<Node.Observed> adopting =
           Optional.of(new Node.Observed(OptionalLong.of(request.token())));
       request.standbys().forEach(node -> nodes = nodes.update(node, n -> n.withObserved(adopting)));
-      request.discarded().forEach(node -> discard(node, RebuildGround.ADOPT, atMillis));
+      request.discarded().forEach(node -> discard(node, RebuildJustification.ADOPT, atMillis));
     }
 
     void completeAdoption(Adoption request, Adopted c, long atMillis) {
       boolean isSameDatabase = systemId.equals(OptionalLong.of(request.systemId()));
       lastTimeline = Math.max(isSameDatabase ? lastTimeline : 0, c.takenTimeline());
       orderedTimelines.clear();
-      rebuilds = rebuilds.withoutConsent(rebuilds.givenUp());
+      rebuilds = rebuilds.withoutConsent(rebuilds.discardAllowed());
       sitePromotions =
           isSameDatabase ? sitePromotions.withOther(Timeline.FIRST, false) : SitePromotions.NONE;
       systemId = OptionalLong.of(request.systemId());
@@ -1274,7 +1274,7 @@ public record ClusterState(
       }
       for (NodeId node : nodes.ids()) {
         if (request.discarded().contains(node)) {
-          discard(node, RebuildGround.ADOPT, atMillis);
+          discard(node, RebuildJustification.ADOPT, atMillis);
         } else if (request.keepsDataOf(node) || c.empty().contains(node)) {
           markManaged(node);
         } else {
@@ -1321,9 +1321,9 @@ public record ClusterState(
     }
 
     /** Discarded data may hold more WAL than restored ones, and would win the next failover. */
-    void discard(NodeId node, RebuildGround ground, long atMillis) {
-      giveUpData(
-          new OrderRebuild(node, RebuildReason.DISCARDED, ground),
+    void discard(NodeId node, RebuildJustification justification, long atMillis) {
+      discardData(
+          new OrderRebuild(node, RebuildReason.DISCARDED, justification),
           safeguards.isOn(DISCARD_VOIDS_DATA),
           atMillis);
     }
@@ -1352,7 +1352,7 @@ public record ClusterState(
               Optional.empty());
       primaryEpochs.clear();
       orderedTimelines.clear();
-      rebuilds = rebuilds.withoutConsent(rebuilds.givenUp());
+      rebuilds = rebuilds.withoutConsent(rebuilds.discardAllowed());
       nodes = nodes.updateAll(Node::withoutGrant);
       history.replaceAll(OperationRecord::supersede);
       resumeFailovers();
@@ -1385,8 +1385,8 @@ public record ClusterState(
 
     void beginDrill(Following f, SiteDrill drill, long atMillis) {
       operation = f.withDrill(Optional.of(drill));
-      giveUpData(
-          new OrderRebuild(drill.node(), RebuildReason.DRILL, RebuildGround.DRILL), true, atMillis);
+      discardData(
+          new OrderRebuild(drill.node(), RebuildReason.DRILL, RebuildJustification.DRILL), true, atMillis);
     }
 
     void endDrill(Following f) {

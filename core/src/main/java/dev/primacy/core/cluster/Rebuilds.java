@@ -10,10 +10,10 @@ import java.util.stream.Stream;
  * Which data a cluster has given up.
  *
  * @param history the last orders to rebuild a node, oldest first
- * @param givenUp the nodes whose own WAL an operator gave up at the end of a pause. That consent
+ * @param discardAllowed the nodes whose own WAL an operator gave up at the end of a pause. That consent
  *     ends when the node is in use again
  */
-public record Rebuilds(List<Ordered> history, List<NodeId> givenUp) {
+public record Rebuilds(List<Ordered> history, List<NodeId> discardAllowed) {
   public static final Rebuilds NONE = new Rebuilds(List.of(), List.of());
 
   private static final int KEPT = 32;
@@ -30,30 +30,30 @@ public record Rebuilds(List<Ordered> history, List<NodeId> givenUp) {
       long atMillis,
       NodeId node,
       RebuildReason reason,
-      RebuildGround ground,
+      RebuildJustification justification,
       Optional<DivergedWal> wal) {}
 
   public Rebuilds {
     history = List.copyOf(history);
-    givenUp = List.copyOf(givenUp);
+    discardAllowed = List.copyOf(discardAllowed);
   }
 
   Rebuilds with(Ordered next) {
-    return new Rebuilds(Stream.concat(history.stream(), Stream.of(next)).toList(), givenUp)
+    return new Rebuilds(Stream.concat(history.stream(), Stream.of(next)).toList(), discardAllowed)
         .withLast(KEPT);
   }
 
   Rebuilds withLast(int count) {
     return new Rebuilds(
-        history.subList(Math.max(0, history.size() - count), history.size()), givenUp);
+        history.subList(Math.max(0, history.size() - count), history.size()), discardAllowed);
   }
 
   Rebuilds withConsent(List<NodeId> nodes) {
     return new Rebuilds(
-        history, Stream.concat(givenUp.stream(), nodes.stream()).distinct().toList());
+        history, Stream.concat(discardAllowed.stream(), nodes.stream()).distinct().toList());
   }
 
   Rebuilds withoutConsent(List<NodeId> nodes) {
-    return new Rebuilds(history, givenUp.stream().filter(id -> !nodes.contains(id)).toList());
+    return new Rebuilds(history, discardAllowed.stream().filter(id -> !nodes.contains(id)).toList());
   }
 }

@@ -154,12 +154,12 @@ public sealed interface ReplicatedCommand {
   record OrderRebuild(
       NodeId node,
       RebuildReason reason,
-      RebuildGround ground,
+      RebuildJustification justification,
       int takenTimeline,
       Optional<DivergedWal> wal)
       implements ReplicatedCommand {
-    public OrderRebuild(NodeId node, RebuildReason reason, RebuildGround ground) {
-      this(node, reason, ground, 0, Optional.empty());
+    public OrderRebuild(NodeId node, RebuildReason reason, RebuildJustification justification) {
+      this(node, reason, justification, 0, Optional.empty());
     }
   }
 
@@ -177,14 +177,14 @@ public sealed interface ReplicatedCommand {
    */
   record BeginPause(Optional<NodeId> node, Pauses.Pause pause) implements ReplicatedCommand {}
 
-  /** Ends the pause of one node. With {@code givenUp}, it may lose WAL that the primary lacks. */
-  record ResumeNode(NodeId node, boolean givenUp) implements ReplicatedCommand {}
+  /** Ends the pause of one node. With {@code discardAllowed}, it may lose WAL that the primary lacks. */
+  record ResumeNode(NodeId node, boolean discardAllowed) implements ReplicatedCommand {}
 
-  /** Ends the pause of the whole cluster. The nodes in {@code givenUp} may lose their own WAL. */
-  record ResumeCluster(Optional<PromotedByHand> primary, List<NodeId> givenUp)
+  /** Ends the pause of the whole cluster. The nodes in {@code discardAllowed} may lose their own WAL. */
+  record ResumeCluster(Optional<PromotedByHand> primary, List<NodeId> discardAllowed)
       implements ReplicatedCommand {
     public ResumeCluster {
-      givenUp = List.copyOf(givenUp);
+      discardAllowed = List.copyOf(discardAllowed);
     }
 
     public ResumeCluster(Optional<PromotedByHand> primary) {

@@ -21,7 +21,7 @@ import java.util.Optional;
  * @param remoteApply whether a commit also waits until the synchronous standbys have replayed it
  * @param otherZone whether commits wait only for standbys outside the primary's zone ({@link
  *     ZonePromise})
- * @param replacesSickPrimary whether a primary with a sick volume or cable hands over
+ * @param replacesDegradedPrimary whether a primary with a degraded volume or network hands over
  * @param analyzes whether a new primary restores the counters of autovacuum
  */
 public record Policy(
@@ -34,7 +34,7 @@ public record Policy(
     Optional<Duration> isolationLimit,
     boolean remoteApply,
     boolean otherZone,
-    boolean replacesSickPrimary,
+    boolean replacesDegradedPrimary,
     boolean analyzes) {
 
   public static final Duration DEFAULT_ISOLATION_LIMIT = Duration.ofSeconds(30);
@@ -132,13 +132,13 @@ public record Policy(
     /**
      * How long a living node is waited for if giving it up would undo work, or would gain nothing.
      */
-    public Duration patience() {
+    public Duration busyTimeout() {
       return stuck.plus(stuck).plus(stuck); // multipliedBy() is slow
     }
 
     /** How long a lost host is waited for if writes would otherwise wait for a clone. */
     public Duration rebootTimeout() {
-      return patience().multipliedBy(10);
+      return busyTimeout().multipliedBy(10);
     }
 
     /** How long a failover waits for WAL that the limit on the lag allows it to lose. */
@@ -159,9 +159,9 @@ public record Policy(
    * Says when failovers that follow one another are slowed down.
    *
    * @param failovers how many automatic failovers in succession happen without a delay
-   * @param calm how long a primary must last to end the succession
+   * @param resetAfter how long a primary must last to end the succession
    */
-  public record Budget(int failovers, Duration calm) {
+  public record Budget(int failovers, Duration resetAfter) {
 
     public static final Budget DEFAULT = new Budget(5, Duration.ofMinutes(10));
 
@@ -169,8 +169,8 @@ public record Policy(
     private static final Duration LONGEST_DELAY = Duration.ofMinutes(1);
 
     public Budget {
-      if (failovers < 1 || !calm.isPositive()) {
-        throw new IllegalArgumentException(failovers + " failovers, calm after " + calm);
+      if (failovers < 1 || !resetAfter.isPositive()) {
+        throw new IllegalArgumentException(failovers + " failovers, reset after " + resetAfter);
       }
     }
 
@@ -185,7 +185,7 @@ public record Policy(
 
     /** A minute, but no longer than failovers are remembered. */
     public Duration longestDelay() {
-      return calm.compareTo(LONGEST_DELAY) < 0 ? calm : LONGEST_DELAY;
+      return resetAfter.compareTo(LONGEST_DELAY) < 0 ? resetAfter : LONGEST_DELAY;
     }
   }
 
@@ -247,11 +247,11 @@ public record Policy(
         isolationLimit,
         remoteApply,
         promised,
-        replacesSickPrimary,
+        replacesDegradedPrimary,
         analyzes);
   }
 
-  /** A policy that replaces a sick primary, and analyzes on a new one. */
+  /** A policy that replaces a degraded primary, and analyzes on a new one. */
   public Policy(
       int required,
       AsyncFallbackPolicy asyncFallback,

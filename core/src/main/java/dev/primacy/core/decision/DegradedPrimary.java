@@ -49,7 +49,7 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
 
   /** Why a degraded primary keeps its role. */
   public enum Obstacle {
-    /** {@code failover.when_sick} is false. */
+    /** {@code failover.when_degraded} is false. */
     SWITCHED_OFF,
     PAUSED,
     /** Commits wait for fewer standbys than they should, or for none. */
@@ -67,7 +67,7 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
   }
 
   private static final Duration HARMFUL = Duration.ofMillis(100);
-  // Longer than a day, so that a sickness that returns each night counts as one.
+  // Longer than a day, so that a degradation that returns each night counts as one.
   private static final Duration RELAPSE = Duration.ofHours(25);
   // A standby replays this much in a few seconds.
   private static final long LONGEST_REPLAY_BYTES = 256L << 20;
@@ -95,12 +95,12 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
     if (view.hasVerdict(Verdict.REFUSES_CLIENTS)) {
       return Optional.of(Fault.LOGINS);
     }
-    return Optional.of(Fault.LATENCY).filter(_ -> view.fitness().speedOf(node).isSick());
+    return Optional.of(Fault.LATENCY).filter(_ -> view.fitness().speedOf(node).isDegraded());
   }
 
   /** Returns the verdict that the failover records. */
   Verdict verdict() {
-    return fault == Fault.LATENCY ? Verdict.SICK : view.judgement().verdict();
+    return fault == Fault.LATENCY ? Verdict.DEGRADED : view.judgement().verdict();
   }
 
   /**
@@ -108,7 +108,7 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
    * and otherwise 15 s.
    */
   public Duration limit() {
-    return fault == Fault.STORAGE ? view.times().stuck() : view.times().patience().dividedBy(2);
+    return fault == Fault.STORAGE ? view.times().stuck() : view.times().busyTimeout().dividedBy(2);
   }
 
   /** Returns empty if the failover should begin. */
@@ -138,7 +138,7 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
 
   private Optional<Obstacle> findCost() {
     ClusterState state = view.state();
-    if (!state.policy().replacesSickPrimary()) {
+    if (!state.policy().replacesDegradedPrimary()) {
       return Optional.of(Obstacle.SWITCHED_OFF);
     }
     if (state.policy().required() == 0 || state.primaryEpochs().getLast().mayBeAsync()) {
@@ -167,7 +167,7 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
     return switch (fault) {
       case STORAGE -> true; // the verdict has waited for that
       case LOGINS -> view.fitness().clientProbeOf(node).lasting().compareTo(limit()) >= 0;
-      case LATENCY -> !view.fitness().speedOf(node).listSickParts(limit()).isEmpty();
+      case LATENCY -> !view.fitness().speedOf(node).listDegradedParts(limit()).isEmpty();
     };
   }
 
@@ -182,7 +182,7 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
             .anyMatch(volume -> volume.clientWait().compareTo(HARMFUL) >= 0);
     boolean losesPackets = speed.retransmits() && speed.commit().isPresent();
     return speed.commit().filter(latency -> latency.compareTo(HARMFUL) >= 0).isPresent()
-        || speed.listSickParts(limit()).stream()
+        || speed.listDegradedParts(limit()).stream()
             .anyMatch(slow -> slow.part() == Part.LINK ? losesPackets : waitsForStorage);
   }
 
@@ -199,7 +199,7 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
               && standbys
                   .map(view.fitness()::clientProbeOf)
                   .anyMatch(probe -> probe.hasSucceededFor(time));
-      case LATENCY -> findTakeover().filter(takeover -> isWell(takeover, time)).isPresent();
+      case LATENCY -> findTakeover().filter(takeover -> isHealthy(takeover, time)).isPresent();
     };
   }
 
@@ -259,14 +259,14 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
     return FailoverReadiness.of(view).flatMap(FailoverReadiness::takeover);
   }
 
-  /** Without W other well standbys, the successor's commits would wait for a sick node again. */
-  private boolean isWell(ExpectedTakeover takeover, Duration time) {
+  /** Without W other healthy standbys, the successor's commits would wait for a degraded node again. */
+  private boolean isHealthy(ExpectedTakeover takeover, Duration time) {
     NodeId next = takeover.candidate();
-    return isWell(next, time)
+    return isHealthy(next, time)
         && !mayBeLineBetweenZones()
         && view.fitness().listNewMajorDefects(next).isEmpty()
         && takeover.followers().stream()
-                .filter(id -> isWell(id, time) && isLinkWell(next, id))
+                .filter(id -> isHealthy(id, time) && isLinkHealthy(next, id))
                 .count()
             >= view.state().policy().required();
   }
@@ -284,7 +284,7 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
             .toList();
     return others.size() == 1
         && !others.contains(zoneOf(node))
-        && view.fitness().speedOf(node).listSickParts(Duration.ZERO).stream()
+        && view.fitness().speedOf(node).listDegradedParts(Duration.ZERO).stream()
             .allMatch(slow -> slow.part() == Part.LINK);
   }
 
@@ -292,10 +292,10 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
     return view.state().nodes().find(id).orElseThrow().settings().zone();
   }
 
-  private boolean isWell(NodeId id, Duration time) {
+  private boolean isHealthy(NodeId id, Duration time) {
     List<Measurement> volumes = view.fitness().speedOf(id).list(Part.VOLUME);
     return !volumes.isEmpty()
-        && volumes.stream().allMatch(m -> m.hasBeen(State.WELL, time))
+        && volumes.stream().allMatch(m -> m.hasBeen(State.HEALTHY, time))
         && !view.isStopPlanned(id)
         && !view.lacksFsync(id)
         && FailoverReadiness.keepsUp(view, id)
@@ -305,10 +305,10 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
   }
 
   /** Nodes on one host have no links at all. Otherwise a missing link is one without answers. */
-  private boolean isLinkWell(NodeId next, NodeId follower) {
+  private boolean isLinkHealthy(NodeId next, NodeId follower) {
     List<Measurement> links = view.fitness().speedOf(follower).list(Part.LINK);
     return (links.isEmpty() && view.fitness().speedOf(node).list(Part.LINK).isEmpty())
-        || links.stream().anyMatch(m -> m.leadsTo(next) && m.state() == State.WELL);
+        || links.stream().anyMatch(m -> m.leadsTo(next) && m.state() == State.HEALTHY);
   }
 
   /**
@@ -320,9 +320,9 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
       return view.judgement().evidence();
     }
     NodeSpeed own = view.fitness().speedOf(node);
-    List<Measurement> sick = own.listSickParts(limit());
+    List<Measurement> degraded = own.listDegradedParts(limit());
     List<Observation> evidence = new ArrayList<>();
-    sick.forEach(m ->
+    degraded.forEach(m ->
         evidence.add(
             buildObservation(
                 node, m.describe() + ", for " + Amounts.formatMillis(m.lasting().toMillis()))));
@@ -334,7 +334,7 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
           .filter(m ->
               !other.equals(node)
                   && !m.leadsTo(node)
-                  && sick.stream().anyMatch(s -> s.part() == m.part()))
+                  && degraded.stream().anyMatch(s -> s.part() == m.part()))
           .forEach(m -> evidence.add(buildObservation(other, m.describe())));
     }
     return evidence;
@@ -347,14 +347,14 @@ public record DegradedPrimary(ClusterView view, NodeId node, Fault fault) {
   }
 
   /**
-   * Whether the sickness has followed the primary role. The count of failovers is then kept, and
+   * Whether the degradation has followed the primary role. The count of failovers is then kept, and
    * with it {@link Obstacle#ALREADY_MOVED}.
    */
   public static boolean hasMoveFailed(ClusterView view) {
-    return findLastCause(Verdict.SICK, view.state())
+    return findLastCause(Verdict.DEGRADED, view.state())
         .map(EpochCause::node)
-        .flatMap(sick -> view.state().primary().filter(id -> !id.equals(sick)))
-        .flatMap(id -> view.fitness().speedOf(id).sinceSick())
+        .flatMap(degraded -> view.state().primary().filter(id -> !id.equals(degraded)))
+        .flatMap(id -> view.fitness().speedOf(id).sinceDegraded())
         .filter(ago -> ago.compareTo(RELAPSE) < 0 && view.hasOperationLasted(ago))
         .isPresent();
   }

@@ -118,8 +118,8 @@ public final class Failover {
    */
   private static Decision resetFailoverCountIfStable(ClusterView view) {
     ClusterState state = view.state();
-    boolean calm = view.hasOperationLasted(state.policy().budget().calm());
-    return calm && state.failovers() > 0 && !DegradedPrimary.hasMoveFailed(view)
+    boolean isStable = view.hasOperationLasted(state.policy().budget().resetAfter());
+    return isStable && state.failovers() > 0 && !DegradedPrimary.hasMoveFailed(view)
         ? new Commit(new ResumeFailovers())
         : new Hold(NoActionReason.PRIMARY_HEALTHY);
   }
@@ -238,7 +238,7 @@ public final class Failover {
             .flatMap(n -> view.findFreshReport(n).stream())
             .filter(r -> !view.hasDiscardedData(r))
             .anyMatch(r -> mayBecomeCandidate(view, begun, r) && r.facts().trouble().isEmpty());
-    return othersMayCome && !view.hasOperationLasted(view.times().patience());
+    return othersMayCome && !view.hasOperationLasted(view.times().busyTimeout());
   }
 
   /**
@@ -404,7 +404,7 @@ public final class Failover {
             .isPresent()
         // A start with much shared memory takes long, and the operator wants no other primary.
         && !view.hasOperationLasted(
-            view.state().isRestarting() ? view.times().patience() : view.times().stuck());
+            view.state().isRestarting() ? view.times().busyTimeout() : view.times().stuck());
   }
 
   /**
@@ -414,7 +414,7 @@ public final class Failover {
   private static boolean isPreferredReconnecting(
       ClusterView view, ChoosingPrimary begun, PrimaryChoice choice) {
     return choice.followers().size() < choice.required()
-        && !view.hasOperationLasted(view.times().patience())
+        && !view.hasOperationLasted(view.times().busyTimeout())
         && begun.preferred().filter(node -> isReconnecting(view, node)).isPresent();
   }
 
@@ -435,7 +435,7 @@ public final class Failover {
                 >= choice.required();
     return !begun.isPlanned()
         && !hasStandbys.test(choice.candidate())
-        && !view.hasOperationLasted(view.times().patience())
+        && !view.hasOperationLasted(view.times().busyTimeout())
         && left.stream().filter(view.state().nodes()::mayBePromoted).anyMatch(hasStandbys)
         && left.stream().anyMatch(n -> isReconnecting(view, n));
   }
@@ -557,7 +557,7 @@ public final class Failover {
 
   /** Whether the chosen node's agent or server has not answered once for a long time. */
   private static boolean isChosenNodeHung(ClusterView view) {
-    Duration limit = applyBackoff(view, view.times().patience());
+    Duration limit = applyBackoff(view, view.times().busyTimeout());
     return !view.hasVerdict(Verdict.DUPLICATE)
         && view.hasOperationLasted(limit)
         && view.suspectedSince()

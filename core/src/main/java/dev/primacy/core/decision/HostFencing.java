@@ -103,7 +103,7 @@ public final class HostFencing {
                 && report.obeys(view.state().epoch(), begun.index())
                 && (report.memory().goal() instanceof Goal.Stopped
                     || (report.server().lacksData()
-                        && view.hasOperationLasted(view.times().patience())))))
+                        && view.hasOperationLasted(view.times().busyTimeout())))))
         .orElse(!overdue && view.judgement().reachedByOthers());
   }
 

@@ -31,7 +31,7 @@ import java.util.stream.Stream;
 
 /**
  * Chooses the manager that should be the Raft leader while all clusters are healthy: preferably one
- * whose host is not sick and runs no primary.
+ * whose host is not degraded and runs no primary.
  *
  * <p>If the leader fails together with a primary, the failover must first wait for a Raft election.
  * A leadership transfer stops all decisions for a tenth of a second. So it is made rarely, and
@@ -71,21 +71,21 @@ public record LeaderPlacement(
     }
     long here = countPrimariesAt(leader, clusters);
     return eligible.stream()
-        .filter(manager -> hosts.containsKey(manager) && !isSick(manager, clusters))
+        .filter(manager -> hosts.containsKey(manager) && !isDegraded(manager, clusters))
         .min(Comparator.comparingLong(manager -> countPrimariesAt(manager, clusters)))
         // A transfer must at least halve the primaries on the leader's host. With many clusters, a
         // single failover must not move the leadership.
         .filter(best ->
-            isSick(leader, clusters) || (here > 0 && countPrimariesAt(best, clusters) * 2 <= here));
+            isDegraded(leader, clusters) || (here > 0 && countPrimariesAt(best, clusters) * 2 <= here));
   }
 
-  /** The Raft log may lie on the sick disk, and uses the sick cable. */
-  private boolean isSick(ManagerId manager, Collection<ClusterView> clusters) {
+  /** The Raft log may lie on the degraded disk, and uses the degraded network. */
+  private boolean isDegraded(ManagerId manager, Collection<ClusterView> clusters) {
     String host = hosts.getOrDefault(manager, "");
     return clusters.stream()
         .anyMatch(view ->
             view.state().nodes().byId().entrySet().stream()
-                .filter(node -> view.fitness().speedOf(node.getKey()).isSick())
+                .filter(node -> view.fitness().speedOf(node.getKey()).isDegraded())
                 .flatMap(node -> listAddresses(node.getValue().settings()))
                 .anyMatch(address -> isAt(address, host)));
   }

@@ -26,7 +26,7 @@ import dev.primacy.core.operation.Operation.Steady;
 import dev.primacy.core.operation.Operation.StoppingPrimary;
 import dev.primacy.core.order.CloneOptions;
 import dev.primacy.core.order.Goal;
-import dev.primacy.core.order.NodeToAsk;
+import dev.primacy.core.order.LeasePeer;
 import dev.primacy.core.preflight.AdoptionPreflight;
 import dev.primacy.core.preflight.ReleasePreflight;
 import dev.primacy.core.report.AgentReport;
@@ -407,7 +407,7 @@ public final class NodeGoals {
     return view.state().policy().lossInForce().limitsOnlyLag()
         && view.state().primaryEpochs().getLast().mayBeAsync()
         && view.hasOperationLasted(view.times().knownWalTimeout())
-        && !view.hasOperationLasted(view.times().patience())
+        && !view.hasOperationLasted(view.times().busyTimeout())
         && !isOldPrimaryPreferred(view, begun)
         && PrimaryChoiceResult.couldServeOnceFenced(view, begun);
   }
@@ -541,10 +541,10 @@ public final class NodeGoals {
   }
 
   /** Leaves no node out, because {@link ClusterState#isInFollowerCheckOf} relies on that. */
-  private static List<NodeToAsk> listNodesToAsk(ClusterState state) {
+  private static List<LeasePeer> listNodesToAsk(ClusterState state) {
     return state.nodes().byId().entrySet().stream()
         .map(e ->
-            new NodeToAsk(
+            new LeasePeer(
                 e.getKey(),
                 e.getValue().settings().replicationAddress(),
                 e.getValue().grant(),

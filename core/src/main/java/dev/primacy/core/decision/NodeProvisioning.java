@@ -2,7 +2,7 @@ package dev.primacy.core.decision;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Node;
-import dev.primacy.core.cluster.RebuildGround;
+import dev.primacy.core.cluster.RebuildJustification;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.cluster.ReplicatedCommand.Bootstrap;
@@ -171,10 +171,10 @@ public final class NodeProvisioning {
    * did create a server, its data belongs to no cluster, and an operator must deal with it.
    */
   private static boolean isBootstrapNodeLost(ClusterView view) {
-    Duration patience = view.times().patience().multipliedBy(2);
-    return view.hasOperationLasted(patience)
+    Duration busyTimeout = view.times().busyTimeout().multipliedBy(2);
+    return view.hasOperationLasted(busyTimeout)
         && view.observations(view.state().primaryEpochs().getLast().primary())
-            .isSilentFor(view.now(), patience);
+            .isSilentFor(view.now(), busyTimeout);
   }
 
   private static Optional<ReplicatedCommand> completeBootstrap(ClusterView view) {
@@ -324,14 +324,14 @@ public final class NodeProvisioning {
         preflight.needsConsent() && !isEmpty(view, id) && view.state().mayLoseData(id);
     return preflight.buildOrder(
         mayRewind ? determineRebuildReason(view, id) : RebuildReason.REQUESTED,
-        RebuildGround.REINIT);
+        RebuildJustification.REINIT);
   }
 
   /** Whether the primary will soon be confirmed without a standby. After that, a rewind will do. */
   private static boolean isFallbackDue(ClusterView view) {
     return view.state()
         .asyncFallbackDelay()
-        .filter(delay -> delay.compareTo(view.times().patience()) <= 0)
+        .filter(delay -> delay.compareTo(view.times().busyTimeout()) <= 0)
         .filter(delay -> !view.hasOperationLasted(delay.plus(view.times().stuck())))
         .isPresent();
   }

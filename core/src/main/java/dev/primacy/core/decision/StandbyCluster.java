@@ -101,7 +101,7 @@ public record StandbyCluster(ClusterView view, Following following) {
 
   /** Whether the node has diverged, and needs no further consent to give up that WAL. */
   public boolean mayRewind(NodeId id) {
-    return findFork(id).isPresent() && new RebuildPreflight(view, id).findGround().isPresent();
+    return findFork(id).isPresent() && new RebuildPreflight(view, id).findJustification().isPresent();
   }
 
   /** A second restore to the same point has the same fork, and gives up other commits. */
@@ -127,7 +127,7 @@ public record StandbyCluster(ClusterView view, Following following) {
 
   /**
    * Takes an order back if the source has been restored since, to a point before the fork. A
-   * rewind, or the clone after a failed one, would remove more than the order's ground covers.
+   * rewind, or the clone after a failed one, would remove more than the order's justification covers.
    */
   private Optional<ReplicatedCommand> withdrawRebuild() {
     return view.state().rebuilds().history().stream()
@@ -298,7 +298,7 @@ public record StandbyCluster(ClusterView view, Following following) {
     return findRebuild(id).isPresent()
         && !view.state().isInDrill(id)
         && !view.state().isOutOfService(id)
-        && !view.observations(id).isSilentFor(view.now(), view.times().patience());
+        && !view.observations(id).isSilentFor(view.now(), view.times().busyTimeout());
   }
 
   private Optional<RebuildReason> findRebuildReason(NodeId id) {

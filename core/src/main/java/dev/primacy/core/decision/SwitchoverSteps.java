@@ -102,7 +102,7 @@ public final class SwitchoverSteps {
    * the start, because a checkpoint could creep on for hours there.
    */
   private static boolean isLateBy(ClusterView view, Duration more) {
-    Duration limit = view.times().patience().multipliedBy(2).plus(more);
+    Duration limit = view.times().busyTimeout().multipliedBy(2).plus(more);
     return view.hasOperationLasted(limit)
         && (view.checkpointProgressAt()
                 .filter(at -> view.now().since(at).compareTo(limit) < 0)

@@ -28,7 +28,7 @@ import static dev.primacy.core.document.ConfigurationKeys.SOURCE_MAX_DATA_LOSS;
 import static dev.primacy.core.document.ConfigurationKeys.SOURCE_SLOT;
 import static dev.primacy.core.document.ConfigurationKeys.STANDBYS;
 import static dev.primacy.core.document.ConfigurationKeys.VERIFY_COMMAND;
-import static dev.primacy.core.document.ConfigurationKeys.WHEN_SICK;
+import static dev.primacy.core.document.ConfigurationKeys.WHEN_DEGRADED;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.primacy.core.config.AsyncFallbackPolicy;
@@ -82,7 +82,7 @@ public final class ConfigurationDocument {
     put(MAX_LAG_LAST_SEEN, policy.loss().maxLagLastSeen().map(Units::formatSize).orElse("auto"));
     put(MAX_DATA_LOSS, policy.loss().maxDataLoss().map(Units::formatSize).orElse("auto"));
     put(MAX_IN_A_ROW, String.valueOf(policy.budget().failovers()));
-    put(WHEN_SICK, String.valueOf(policy.replacesSickPrimary()));
+    put(WHEN_DEGRADED, String.valueOf(policy.replacesDegradedPrimary()));
     put(ANALYZE, String.valueOf(policy.analyzes()));
     put(ISOLATION_LIMIT, policy.isolationLimit().map(Units::formatTime).orElse("never"));
     put(FENCE, policy.loss().fence().name().toLowerCase(Locale.ROOT));
@@ -168,11 +168,11 @@ public final class ConfigurationDocument {
         loss,
         Policy.Times.forDelay(delay),
         loss.withDefaultLimit(required).leaseFor(delay),
-        new Policy.Budget(Integer.parseInt(getText(MAX_IN_A_ROW)), Policy.Budget.DEFAULT.calm()),
+        new Policy.Budget(Integer.parseInt(getText(MAX_IN_A_ROW)), Policy.Budget.DEFAULT.resetAfter()),
         Units.parseTime(getText(ISOLATION_LIMIT)),
         Boolean.parseBoolean(getText(REMOTE_APPLY)),
         Boolean.parseBoolean(getText(OTHER_ZONE)),
-        Boolean.parseBoolean(getText(WHEN_SICK)),
+        Boolean.parseBoolean(getText(WHEN_DEGRADED)),
         Boolean.parseBoolean(getText(ANALYZE)));
   }
 

@@ -19,7 +19,7 @@ public final class ConfigurationKeys {
   public static final String MAX_IN_A_ROW = "failover.max_in_a_row";
   public static final String ISOLATION_LIMIT = "failover.isolation_limit";
   public static final String FENCE = "failover.fence";
-  public static final String WHEN_SICK = "failover.when_sick";
+  public static final String WHEN_DEGRADED = "failover.when_degraded";
   public static final String ANALYZE = "failover.analyze";
   public static final String STANDBYS = "synchronous.standbys";
   public static final String FALLBACK = "synchronous.fallback";
@@ -88,7 +88,7 @@ public final class ConfigurationKeys {
     types.put(MAX_LAG_LAST_SEEN, ValueType.ofWords("auto").or(ValueType.SIZE));
     types.put(MAX_DATA_LOSS, ValueType.ofWords("auto").or(ValueType.SIZE));
     types.put(MAX_IN_A_ROW, ValueType.ofNumber(1, 1_000_000));
-    types.put(WHEN_SICK, ValueType.SWITCH);
+    types.put(WHEN_DEGRADED, ValueType.SWITCH);
     types.put(ANALYZE, ValueType.SWITCH);
     types.put(
         ISOLATION_LIMIT,

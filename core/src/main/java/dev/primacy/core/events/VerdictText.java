@@ -49,9 +49,9 @@ public final class VerdictText {
                   .map(_ -> ", because its lease had expired")
                   .orElse("");
       case NOT_FOLLOWED -> "no standby can connect to " + node;
-      case SICK ->
+      case DEGRADED ->
           node
-              + " is sick"
+              + " is degraded"
               + findObservation(cause, Observation.Seen.MEASURED)
                   .map(first -> ": " + first.detail())
                   .orElse("");

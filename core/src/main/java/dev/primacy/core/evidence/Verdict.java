@@ -55,8 +55,8 @@ public enum Verdict {
    * acknowledge its first commit.
    */
   NOT_FOLLOWED,
-  /** Its volume or cable has been slow without load, beside standbys that are well. */
-  SICK,
+  /** Its volume or network has been slow without load, beside standbys that are healthy. */
+  DEGRADED,
   /** There are no observations of it. */
   UNKNOWN
 }

@@ -3,7 +3,7 @@ package dev.primacy.core.node;
 import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.core.effect.LongRunningEffects;
 import dev.primacy.core.order.Lease;
-import dev.primacy.core.order.NodeToAsk;
+import dev.primacy.core.order.LeasePeer;
 import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.report.AgentMemory;
 import dev.primacy.core.report.AgentReport;
@@ -34,7 +34,7 @@ public sealed interface AgentAction {
   record Perform(LocalEffect effect) implements AgentAction {}
 
   /** End the running effect early. Only {@link LongRunningEffects} are given up. */
-  record GiveUp() implements AgentAction {}
+  record CancelEffect() implements AgentAction {}
 
   /** Send this report to every manager. */
   record Publish(AgentReport report) implements AgentAction {}
@@ -52,7 +52,7 @@ public sealed interface AgentAction {
    * @param primary {@code host:port} of this node's server, where the other agents answer
    * @param accepted the stamp of this node's order
    */
-  record AskNodes(String primary, List<NodeToAsk> nodes, OrderStamp accepted, MonoTime asked)
+  record AskNodes(String primary, List<LeasePeer> nodes, OrderStamp accepted, MonoTime asked)
       implements AgentAction {}
 
   /** Send {@link AgentEvent.TimePassed} at this time. Each request replaces the one before. */

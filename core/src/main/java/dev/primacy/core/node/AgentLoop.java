@@ -5,7 +5,7 @@ import static dev.primacy.core.safeguard.Safeguard.SAVE_BEFORE_ACTING;
 
 import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.core.effect.LongRunningEffects;
-import dev.primacy.core.node.AgentAction.GiveUp;
+import dev.primacy.core.node.AgentAction.CancelEffect;
 import dev.primacy.core.node.AgentAction.KeepLease;
 import dev.primacy.core.node.AgentAction.Observe;
 import dev.primacy.core.node.AgentAction.Perform;
@@ -162,8 +162,8 @@ public final class AgentLoop {
   }
 
   /** Whether the next step is a clone that failed so often that the agent no longer tries it. */
-  public boolean hasGivenUpClone() {
-    return retries.hasGivenUp(step);
+  public boolean hasExhaustedCloneRetries() {
+    return retries.isExhausted(step);
   }
 
   private void acceptOrder(Order order, MonoTime now) {
@@ -347,7 +347,7 @@ public final class AgentLoop {
 
   private void observeOrWait(MonoTime now, List<AgentAction> actions) {
     if (acting.filter(a -> controller.isPointless(a.effect())).isPresent()) {
-      actions.add(new GiveUp());
+      actions.add(new CancelEffect());
     }
     boolean isBlocked =
         observing

@@ -30,7 +30,7 @@ import dev.primacy.core.node.NodeControllerResult.Why;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.order.Incarnation;
 import dev.primacy.core.order.Lease;
-import dev.primacy.core.order.NodeToAsk;
+import dev.primacy.core.order.LeasePeer;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.report.AgentMemory;
 import dev.primacy.core.report.AgentReport;
@@ -65,7 +65,7 @@ public final class NodeController {
    * How long the agent waits for a data directory that is missing or was exchanged, before it acts
    * on it.
    */
-  public static final Duration DATA_PATIENCE = Policy.Times.DEFAULT.patience();
+  public static final Duration DATA_PATIENCE = Policy.Times.DEFAULT.busyTimeout();
 
   private static final ObservedServer DATA_MISSED =
       new Unusable(
@@ -76,7 +76,7 @@ public final class NodeController {
   private final NodeSettings settings;
   private final long agentIncarnation;
   private final Safeguards safeguards;
-  private final Duration dataPatience;
+  private final Duration dataTimeout;
 
   private AgentMemory memory;
   private Optional<Order> offered = Optional.empty();
@@ -118,7 +118,7 @@ public final class NodeController {
   /**
    * A controller for the simulator only, with its own timing and with some safeguards switched off.
    *
-   * @param dataPatience how long the agent waits for missing data
+   * @param dataTimeout how long the agent waits for missing data
    */
   public NodeController(
       NodeId node,
@@ -126,7 +126,7 @@ public final class NodeController {
       AgentMemory memory,
       Optional<Lease> lease,
       long agentIncarnation,
-      Duration dataPatience,
+      Duration dataTimeout,
       Safeguards safeguards) {
     this.node = node;
     this.settings = settings;
@@ -134,7 +134,7 @@ public final class NodeController {
     this.lease = lease;
     this.agentIncarnation = agentIncarnation;
     this.proofs = new LeadershipProofs(agentIncarnation);
-    this.dataPatience = dataPatience;
+    this.dataTimeout = dataTimeout;
     this.safeguards = safeguards;
   }
 
@@ -180,8 +180,8 @@ public final class NodeController {
 
   /** Returns the question to the other nodes, if no manager has renewed the lease in time. */
   Optional<AgentAction.AskNodes> askNodesIfDue(ObservedServer server, MonoTime now) {
-    List<NodeToAsk> all = primaryGoal().map(Goal.BePrimary::nodes).orElse(List.of());
-    Optional<NodeToAsk> own = all.stream().filter(n -> n.node().equals(node)).findFirst();
+    List<LeasePeer> all = primaryGoal().map(Goal.BePrimary::nodes).orElse(List.of());
+    Optional<LeasePeer> own = all.stream().filter(n -> n.node().equals(node)).findFirst();
     if (own.isEmpty()
         || !(server instanceof Primary
             || server instanceof Unresponsive
@@ -279,7 +279,7 @@ public final class NodeController {
   private boolean isAwaitingData(MonoTime now) {
     return safeguards.isOn(WAIT_FOR_DATA_DIRECTORY)
         && dataMissingSince
-            .filter(since -> now.since(since).compareTo(dataPatience) < 0)
+            .filter(since -> now.since(since).compareTo(dataTimeout) < 0)
             .isPresent();
   }
 

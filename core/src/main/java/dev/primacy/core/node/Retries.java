@@ -83,7 +83,7 @@ final class Retries {
   }
 
   /** Whether the next step is a clone that the agent no longer tries. */
-  boolean hasGivenUp(NodeControllerResult step) {
+  boolean isExhausted(NodeControllerResult step) {
     return failedClones >= MAX_CLONE_ATTEMPTS
         && step instanceof NodeControllerResult.Do(var effect)
         && isFailedClone(effect);
@@ -91,7 +91,7 @@ final class Retries {
 
   /** Adds to the facts that the agent has given up a clone, which nothing else would show. */
   LocalFacts addCloneFailure(NodeControllerResult step, LocalFacts facts) {
-    return hasGivenUp(step)
+    return isExhausted(step)
         ? facts.withTrouble(
             ("the agent gave up after %d attempts; remove the cause, then restart the"
                     + " agent; last error: %s")

@@ -271,7 +271,7 @@ public final class FailureDetector {
       NodeObservations observations,
       MonoTime since,
       List<Observation> own,
-      ObservationsByOthers others) {
+      PeerObservations others) {
     Verdict verdict;
     if (others.wasAnyManagerAnswered()) {
       verdict = Verdict.AGENT_SILENT;
@@ -279,7 +279,7 @@ public final class FailureDetector {
       verdict = Verdict.CUT_OFF;
     } else if (others.wereMostProbesRefused()) {
       verdict = Verdict.CRASHED;
-    } else if (isSilentForLong(observations, since) && isGivenUp(others)) {
+    } else if (isSilentForLong(observations, since) && isUnreachableForOthers(others)) {
       verdict = others.didMostProbesFindItMute() ? Verdict.FROZEN : Verdict.UNREACHABLE;
     } else {
       verdict = Verdict.SUSPECTED;
@@ -289,11 +289,11 @@ public final class FailureDetector {
 
   /** Decides when the agent is alive but gets no answer from its server. */
   private VerdictWithEvidence judgeUnresponsive(
-      MonoTime since, List<Observation> own, ObservationsByOthers others) {
+      MonoTime since, List<Observation> own, PeerObservations others) {
     Verdict verdict;
     if (others.wasAnyManagerAnswered() || others.isHeardByAnyStandby()) {
       verdict = Verdict.OVERLOADED;
-    } else if (now.since(since).compareTo(times.silent()) >= 0 && isGivenUp(others)) {
+    } else if (now.since(since).compareTo(times.silent()) >= 0 && isUnreachableForOthers(others)) {
       verdict = Verdict.FROZEN;
     } else {
       verdict = Verdict.SUSPECTED;
@@ -310,12 +310,12 @@ public final class FailureDetector {
         : now.since(since).compareTo(times.silent().multipliedBy(2)) >= 0;
   }
 
-  private boolean isGivenUp(ObservationsByOthers others) {
+  private boolean isUnreachableForOthers(PeerObservations others) {
     return others.wereMostProbesUnanswered() && others.haveAllStandbyProbesFailed();
   }
 
-  private ObservationsByOthers collectOthersObservations(NodeId suspect, MonoTime since) {
-    return new ObservationsByOthers(
+  private PeerObservations collectOthersObservations(NodeId suspect, MonoTime since) {
+    return new PeerObservations(
         observationsByNode, suspect, times, now, since, managers, safeguards);
   }
 

@@ -27,7 +27,7 @@ import java.util.TreeMap;
  * @param highWaterMark the highest values that any report gave for its memory and its WAL
  * @param restoredEnrolmentIndex the enrolment index of a memory that once reported less than {@code
  *     highWaterMark}. Such a host was restored from an older copy, and counts as restored until its
- *     agent enrols anew. Empty if there was none
+ *     agent enrols again. Empty if there was none
  * @param unenrolledSince since when an agent has reported that it found no state file; empty if it
  *     has one, or gave it up itself
  * @param probes the newest probe of each manager

@@ -102,7 +102,7 @@ public record StreamProgress(
       boolean wasTried = hasLasted(Optional.of(orderedSince), policy.times().grace(), reportedAt);
       return wasTried || fallbacks == 0 ? fallbacks + 1 : fallbacks;
     }
-    return isSteadyFor(policy.budget().calm(), now) ? 0 : fallbacks;
+    return isSteadyFor(policy.budget().resetAfter(), now) ? 0 : fallbacks;
   }
 
   public boolean isSteadyFor(Duration time, MonoTime now) {

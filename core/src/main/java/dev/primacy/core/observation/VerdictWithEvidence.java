@@ -58,7 +58,7 @@ public record VerdictWithEvidence(
   }
 
   static VerdictWithEvidence of(
-      Verdict verdict, List<Observation> own, ObservationsByOthers others) {
+      Verdict verdict, List<Observation> own, PeerObservations others) {
     List<Observation> all = new ArrayList<>(own);
     all.addAll(others.collectEvidence());
     return new VerdictWithEvidence(verdict, all, others.wasReachedByAnyone());

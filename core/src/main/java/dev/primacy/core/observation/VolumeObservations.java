@@ -70,7 +70,7 @@ public record VolumeObservations(
     return listFailed(now, times).stream()
         .filter(volume ->
             volume.clientWait().compareTo(halveStuck(times)) >= 0
-                || (volume.isEssential() && volume.isStalledFor(times.patience())))
+                || (volume.isEssential() && volume.isStalledFor(times.busyTimeout())))
         .toList();
   }
 

@@ -125,7 +125,7 @@ public sealed interface Goal {
       Optional<Duration> isolationLimit,
       boolean remoteApply,
       List<OrderedTimeline> skipped,
-      List<NodeToAsk> nodes)
+      List<LeasePeer> nodes)
       implements Goal {
     public BePrimary {
       skipped = List.copyOf(skipped);

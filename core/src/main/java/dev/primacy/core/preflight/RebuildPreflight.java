@@ -2,7 +2,7 @@ package dev.primacy.core.preflight;
 
 import dev.primacy.core.candidate.TimelineNumbers;
 import dev.primacy.core.cluster.Node;
-import dev.primacy.core.cluster.RebuildGround;
+import dev.primacy.core.cluster.RebuildJustification;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand.OrderRebuild;
 import dev.primacy.core.id.NodeId;
@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Finds the ground on which the managers may replace a node's data without asking. If there is
+ * Finds the justification with which the managers may replace a node's data without asking. If there is
  * none, the node keeps them (decision 0053).
  */
 public record RebuildPreflight(ClusterView view, NodeId node) {
@@ -32,15 +32,15 @@ public record RebuildPreflight(ClusterView view, NodeId node) {
   /** The history that the node has to follow, and where its WAL ends. */
   private record Target(Lineage lineage, Lsn end) {}
 
-  /** Returns the order to rebuild the node; empty if there is no ground for it. */
+  /** Returns the order to rebuild the node; empty if there is no justification for it. */
   public Optional<OrderRebuild> buildOrder(RebuildReason reason) {
-    return findGround().map(ground -> buildOrder(reason, ground));
+    return findJustification().map(justification -> buildOrder(reason, justification));
   }
 
-  /** Returns the order for a ground that the caller has, such as an operator's request. */
-  public OrderRebuild buildOrder(RebuildReason reason, RebuildGround ground) {
+  /** Returns the order for a justification that the caller has, such as an operator's request. */
+  public OrderRebuild buildOrder(RebuildReason reason, RebuildJustification justification) {
     return new OrderRebuild(
-        node, reason, ground, TimelineNumbers.findHighestUnlogged(view, node), findDivergedWal());
+        node, reason, justification, TimelineNumbers.findHighestUnlogged(view, node), findDivergedWal());
   }
 
   /** Whether the node cannot follow, and keeps its data until an operator gives them up. */
@@ -48,7 +48,7 @@ public record RebuildPreflight(ClusterView view, NodeId node) {
     return !view.state().isObserved(node)
         && !isOrdered()
         && (wasStartedAsPrimary() || findDivergedWal().isPresent())
-        && findGround().isEmpty();
+        && findJustification().isEmpty();
   }
 
   private boolean isOrdered() {
@@ -98,22 +98,22 @@ public record RebuildPreflight(ClusterView view, NodeId node) {
   }
 
   /** Returns what allows a rebuild now; empty if nothing does. */
-  public Optional<RebuildGround> findGround() {
-    if (view.state().rebuilds().givenUp().contains(node)) {
-      return Optional.of(RebuildGround.RESUME);
+  public Optional<RebuildJustification> findJustification() {
+    if (view.state().rebuilds().discardAllowed().contains(node)) {
+      return Optional.of(RebuildJustification.RESUME);
     }
     if (findAbsent().isPresent() && !wasStartedAsPrimary()) {
-      return Optional.of(RebuildGround.NO_DATA);
+      return Optional.of(RebuildJustification.NO_DATA);
     }
     return view.runningStandby(node)
-        .flatMap(standby -> findTarget(standby).flatMap(target -> findGround(standby, target)));
+        .flatMap(standby -> findTarget(standby).flatMap(target -> findJustification(standby, target)));
   }
 
-  private Optional<RebuildGround> findGround(Standby standby, Target target) {
+  private Optional<RebuildJustification> findJustification(Standby standby, Target target) {
 
     Position end = findEndOfCommits(standby);
     if (target.lineage().contains(standby.end()) || target.lineage().contains(end)) {
-      return Optional.of(RebuildGround.PRIMARY_HAS_ALL);
+      return Optional.of(RebuildJustification.PRIMARY_HAS_ALL);
     }
     DivergedWal wal = compare(standby, target).orElseThrow();
     Timeline shared = wal.fork().timeline();
@@ -127,26 +127,26 @@ public record RebuildPreflight(ClusterView view, NodeId node) {
     if ((isLeftBehind
             && other.getFirst().isOrdered()
             && other.getFirst().hasPossibleLoss(PossibleLoss.NONE))
-        || view.safeguards().isOff(Safeguard.REBUILD_NEEDS_GROUND)) {
-      return Optional.of(RebuildGround.NEVER_ACKNOWLEDGED);
+        || view.safeguards().isOff(Safeguard.REBUILD_NEEDS_JUSTIFICATION)) {
+      return Optional.of(RebuildJustification.NEVER_ACKNOWLEDGED);
     }
     return view.state().isStandbyCluster()
-        ? findGroundOfStandbyCluster(wal, isLeftBehind)
+        ? findJustificationOfStandbyCluster(wal, isLeftBehind)
         : findReplacingPromotion(end.timeline(), own, other)
-            .flatMap(promotion -> findGroundOfFailover(promotion, wal));
+            .flatMap(promotion -> findJustificationOfFailover(promotion, wal));
   }
 
   /**
    * What the source's operator has allowed does not count here, where the last copy may be. WAL
    * that this site has handed over is known to hold acknowledged commits.
    */
-  private Optional<RebuildGround> findGroundOfStandbyCluster(
+  private Optional<RebuildJustification> findJustificationOfStandbyCluster(
       DivergedWal wal, boolean isLeftBehind) {
     Operation.Following following = view.state().following().orElseThrow();
     if (following.acceptedForks().contains(wal.fork().lsn())) {
-      return Optional.of(RebuildGround.SITE_FOLLOW);
+      return Optional.of(RebuildJustification.SITE_FOLLOW);
     }
-    return Optional.of(RebuildGround.SOURCE_LIMIT)
+    return Optional.of(RebuildJustification.SOURCE_LIMIT)
         .filter(_ ->
             isLeftBehind
                 && wal.bytes() <= view.state().source().maxDataLoss()
@@ -172,18 +172,18 @@ public record RebuildPreflight(ClusterView view, NodeId node) {
   }
 
   /** A failover can only estimate its loss. Now the real amount is compared with the limit. */
-  private Optional<RebuildGround> findGroundOfFailover(Timeline promotion, DivergedWal wal) {
+  private Optional<RebuildJustification> findJustificationOfFailover(Timeline promotion, DivergedWal wal) {
     if (promotion.hasPossibleLoss(PossibleLoss.WITHIN_LIMIT)) {
       long limit = view.state().policy().lossInForce().maxDataLoss().orElse(Long.MAX_VALUE);
-      return Optional.of(RebuildGround.FAILOVER_LIMIT).filter(_ -> wal.bytes() <= limit);
+      return Optional.of(RebuildJustification.FAILOVER_LIMIT).filter(_ -> wal.bytes() <= limit);
     }
     return Optional.of(
         promotion.hasPossibleLoss(PossibleLoss.NONE)
-            ? RebuildGround.NEVER_ACKNOWLEDGED
-            : RebuildGround.LOSS_ACCEPTED);
+            ? RebuildJustification.NEVER_ACKNOWLEDGED
+            : RebuildJustification.LOSS_ACCEPTED);
   }
 
-  /** The rest of the node's WAL holds no commit, and so needs no other ground. */
+  /** The rest of the node's WAL holds no commit, and so needs no other justification. */
   private Position findEndOfCommits(Standby standby) {
     return view.findFreshReport(node)
         .flatMap(report -> report.facts().noCommitAfter())

@@ -25,10 +25,10 @@ import java.util.stream.Stream;
  *
  * @param node the node whose pause ends; empty for the pause of the cluster
  * @param wantedPrimary a node that the operator has promoted by hand, and wants to keep as primary
- * @param givenUp the nodes on which the operator gives up whatever the primary lacks
+ * @param discardAllowed the nodes on which the operator gives up whatever the primary lacks
  */
 public record ResumePreflight(
-    ClusterView view, Optional<NodeId> node, Optional<NodeId> wantedPrimary, List<NodeId> givenUp) {
+    ClusterView view, Optional<NodeId> node, Optional<NodeId> wantedPrimary, List<NodeId> discardAllowed) {
 
   /** What was found on one node. */
   public enum Finding {
@@ -68,7 +68,7 @@ public record ResumePreflight(
   }
 
   public ResumePreflight {
-    givenUp = List.copyOf(givenUp);
+    discardAllowed = List.copyOf(discardAllowed);
     wantedPrimary = wantedPrimary.filter(_ -> !view.state().isStandbyCluster());
   }
 
@@ -116,7 +116,7 @@ public record ResumePreflight(
 
   /** To resume without a silent node is no consent to lose whatever it may turn out to hold. */
   private boolean losesOwnWal(NodeId id) {
-    return givenUp.contains(id)
+    return discardAllowed.contains(id)
         && !view.state().isStandbyCluster()
         && (node.isPresent() || !view.state().isOutOfService(id))
         && (findManualPromotion().isPresent()
@@ -128,7 +128,7 @@ public record ResumePreflight(
   public boolean passes(NodeId id) {
     Finding finding = checkNode(id);
     return finding.isSafe()
-        || (givenUp.contains(id)
+        || (discardAllowed.contains(id)
             && wantedPrimary.filter(id::equals).isEmpty()
             && finding != Finding.FOREIGN_DATA
             && finding != Finding.OLD_PRIMARY_UNCONTROLLED);

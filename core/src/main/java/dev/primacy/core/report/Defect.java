@@ -4,9 +4,9 @@ package dev.primacy.core.report;
  * Something that makes a node a worse primary, whatever WAL it holds.
  *
  * @param subject what is affected, in words that are the same on each host; may be empty
- * @param cure the statements that adapt the database to this host; empty if there are none
+ * @param fix the statements that adapt the database to this host; empty if there are none
  */
-public record Defect(Kind kind, String subject, String cure) {
+public record Defect(Kind kind, String subject, String fix) {
   /** How much a defect counts. A node with more than minor ones is unfit. */
   public enum Weight {
     /** As primary, the node would damage data or crash. */

@@ -205,7 +205,7 @@ public enum Safeguard {
   DISCARD_VOIDS_DATA,
 
   /** A node's own WAL is given up only with a proof, within a limit, or with consent. */
-  REBUILD_NEEDS_GROUND,
+  REBUILD_NEEDS_JUSTIFICATION,
   /** A standby's copy of a replication slot advances only as far as the primary's slot. */
   SLOT_COPY_FOLLOWS_ORIGINAL,
   /** The agent stops a server immediately if its shutdown makes no progress. */

@@ -35,20 +35,20 @@ public record Measurement(
   /** The judgement of the tests. */
   public enum State {
     /** Nearly all tests were quick. */
-    WELL,
-    /** It is neither well nor slow. */
+    HEALTHY,
+    /** It is neither healthy nor slow. */
     UNCLEAR,
     /** It is slow, and its work explains that. */
     BUSY,
     /** It is slow, and its work is unknown. */
     SLOW,
     /** It is slow although it does little work. */
-    SICK
+    DEGRADED
   }
 
   /** Whether it is slow, for whatever reason. */
   public boolean isSlow() {
-    return state != State.WELL && state != State.UNCLEAR;
+    return state != State.HEALTHY && state != State.UNCLEAR;
   }
 
   /** Whether it has been in this state for so long. */

@@ -11,13 +11,13 @@ import java.util.Optional;
  *
  * @param commit how long a commit takes, with its wait for standbys; empty on a standby, and while
  *     no application writes or waits for a disk
- * @param sinceSick how long ago the node was last sick; empty if this agent has never found that
+ * @param sinceDegraded how long ago the node was last degraded; empty if this agent has never found that
  * @param retransmits whether the host's open TCP connections keep losing packets
  */
 public record NodeSpeed(
     List<Measurement> measurements,
     Optional<Duration> commit,
-    Optional<Duration> sinceSick,
+    Optional<Duration> sinceDegraded,
     boolean retransmits) {
 
   public static final NodeSpeed UNKNOWN =
@@ -33,25 +33,25 @@ public record NodeSpeed(
   }
 
   /**
-   * Returns what has been sick for so long, and is this node's own fault. A link has two ends, so
-   * links count only if there are several and all are sick.
+   * Returns what has been degraded for so long, and is this node's own fault. A link has two ends, so
+   * links count only if there are several and all are degraded.
    */
-  public List<Measurement> listSickParts(Duration limit) {
+  public List<Measurement> listDegradedParts(Duration limit) {
     List<Measurement> links = list(Part.LINK);
-    boolean isOwnCable =
-        links.size() > 1 && links.stream().allMatch(m -> m.hasBeen(State.SICK, limit));
+    boolean isOwnNetwork =
+        links.size() > 1 && links.stream().allMatch(m -> m.hasBeen(State.DEGRADED, limit));
     return measurements.stream()
-        .filter(m -> m.hasBeen(State.SICK, limit) && (m.part() == Part.VOLUME || isOwnCable))
+        .filter(m -> m.hasBeen(State.DEGRADED, limit) && (m.part() == Part.VOLUME || isOwnNetwork))
         .toList();
   }
 
-  /** Whether the node has a sick volume or cable now. */
-  public boolean isSick() {
-    return !listSickParts(Duration.ZERO).isEmpty();
+  /** Whether the node has a degraded volume or network now. */
+  public boolean isDegraded() {
+    return !listDegradedParts(Duration.ZERO).isEmpty();
   }
 
   /** Whether the node is slow, and no load is known that would explain it. */
   public boolean isSlowWithoutLoad() {
-    return isSick() || list(Part.VOLUME).stream().anyMatch(m -> m.state() == State.SLOW);
+    return isDegraded() || list(Part.VOLUME).stream().anyMatch(m -> m.state() == State.SLOW);
   }
 }

@@ -18,7 +18,7 @@ final class SpeedHistory {
 
   private static final Duration SLOW_ABOVE_USUAL = Duration.ofMillis(50);
   private static final Duration WELL_ABOVE_USUAL = Duration.ofMillis(20);
-  // A distant node may be slow by nature. A volume that takes longer was already sick at the start.
+  // A distant node may be slow by nature. A volume that takes longer was already degraded at the start.
   private static final Duration LONGEST_USUAL_WRITE = Duration.ofMillis(25);
   private static final int FEWEST_SAMPLES = 6;
   private static final int FEWEST_LOSSES = 5;
@@ -67,7 +67,7 @@ final class SpeedHistory {
     return !isDown()
         && (!lostInARow.isEmpty()
             || timeByMinute.isEmpty()
-            || (state != State.WELL && !samples.isEmpty())
+            || (state != State.HEALTHY && !samples.isEmpty())
             || (!samples.isEmpty() && isBad(samples.getLast())));
   }
 
@@ -114,17 +114,17 @@ final class SpeedHistory {
     if (samples.size() >= FEWEST_SAMPLES
         && (lost >= FEWEST_LOSSES || exceedsUsual(median, SLOW_ABOVE_USUAL))) {
       return averageWorkWhileBad()
-          .map(work -> work.isLittle(part, highest) && !isExcused ? State.SICK : State.BUSY)
+          .map(work -> work.isLittle(part, highest) && !isExcused ? State.DEGRADED : State.BUSY)
           .orElse(State.SLOW);
     }
     long late = times.stream().filter(time -> exceedsUsual(time, WELL_ABOVE_USUAL)).count();
-    return lost == 0 && late * 5 <= times.size() ? State.WELL : State.UNCLEAR;
+    return lost == 0 && late * 5 <= times.size() ? State.HEALTHY : State.UNCLEAR;
   }
 
-  /** A sickness stays in the window after its end, and that time must not count. */
+  /** A degradation stays in the window after its end, and that time must not count. */
   private Duration computeLasting(MonoTime now) {
     MonoTime confirmed =
-        state == State.WELL
+        state == State.HEALTHY
             ? now
             : samples.reversed().stream()
                 .filter(this::isBad)
@@ -137,9 +137,9 @@ final class SpeedHistory {
   /** The usual time is the lower quartile of a day, so that hours of load do not raise it. */
   private void learnUsualTime(Duration median, MonoTime now) {
     // A link that stays slow for a day has probably got another route.
-    boolean isNewlySick = state == State.SICK && now.since(stateSince).toDays() < 1;
+    boolean isNewlyDegraded = state == State.DEGRADED && now.since(stateSince).toDays() < 1;
     if (now.isBefore(nextMinute)
-        || isNewlySick
+        || isNewlyDegraded
         || (part == Part.VOLUME && median.compareTo(LONGEST_USUAL_WRITE) > 0)) {
       return;
     }

@@ -27,7 +27,7 @@ public final class SpeedMeter {
   private final SortedMap<String, SpeedHistory> links = new TreeMap<>();
   private final Deque<Commit> commits = new ArrayDeque<>();
   private final Deque<MonoTime> retransmissions = new ArrayDeque<>();
-  private Optional<MonoTime> sickAt = Optional.empty();
+  private Optional<MonoTime> degradedAt = Optional.empty();
 
   /**
    * @param window how long a test of a volume or a commit counts; it should hold about ten. A
@@ -62,7 +62,7 @@ public final class SpeedMeter {
     retransmissions.add(now);
   }
 
-  /** Whether the link to this node should be tested often, because it is new or not well. */
+  /** Whether the link to this node should be tested often, because it is new or not healthy. */
   public boolean needsCloserLook(String node) {
     SpeedHistory link = links.get(node);
     return link == null || link.needsCloserLook();
@@ -77,14 +77,14 @@ public final class SpeedMeter {
     List<Measurement> all = new ArrayList<>();
     volumes.values().forEach(volume -> volume.measure(now, isAnyBusy).ifPresent(all::add));
     links.values().forEach(link -> link.measure(now, false).ifPresent(all::add));
-    if (new NodeSpeed(all, Optional.empty(), Optional.empty(), false).isSick()) {
-      sickAt = Optional.of(now);
+    if (new NodeSpeed(all, Optional.empty(), Optional.empty(), false).isDegraded()) {
+      degradedAt = Optional.of(now);
     }
     retransmissions.removeIf(at -> now.since(at).compareTo(window) > 0);
     return new NodeSpeed(
         all,
         averageCommits(now),
-        sickAt.map(now::since),
+        degradedAt.map(now::since),
         retransmissions.size() >= MIN_RETRANSMISSION_ROUNDS);
   }
 

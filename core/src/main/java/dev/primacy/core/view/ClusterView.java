@@ -182,7 +182,7 @@ public record ClusterView(
 
   /** How long the managers wait for the state file of a known node's agent; 30 s by default. */
   public Duration stateFileTimeout() {
-    return times.patience();
+    return times.busyTimeout();
   }
 
   /**
@@ -479,7 +479,7 @@ public record ClusterView(
           DUPLICATE,
           PROMOTION_FAILED,
           NOT_FOLLOWED,
-          SICK,
+          DEGRADED,
           UNKNOWN ->
           false;
     };

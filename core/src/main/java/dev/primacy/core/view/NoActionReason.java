@@ -82,7 +82,7 @@ public enum NoActionReason {
           STATE_LOST,
           PROMOTION_FAILED,
           NOT_FOLLOWED,
-          SICK ->
+          DEGRADED ->
           Optional.empty();
     };
   }

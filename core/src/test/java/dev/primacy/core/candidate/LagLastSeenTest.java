@@ -122,7 +122,7 @@ final class LagLastSeenTest {
   }
 
   @Test
-  void aLongCrashRecoveryIsGivenUpIfTheLossIsWithinTheLimit() {
+  void aLongCrashRecoveryTimesOutIfTheLossIsWithinTheLimit() {
     cluster
         .begin()
         .promised("a")

@@ -258,7 +258,7 @@ final class PrimaryChoiceResultTest {
             promised().sees("a", aPrimary().at("2:100").lineage("1:90 2").build()),
             "WAITING_FOR_CANDIDATES"),
         arguments(
-            "it was made anew since: it is evidence for nothing",
+            "it was made again since: it is evidence for nothing",
             promised().memory("a", m -> m.highestVoidGrant(1)),
             "WAITING_FOR_CANDIDATES"),
         arguments(

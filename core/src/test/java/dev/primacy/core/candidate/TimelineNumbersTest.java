@@ -3,7 +3,7 @@ package dev.primacy.core.candidate;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.RebuildGround;
+import dev.primacy.core.cluster.RebuildJustification;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.given.ClusterBuilder;
@@ -59,13 +59,13 @@ final class TimelineNumbersTest {
     cluster
         .apply(
             new RebuildPreflight(cluster.view(), Texts.node("d"))
-                .buildOrder(RebuildReason.DIVERGED, RebuildGround.REINIT))
+                .buildOrder(RebuildReason.DIVERGED, RebuildJustification.REINIT))
         .sees("d", aStandby().at("1:100").build());
     assertThat(next()).isEqualTo(3);
   }
 
   @Test
-  void aRecoveryOfTheManagersSkipsNumbersOnlyForNodesThatAreGivenUp() {
+  void aRecoveryOfTheManagersSkipsNumbersOnlyForDiscardedNodes() {
     cluster.recovered("");
     assertThat(next()).isEqualTo(2);
     cluster.recovered("c");
@@ -73,7 +73,7 @@ final class TimelineNumbersTest {
   }
 
   @Test
-  void aSkippedTimelineIsStillKnownIfItsConfirmedSuccessorIsGivenUp() {
+  void aSkippedTimelineIsStillKnownIfItsConfirmedSuccessorIsAbandoned() {
     afterChoiceOfB()
         .choosePromotion("c", "1:100", "b", 1)
         .confirm("1:100 3")

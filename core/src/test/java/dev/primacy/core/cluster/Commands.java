@@ -57,7 +57,7 @@ final class Commands {
       commands.add(new ReplicatedCommand.GrantSyncStandby(node));
       commands.add(
           new ReplicatedCommand.OrderRebuild(
-              node, RebuildReason.DIVERGED, RebuildGround.NEVER_ACKNOWLEDGED));
+              node, RebuildReason.DIVERGED, RebuildJustification.NEVER_ACKNOWLEDGED));
     }
     commands.add(new ReplicatedCommand.Bootstrapped(42));
     state.history().forEach(r -> commands.add(new ReplicatedCommand.MeasureLoss(r.id(), A, 7)));

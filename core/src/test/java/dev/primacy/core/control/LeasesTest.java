@@ -56,7 +56,7 @@ final class LeasesTest {
         });
     List<ControllerOutput> again = report(1000 + Duration.ofSeconds(2).toNanos());
     assertThat(leases(again))
-        .as("granted anew without a proof")
+        .as("granted again without a proof")
         .isNotEmpty()
         .allMatch(l -> l.asked().equals(new MonoTime(1000)));
     assertThat(leases(proven(again))).hasSize(1);

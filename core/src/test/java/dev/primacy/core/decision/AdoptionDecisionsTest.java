@@ -7,7 +7,7 @@ import static dev.primacy.core.given.Texts.nodes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.candidate.FailoverCandidate;
-import dev.primacy.core.cluster.RebuildGround;
+import dev.primacy.core.cluster.RebuildJustification;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.durability.DurabilityRule;
@@ -305,7 +305,7 @@ final class AdoptionDecisionsTest {
     assertThat(adopting("").passes()).isFalse();
     cluster.apply(
         new ReplicatedCommand.OrderRebuild(
-            node("d"), RebuildReason.REQUESTED, RebuildGround.REINIT));
+            node("d"), RebuildReason.REQUESTED, RebuildJustification.REINIT));
     assertThat(goal("d")).isInstanceOf(Goal.Rebuild.class);
   }
 
@@ -320,13 +320,13 @@ final class AdoptionDecisionsTest {
   }
 
   @Test
-  void onlyForceReleasesAClusterThatIsNotWhole() {
+  void onlyForceReleasesAClusterThatIsNotFullyRedundant() {
     assertThat(releasing().passes()).isTrue();
     cluster
         .silent("b", 5000)
         .apply(
             new ReplicatedCommand.OrderRebuild(
-                node("c"), RebuildReason.REQUESTED, RebuildGround.REINIT));
+                node("c"), RebuildReason.REQUESTED, RebuildJustification.REINIT));
     assertThat(releasing().checkNode(node("b"))).contains(ReleasePreflight.Finding.AGENT_SILENT);
     assertThat(releasing().checkNode(node("c"))).contains(ReleasePreflight.Finding.REBUILDING);
     assertThat(releasing().buildCommand(false)).isEmpty();

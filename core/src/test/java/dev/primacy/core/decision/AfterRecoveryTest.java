@@ -39,7 +39,7 @@ final class AfterRecoveryTest {
         arguments("agents obey these managers", trio().recovered("nobody").promised("a b"), false),
         arguments("some agents do not obey them yet", trio().recovered("nobody"), false),
         arguments(
-            "a lost cluster was created anew under its old name",
+            "a lost cluster was created again under its old name",
             aCluster().withNode("a", new ObservedServer.Absent()).withNode("b", aStandby().build()),
             true));
   }
@@ -49,7 +49,7 @@ final class AfterRecoveryTest {
    * recovered record.
    */
   @Test
-  void whatAGivenUpNodeHoldsIsNoProof() {
+  void whatADiscardedNodeHoldsIsNoProof() {
     String two = "b promoted: QuorumDetached 1, QuorumIntact 1, followers c, W 1";
     ClusterBuilder cluster = returned();
     assertThat(election(cluster)).isEqualTo(two);
@@ -59,14 +59,14 @@ final class AfterRecoveryTest {
   }
 
   @Test
-  void aGivenUpPrimaryIsNotReinstated() {
+  void aDiscardedPrimaryIsNotReinstated() {
     ClusterBuilder cluster = returned().sees("a", aPrimary().marker(1).build());
     assertThat(goal(cluster, "a")).isEqualTo(new Goal.Detached());
   }
 
   /** A rewind would trust the timelines of the node's old data. */
   @Test
-  void aGivenUpNodeIsCopiedAnew() {
+  void aDiscardedNodeIsCopiedAgain() {
     ClusterBuilder cluster = returned().choosePromotion("b", "1:100", "c", 1);
     cluster.confirm("1:100 11");
     assertThat(goal(cluster, "a"))
@@ -75,7 +75,7 @@ final class AfterRecoveryTest {
 
   /** The node is missing from the recovered record, so the origin of its data is unknown. */
   @Test
-  void aNodeThatTheRecordDoesNotKnowIsCopiedAnew() {
+  void aNodeThatTheRecordDoesNotKnowIsCopiedAgain() {
     ClusterBuilder cluster = trio().recovered("nobody").promised("a b c");
     cluster.withUnregisteredNode("d", aStandby().build());
     assertThat(registers(cluster).outdated()).isTrue();

@@ -130,7 +130,7 @@ final class CatchUpTest {
   }
 
   @Test
-  void walThatNoCommitNeedsIsGivenUpSoon() {
+  void walThatNoCommitNeedsIsDiscardedSoon() {
     cluster.neverAcknowledges("c").pendingRule(1, "b").activate();
     failOver();
     fetchesAt("1:90", 2_000);

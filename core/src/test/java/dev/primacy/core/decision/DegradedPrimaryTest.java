@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The simulator's {@code SickHostTest} has the cases in which other nodes are slow too. */
+/** The simulator's {@code DegradedHostTest} has the cases in which other nodes are slow too. */
 final class DegradedPrimaryTest {
   private final ClusterBuilder cluster =
       aCluster()
@@ -50,7 +50,7 @@ final class DegradedPrimaryTest {
 
   @ParameterizedTest
   @CsvSource({"900, 18, TOO_EARLY", "60, 30, HARMLESS"})
-  void waitsForASicknessThatLastsAndHurts(long millis, int seconds, Obstacle expected) {
+  void waitsForADegradationThatLastsAndHurts(long millis, int seconds, Obstacle expected) {
     cluster.facts("a", f -> f.volume(millis, seconds));
     assertThat(findObstacle()).contains(expected);
   }
@@ -75,7 +75,7 @@ final class DegradedPrimaryTest {
   }
 
   @Test
-  void givesUpNoSlot() {
+  void dropsNoSlot() {
     cluster.facts("a", f -> f.failoverSlots("cdc"));
     assertThat(findObstacle()).contains(Obstacle.WOULD_LOSE_DATA);
     cluster.facts("c", f -> f.failoverSlots("cdc"));
@@ -83,7 +83,7 @@ final class DegradedPrimaryTest {
   }
 
   @Test
-  void givesUpNothingThatTheAgentWarnsOf() {
+  void dropsNothingThatTheAgentWarnsOf() {
     cluster.facts(
         "a",
         f ->
@@ -123,7 +123,7 @@ final class DegradedPrimaryTest {
   }
 
   @Test
-  void timeAloneDoesNotAllowASecondMoveIfTheSuccessorFellSick() {
+  void timeAloneDoesNotAllowASecondMoveIfTheSuccessorBecameDegraded() {
     cluster
         .apply(((Decision.Commit) Failover.decide(cluster.view())).command())
         .candidate("b", "1:100")

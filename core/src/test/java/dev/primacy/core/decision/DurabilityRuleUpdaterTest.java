@@ -104,7 +104,7 @@ final class DurabilityRuleUpdaterTest {
                 .missing("c", 60_000),
             "NOTHING_TO_DO"),
         arguments(
-            "its data was made anew: it never comes back under that admission",
+            "its data was made again: it never comes back under that admission",
             twoOfTwo(new AsyncFallbackPolicy.Never())
                 .withNode("d", aStandby().streamingFrom("a", "d_4").build())
                 .admit("d")

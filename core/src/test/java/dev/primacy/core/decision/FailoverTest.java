@@ -264,7 +264,7 @@ final class FailoverTest {
                 .given(v -> v.judged(Verdict.FROZEN).suspectedFor(3_000).operationMillis(600_000)),
             "PROMOTING"),
         arguments(
-            "the second attempt gets twice the patience",
+            "the second attempt gets twice the timeout",
             silent(chosenAgain(), "c", Verdict.FROZEN, 59_000),
             "PROMOTING"),
         arguments(
@@ -276,7 +276,7 @@ final class FailoverTest {
             silent(chosenAgain(), "c", Verdict.FROZEN, 60_000),
             "begin 4: c PROMOTION_FAILED"),
         arguments(
-            "its stream was opened anew: that is not silence",
+            "its stream was opened again: that is not silence",
             chosen().reconnected("b").given(v -> v.operationMillis(2_000)),
             "PROMOTING"),
         arguments(

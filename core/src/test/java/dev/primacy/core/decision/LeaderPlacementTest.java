@@ -65,7 +65,7 @@ final class LeaderPlacementTest {
   }
 
   @Test
-  void awayFromASickHostAndNeverToOne() {
+  void awayFromADegradedHostAndNeverToOne() {
     List<ClusterView> clusters =
         List.of(
             quiet("a")

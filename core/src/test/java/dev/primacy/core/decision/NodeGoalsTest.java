@@ -6,7 +6,7 @@ import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
-import dev.primacy.core.cluster.RebuildGround;
+import dev.primacy.core.cluster.RebuildJustification;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.durability.PrimaryEpoch;
@@ -60,21 +60,21 @@ final class NodeGoalsTest {
                 .withNode("d", new ObservedServer.Absent())
                 .apply(
                     new ReplicatedCommand.OrderRebuild(
-                        Texts.node("d"), RebuildReason.NO_DATA, RebuildGround.NO_DATA)),
+                        Texts.node("d"), RebuildReason.NO_DATA, RebuildJustification.NO_DATA)),
             "a:BePrimary(1 by 1 of (b_2 c_3)) b:BeStandby(b_2) c:BeStandby(c_3) d:Rebuild(a, 3)"),
         arguments(
             "an operator's order waits as long as a rule names the node: its data are evidence",
             trio()
                 .apply(
                     new ReplicatedCommand.OrderRebuild(
-                        Texts.node("c"), RebuildReason.REQUESTED, RebuildGround.REINIT)),
+                        Texts.node("c"), RebuildReason.REQUESTED, RebuildJustification.REINIT)),
             "a:BePrimary(1 by 1 of (b_2 c_3)) b:BeStandby(b_2) c:Detached"),
         arguments(
             "then the node is cloned, not rewound",
             trio()
                 .apply(
                     new ReplicatedCommand.OrderRebuild(
-                        Texts.node("c"), RebuildReason.REQUESTED, RebuildGround.REINIT))
+                        Texts.node("c"), RebuildReason.REQUESTED, RebuildJustification.REINIT))
                 .pendingRule(1, "b")
                 .activate(),
             "a:BePrimary(1 by 1 of (b_2)) b:BeStandby(b_2) c:Clone(a, 3)"));
@@ -174,14 +174,14 @@ final class NodeGoalsTest {
   static Stream<Arguments> afterChoose() {
     return Stream.of(
         arguments(
-            "what is made anew before CONFIRM keeps the old data until the copy is complete",
+            "what is made again before CONFIRM keeps the old data until the copy is complete",
             chosen()
                 .sees("a", aStandby().at("1:101").build())
                 .apply(
                     new ReplicatedCommand.OrderRebuild(
                         Texts.node("a"),
                         RebuildReason.DIVERGED_BUT_NEEDED,
-                        RebuildGround.NEVER_ACKNOWLEDGED)),
+                        RebuildJustification.NEVER_ACKNOWLEDGED)),
             "a:Clone(b, 5) b:BePrimary(2 by 1 of (c_5)) c:BeStandby(c_5)"),
         arguments(
             "it is rewound if other nodes hold its commits",
@@ -189,7 +189,7 @@ final class NodeGoalsTest {
                 .sees("a", aStandby().at("1:101").build())
                 .apply(
                     new ReplicatedCommand.OrderRebuild(
-                        Texts.node("a"), RebuildReason.DIVERGED, RebuildGround.NEVER_ACKNOWLEDGED)),
+                        Texts.node("a"), RebuildReason.DIVERGED, RebuildJustification.NEVER_ACKNOWLEDGED)),
             "a:Rebuild(b, 5) b:BePrimary(2 by 1 of (c_5)) c:BeStandby(c_5)"),
         arguments(
             "the followers stand under new admissions; the old primary's disk is left in peace",

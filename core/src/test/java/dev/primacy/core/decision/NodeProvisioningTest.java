@@ -6,7 +6,7 @@ import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
-import dev.primacy.core.cluster.RebuildGround;
+import dev.primacy.core.cluster.RebuildJustification;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.config.NodeSettings;
@@ -238,14 +238,14 @@ final class NodeProvisioningTest {
                 .promised("d")
                 .apply(
                     new ReplicatedCommand.OrderRebuild(
-                        id("d"), RebuildReason.NO_DATA, RebuildGround.NO_DATA)),
+                        id("d"), RebuildReason.NO_DATA, RebuildJustification.NO_DATA)),
             NOTHING),
         arguments(
             "copied as ordered, it is admitted",
             with(new ObservedServer.Absent())
                 .apply(
                     new ReplicatedCommand.OrderRebuild(
-                        id("d"), RebuildReason.NO_DATA, RebuildGround.NO_DATA))
+                        id("d"), RebuildReason.NO_DATA, RebuildJustification.NO_DATA))
                 .candidate("d", "1:50")
                 .memory("d", m -> m.rebuilt(1_000)),
             "admit d"),
@@ -254,7 +254,7 @@ final class NodeProvisioningTest {
             with(new ObservedServer.Absent())
                 .apply(
                     new ReplicatedCommand.OrderRebuild(
-                        id("d"), RebuildReason.NO_DATA, RebuildGround.NO_DATA))
+                        id("d"), RebuildReason.NO_DATA, RebuildJustification.NO_DATA))
                 .candidate("d", "1:50"),
             NOTHING),
         arguments(
@@ -332,7 +332,7 @@ final class NodeProvisioningTest {
                 .withNode("d", diverged)
                 .apply(
                     new ReplicatedCommand.OrderRebuild(
-                        id("a"), RebuildReason.DIVERGED, RebuildGround.NEVER_ACKNOWLEDGED))
+                        id("a"), RebuildReason.DIVERGED, RebuildJustification.NEVER_ACKNOWLEDGED))
                 .sees("c", aStandby().at("1:99").build())
                 .silent("c", 60_000)
                 .promised("a d")
@@ -387,7 +387,7 @@ final class NodeProvisioningTest {
             .withNode("d", diverged)
             .apply(
                 new ReplicatedCommand.OrderRebuild(
-                    id("a"), RebuildReason.DIVERGED, RebuildGround.NEVER_ACKNOWLEDGED))
+                    id("a"), RebuildReason.DIVERGED, RebuildJustification.NEVER_ACKNOWLEDGED))
             .sees("c", aStandby().at("1:99").build())
             .silent("c", 60_000)
             .promised("a d")

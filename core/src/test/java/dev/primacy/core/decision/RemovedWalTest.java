@@ -5,7 +5,7 @@ import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
-import dev.primacy.core.cluster.RebuildGround;
+import dev.primacy.core.cluster.RebuildJustification;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand.ChangeConfiguration;
 import dev.primacy.core.cluster.ReplicatedCommand.ChangeRule;
@@ -33,7 +33,7 @@ final class RemovedWalTest {
   private static final Decision CLONED =
       new Decision.Commit(
           new OrderRebuild(
-              Texts.node("d"), RebuildReason.WAL_REMOVED, RebuildGround.PRIMARY_HAS_ALL));
+              Texts.node("d"), RebuildReason.WAL_REMOVED, RebuildJustification.PRIMARY_HAS_ALL));
   private static final Decision NOTHING = new Decision.Hold(NoActionReason.NOTHING_TO_DO);
 
   @ParameterizedTest(name = "{0}")
@@ -106,7 +106,7 @@ final class RemovedWalTest {
         .isEqualTo(
             new Decision.Commit(
                 new OrderRebuild(
-                    Texts.node("b"), RebuildReason.WAL_REMOVED, RebuildGround.PRIMARY_HAS_ALL)));
+                    Texts.node("b"), RebuildReason.WAL_REMOVED, RebuildJustification.PRIMARY_HAS_ALL)));
   }
 
   @Test
@@ -154,7 +154,7 @@ final class RemovedWalTest {
         cluster
             .apply(
                 new OrderRebuild(
-                    Texts.node(node), RebuildReason.WAL_REMOVED, RebuildGround.PRIMARY_HAS_ALL))
+                    Texts.node(node), RebuildReason.WAL_REMOVED, RebuildJustification.PRIMARY_HAS_ALL))
             .view();
     return ((Goal.Rebuild) NodeGoals.computeGoal(view, Texts.node(node)).orElseThrow()).options();
   }

@@ -6,7 +6,7 @@ import static dev.primacy.core.given.Texts.node;
 import static dev.primacy.core.given.Texts.nodes;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.RebuildGround;
+import dev.primacy.core.cluster.RebuildJustification;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.config.Policy;
@@ -83,8 +83,8 @@ final class StandbyClusterRequestsTest {
             Policy.QUORUM, PostgresConfiguration.NONE.withSource(source)));
   }
 
-  private ResumePreflight resuming(String givenUp) {
-    return new ResumePreflight(cluster.view(), Optional.empty(), Optional.empty(), nodes(givenUp));
+  private ResumePreflight resuming(String discarded) {
+    return new ResumePreflight(cluster.view(), Optional.empty(), Optional.empty(), nodes(discarded));
   }
 
   private static ObservedServer following(String name) {
@@ -237,7 +237,7 @@ final class StandbyClusterRequestsTest {
   void aNewCopyOfTheLeaderCrossesTheSitesOnlyIfTheNextLeaderGetsNoWal() {
     cluster.apply(
         new ReplicatedCommand.OrderRebuild(
-            node("a"), RebuildReason.REQUESTED, RebuildGround.REINIT));
+            node("a"), RebuildReason.REQUESTED, RebuildJustification.REINIT));
     assertThat(goal("a")).isEqualTo(new Goal.Detached());
 
     cluster.apply(new ReplicatedCommand.ChooseStandbyLeader(node("b"), FactsBuilder.SYSTEM_ID));

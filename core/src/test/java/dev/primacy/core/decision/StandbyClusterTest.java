@@ -9,7 +9,7 @@ import static dev.primacy.core.given.Texts.lsn;
 import static dev.primacy.core.given.Texts.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.RebuildGround;
+import dev.primacy.core.cluster.RebuildJustification;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.config.PostgresConfiguration;
@@ -80,7 +80,7 @@ final class StandbyClusterTest {
     ClusterBuilder site = withSource(aStandbyCluster(), "x primary 1:90 2");
     assertThat(decide(withLimit(site, 9))).isEqualTo(HOLD);
     assertThat(decide(withLimit(site, 10)))
-        .isEqualTo(new Decision.Commit(buildRewind(RebuildGround.SOURCE_LIMIT)));
+        .isEqualTo(new Decision.Commit(buildRewind(RebuildJustification.SOURCE_LIMIT)));
   }
 
   @Test
@@ -99,7 +99,7 @@ final class StandbyClusterTest {
 
   @Test
   void takesAnOrderBackIfTheSourceIsRestoredBeforeTheRewind() {
-    ClusterBuilder site = aStandbyCluster().apply(buildRewind(RebuildGround.NEVER_ACKNOWLEDGED));
+    ClusterBuilder site = aStandbyCluster().apply(buildRewind(RebuildJustification.NEVER_ACKNOWLEDGED));
     assertThat(decide(withSource(site, "x primary 1:50 3")))
         .isEqualTo(new Decision.Commit(new ReplicatedCommand.CompleteRebuild(node("a"))));
   }
@@ -107,7 +107,7 @@ final class StandbyClusterTest {
   @Test
   void rewindsOneNodeFirst() {
     ClusterBuilder site = withSource(aStandbyCluster(), "x primary 1:90 2=");
-    var first = buildRewind(RebuildGround.NEVER_ACKNOWLEDGED);
+    var first = buildRewind(RebuildJustification.NEVER_ACKNOWLEDGED);
     assertThat(decide(site)).isEqualTo(new Decision.Commit(first));
     assertThat(decide(site.apply(first))).isEqualTo(HOLD);
   }
@@ -249,11 +249,11 @@ final class StandbyClusterTest {
                 new Epoch(9), node("a"), Lineage.FIRST, lsn(100), 1, true, false));
   }
 
-  private static ReplicatedCommand buildRewind(RebuildGround ground) {
+  private static ReplicatedCommand buildRewind(RebuildJustification justification) {
     return new ReplicatedCommand.OrderRebuild(
         node("a"),
         RebuildReason.DIVERGED,
-        ground,
+        justification,
         0,
         Optional.of(new DivergedWal(Texts.at("1:90"), 10, 110)));
   }

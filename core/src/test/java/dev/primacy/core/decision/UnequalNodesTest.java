@@ -4,7 +4,7 @@ import static dev.primacy.core.given.ClusterBuilder.aCluster;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.RebuildGround;
+import dev.primacy.core.cluster.RebuildJustification;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.config.PromotionPriority;
@@ -51,7 +51,7 @@ final class UnequalNodesTest {
                 new ReplicatedCommand.OrderRebuild(
                     Texts.node("a"),
                     RebuildReason.DIVERGED,
-                    RebuildGround.NEVER_ACKNOWLEDGED,
+                    RebuildJustification.NEVER_ACKNOWLEDGED,
                     0,
                     Optional.of(new DivergedWal(Texts.at("1:90"), 10, 110)))));
   }

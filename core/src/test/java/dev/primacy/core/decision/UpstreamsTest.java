@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.candidate.FailoverCandidate;
 import dev.primacy.core.candidate.PrimaryChoiceResult;
-import dev.primacy.core.cluster.RebuildGround;
+import dev.primacy.core.cluster.RebuildJustification;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.cluster.ReplicatedCommand.ChangeRule;
@@ -292,7 +292,7 @@ final class UpstreamsTest {
   void isClonedFromItsUpstream() {
     cluster.apply(
         new ReplicatedCommand.OrderRebuild(
-            node("c"), RebuildReason.NO_DATA, RebuildGround.NO_DATA));
+            node("c"), RebuildReason.NO_DATA, RebuildJustification.NO_DATA));
     assertThat(NodeGoals.computeGoal(cluster.view(), node("c")).orElseThrow())
         .isInstanceOfSatisfying(
             Goal.Rebuild.class,

@@ -20,7 +20,7 @@ import dev.primacy.core.given.Texts;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.core.node.SteppedAgent;
-import dev.primacy.core.node.WatchdogDuty;
+import dev.primacy.core.node.WatchdogAction;
 import dev.primacy.core.operation.Operation.ChoosingPrimary;
 import dev.primacy.core.order.Goal;
 import dev.primacy.core.report.ObservedServer;
@@ -105,11 +105,11 @@ final class WatchdogRuleTest {
   void theAgentMayDisarmOnlyWhenItIsNoFenceAnyMore() {
     reports(ARMED);
     activate();
-    assertThat(WatchdogDuty.mayWithdraw(SteppedAgent.remembering(goal()).build())).isFalse();
-    assertThat(WatchdogDuty.mayWithdraw(SteppedAgent.remembering(new Goal.PromiseOnly()).build()))
+    assertThat(WatchdogAction.mayWithdraw(SteppedAgent.remembering(goal()).build())).isFalse();
+    assertThat(WatchdogAction.mayWithdraw(SteppedAgent.remembering(new Goal.PromiseOnly()).build()))
         .isFalse();
     reports(Optional.empty());
-    assertThat(WatchdogDuty.mayWithdraw(SteppedAgent.remembering(goal()).build())).isTrue();
+    assertThat(WatchdogAction.mayWithdraw(SteppedAgent.remembering(goal()).build())).isTrue();
     assertThat(afterTheLease().reason()).isEqualTo(NoActionReason.OLD_PRIMARY_NOT_FENCED);
   }
 

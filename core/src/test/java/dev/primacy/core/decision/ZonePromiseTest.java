@@ -180,7 +180,7 @@ final class ZonePromiseTest {
 
   @ParameterizedTest
   @CsvSource({"x x y, false", "z x y, true"})
-  void beforeConfirmDataAreGivenUpOnlyInAnotherZone(String zones, boolean rebuilt) {
+  void beforeConfirmDataAreDiscardedOnlyInAnotherZone(String zones, boolean rebuilt) {
     ClusterBuilder cluster = cluster(zones, ON).begin().choosePromotion("b", "1:90", "c", 1);
     cluster.promised("a b").primary(p -> p.lineage("1:90 2").at("2:200"));
     cluster

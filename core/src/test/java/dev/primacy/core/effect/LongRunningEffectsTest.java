@@ -37,7 +37,7 @@ final class LongRunningEffectsTest {
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("orders")
-  void isGivenUpFor(String why, LocalEffect effect, Goal goal, boolean expected) {
+  void isCancelledFor(String why, LocalEffect effect, Goal goal, boolean expected) {
     assertThat(outdated(effect, goal, new OrderStamp(new Epoch(3), 5, 60)))
         .as(why)
         .isEqualTo(expected);

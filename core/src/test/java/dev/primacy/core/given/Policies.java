@@ -61,7 +61,7 @@ public final class Policies {
         policy.isolationLimit(),
         policy.remoteApply(),
         policy.otherZone(),
-        policy.replacesSickPrimary(),
+        policy.replacesDegradedPrimary(),
         policy.analyzes());
   }
 }

@@ -83,7 +83,7 @@ final class AgentLoopTest {
   }
 
   @Test
-  void givesUpWhatANewerOrderMadePointless() {
+  void cancelsWhatANewerOrderMadePointless() {
     SteppedLoop loop = promoting().receivesOrder(3, 50, DETACHED);
     assertThat(loop.diary()).containsExactly("gives up");
     assertThat(loop.finds(new ObservedServer.Down(false)).finished(false).diary())

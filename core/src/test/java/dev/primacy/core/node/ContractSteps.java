@@ -118,7 +118,7 @@ abstract class ContractSteps {
   }
 
   /** Waits while all agents look after their servers. */
-  void awaitWithUpkeep(String what, BooleanSupplier condition) {
+  void awaitWithReconciliation(String what, BooleanSupplier condition) {
     world.await(
         what,
         () -> {

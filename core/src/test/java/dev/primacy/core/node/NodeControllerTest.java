@@ -205,7 +205,7 @@ final class NodeControllerTest {
   }
 
   @Test
-  void dataThatAreMissingForAMomentAreNotGivenUp() {
+  void dataThatAreMissingForAMomentAreNotDiscarded() {
     SteppedAgent agent = agent(remembering(DETACHED));
     LocalFacts missing = SteppedAgent.facts(new ObservedServer.Absent()).build();
     LocalFacts back = SteppedAgent.facts(aStandby().build()).build();
@@ -218,7 +218,7 @@ final class NodeControllerTest {
     assertThat(agent.step(missing)).isEqualTo("rests: DATA_MISSED");
     assertThat(agent.afterMillis(30_000).step(missing)).isEqualTo("rests: NO_DATA");
     assertThat(agent.report(missing).server())
-        .as("to be made anew")
+        .as("to be made again")
         .isEqualTo(new ObservedServer.Absent());
     assertThat(agent.step(back)).as("it comes later still").isEqualTo("rests: AS_ORDERED");
   }

@@ -333,7 +333,7 @@ public abstract class PostgresContract extends ContractSteps {
     attach("b", "a");
     attach("c", "a");
     world.nameNodes("a", "b", "c");
-    awaitWithUpkeep(
+    awaitWithReconciliation(
         "c has a copy",
         () -> world.keepsWalFor("a", "primacy_b") && world.keepsWalFor("c", "primacy_b"));
     Lsn left = detach("b").end().lsn();
@@ -343,14 +343,14 @@ public abstract class PostgresContract extends ContractSteps {
     world.crash("a");
     promote("c", SECOND, DurabilityRule.NONE_REQUIRED);
     world.nameNodes("b", "c");
-    awaitWithUpkeep("no other slot is left", () -> !world.keepsWalFor("c", "primacy_a"));
+    awaitWithReconciliation("no other slot is left", () -> !world.keepsWalFor("c", "primacy_a"));
     world.removeWal("c");
     attach("b", "c");
     world.await("b has the commit", () -> world.shows("b", missed));
 
     perform("b", new Stop());
     world.nameNodes("c");
-    awaitWithUpkeep("the slot is dropped", () -> !world.keepsWalFor("c", "primacy_b"));
+    awaitWithReconciliation("the slot is dropped", () -> !world.keepsWalFor("c", "primacy_b"));
     world.removeWal("c");
     world.await("the WAL is gone", () -> primary("c").oldestWal().isAfter(left));
   }

@@ -44,7 +44,7 @@ final class RetriesTest {
   }
 
   @Test
-  void givesUpACloneThatFailsForAnHourAndSaysSo() {
+  void stopsRetryingACloneThatFailsForAnHourAndSaysSo() {
     for (int attempt = 1; attempt < Retries.MAX_CLONE_ATTEMPTS; attempt++) {
       failAndWait(CLONE);
     }

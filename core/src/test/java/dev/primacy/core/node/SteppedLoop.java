@@ -134,7 +134,7 @@ final class SteppedLoop {
       case AgentAction.Save(var memory) -> diary.add("saves epoch " + memory.accepted().epoch());
       case AgentAction.Perform(var effect) ->
           diary.add("does " + effect.getClass().getSimpleName());
-      case AgentAction.GiveUp _ -> diary.add("gives up");
+      case AgentAction.CancelEffect _ -> diary.add("gives up");
       case AgentAction.Publish(var report) -> {
         reportedAt = report.asked();
         diary.add("says " + report.promisedEpoch() + " " + word(report.server()));

@@ -48,7 +48,7 @@ final class FailureDetectorTest {
           its data is unusable                              | unusable     | CRASHED   | agent a EXIT_REPORTED 50 ms ago
           its postmaster lives and gives no answer          | unresponsive | SUSPECTED | agent a UNRESPONSIVE_REPORTED 50 ms ago
           its agent remembers nothing                       | unenrolled      | STATE_LOST    | agent a MEMORY_LOST 50 ms ago
-          its data was made anew since it was chosen        | forgetful    | STATE_LOST    | agent a MEMORY_LOST 50 ms ago
+          its data was made again since it was chosen       | forgetful    | STATE_LOST    | agent a MEMORY_LOST 50 ms ago
           its host was set back to an older day             | setback      | STATE_LOST    | agent a MEMORY_LOST 50 ms ago
           two hosts claim to be it                          | twice        | DUPLICATE |
           nobody has ever heard of it                       | never        | UNKNOWN   |

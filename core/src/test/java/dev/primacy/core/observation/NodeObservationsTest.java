@@ -75,7 +75,7 @@ final class NodeObservationsTest {
           more bytes of an older timeline are not more               | 1:900 | true  | 0 | false
           less than it once had                                      | 1:99  | true  | 0 | true
           until it has replayed all, it says less than it has        | 1:99  | false | 0 | false
-          its data was made anew, by order                           | 1:50  | true  | 3 | false
+          its data was made again, by order                          | 1:50  | true  | 3 | false
           """)
   void lessWalThanItOnceHadIsARestoredHost(
       String why, String end, boolean settled, long highestVoidGrant, boolean restored) {

@@ -86,7 +86,7 @@ final class RecoveredClusterTest {
 
   /** The nodes given up may have been promoted in epochs that no other node knows. */
   @Test
-  void anEpochBeginsFarAboveWhereNodesAreGivenUp() {
+  void anEpochBeginsFarAboveWhereNodesAreDiscarded() {
     ClusterState after = recovered("a");
     assertThat(after.epoch().number()).isGreaterThan(record.epoch().number() + 1);
     assertThat(after.operation()).isInstanceOf(Operation.ChoosingPrimary.class);
@@ -97,7 +97,7 @@ final class RecoveredClusterTest {
   }
 
   @Test
-  void whatAGivenUpNodeHoldsIsVoidUntilItIsReplaced() {
+  void whatADiscardedNodeHoldsIsVoidUntilItIsReplaced() {
     ClusterState after = recovered("a");
     assertThat(isVoid(after, "a")).isTrue();
     assertThat(isVoid(after, "b")).isFalse();

@@ -26,13 +26,13 @@ final class DivergedSitesTest {
   }
 
   @Test
-  void aSiteThatWasLostIsGivenUpWithoutForce() {
+  void aSiteThatWasLostIsDemotedWithoutForce() {
     assertThat(compare(aWritableSite().candidate("a", "1:100"), "1:90 12").findDoubt()).isEmpty();
   }
 
   @ParameterizedTest
   @CsvSource({"12:500, 1,", "12:9000000, 1, WROTE_MORE", "12:500, 1:150 2, REPLACED_SOURCE"})
-  void aPromotedSiteIsGivenUpWithoutForceOnlyIfTheSourceWentOn(
+  void aPromotedSiteIsDemotedWithoutForceOnlyIfTheSourceWentOn(
       String end, String source, Doubt doubt) {
     assertThat(compare(aPromotedSite(end), source).findDoubt())
         .isEqualTo(Optional.ofNullable(doubt));

@@ -7,7 +7,7 @@ import static dev.primacy.core.given.Texts.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.cluster.Pauses;
-import dev.primacy.core.cluster.RebuildGround;
+import dev.primacy.core.cluster.RebuildJustification;
 import dev.primacy.core.cluster.Rebuilds;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.config.LossPolicy;
@@ -27,7 +27,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
-/** Tests the grounds within one site. {@code StandbyClusterTest} has those of a second site. */
+/** Tests the justifications within one site. {@code StandbyClusterTest} has those of a second site. */
 final class RebuildPreflightTest {
   private static final Epoch FIRST = new Epoch(1);
   private static final Completeness LIMITED =
@@ -47,7 +47,7 @@ final class RebuildPreflightTest {
     setLimit(49);
     assertThat(check("a").needsConsent()).isTrue();
     setLimit(50);
-    assertThat(check("a").findGround()).contains(RebuildGround.FAILOVER_LIMIT);
+    assertThat(check("a").findJustification()).contains(RebuildJustification.FAILOVER_LIMIT);
   }
 
   @Test
@@ -55,7 +55,7 @@ final class RebuildPreflightTest {
     promote("b", 2, ACCEPTED);
     promote("c", 3, new Completeness.LaterPosition(FIRST, new Epoch(2), node("c")));
     cluster.candidate("a", "1:150");
-    assertThat(check("a").findGround()).contains(RebuildGround.LOSS_ACCEPTED);
+    assertThat(check("a").findJustification()).contains(RebuildJustification.LOSS_ACCEPTED);
   }
 
   @Test
@@ -71,8 +71,8 @@ final class RebuildPreflightTest {
                 .hasPossibleLoss(PossibleLoss.ACCEPTED))
         .isTrue();
     assertThat(cluster.state().rebuilds().history())
-        .extracting(Rebuilds.Ordered::ground)
-        .containsExactly(RebuildGround.RECOVER);
+        .extracting(Rebuilds.Ordered::justification)
+        .containsExactly(RebuildJustification.RECOVER);
   }
 
   @Test
@@ -89,13 +89,13 @@ final class RebuildPreflightTest {
   void theConsentAtTheEndOfAPauseLastsUntilTheNodeFollowsAgain() {
     pause().sees("c", BY_HAND);
     resumeWithoutC();
-    assertThat(check("c").findGround()).contains(RebuildGround.RESUME);
+    assertThat(check("c").findJustification()).contains(RebuildJustification.RESUME);
     cluster.admit("c").sees("c", BY_HAND);
     assertThat(check("c").needsConsent()).isTrue();
   }
 
   @Test
-  void resumingWithoutASilentNodeGivesUpNoneOfItsCommits() {
+  void resumingWithoutASilentNodeDiscardsNoneOfItsCommits() {
     pause().silent("c", 60_000);
     resumeWithoutC();
     cluster.silent("c", 0).sees("c", BY_HAND);

@@ -82,7 +82,7 @@ final class ResumePreflightTest {
   @ParameterizedTest(name = "{index}: {2}")
   @MethodSource("cases")
   void refusesWhatCouldLoseData(
-      ClusterBuilder cluster, String wanted, String obstacle, boolean mayBeGivenUp) {
+      ClusterBuilder cluster, String wanted, String obstacle, boolean mayBeDiscarded) {
     Optional<NodeId> primary = Texts.nodes(wanted).stream().findFirst();
     ResumePreflight found =
         new ResumePreflight(cluster.view(), Optional.empty(), primary, List.of());
@@ -97,6 +97,6 @@ final class ResumePreflightTest {
             new ResumePreflight(cluster.view(), Optional.empty(), primary, refused)
                 .buildCommand()
                 .isPresent())
-        .isEqualTo(mayBeGivenUp);
+        .isEqualTo(mayBeDiscarded);
   }
 }

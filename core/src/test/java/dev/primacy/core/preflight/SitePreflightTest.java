@@ -9,7 +9,7 @@ import static dev.primacy.core.given.Texts.lsn;
 import static dev.primacy.core.given.Texts.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.RebuildGround;
+import dev.primacy.core.cluster.RebuildJustification;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.given.ClusterBuilder;
@@ -123,7 +123,7 @@ final class SitePreflightTest {
   void aNodeThatAwaitsItsRewindIsTheLastResort() {
     site.apply(
         new ReplicatedCommand.OrderRebuild(
-            node("a"), RebuildReason.DIVERGED, RebuildGround.NEVER_ACKNOWLEDGED));
+            node("a"), RebuildReason.DIVERGED, RebuildJustification.NEVER_ACKNOWLEDGED));
     assertThat(check(site).findNextPrimary()).contains(node("b"));
     assertThat(check(site.unheard("b").unheard("c")).findNextPrimary()).contains(node("a"));
   }

@@ -31,7 +31,7 @@ final class SwitchoverPreflightTest {
   }
 
   @Test
-  void nothingStandsInTheWayOfAWellCluster() {
+  void nothingStandsInTheWayOfAHealthyCluster() {
     assertThat(missing("b")).isEmpty();
     assertThat(SwitchoverPreflight.check(cluster.view(), Texts.node("b")))
         .extracting(SwitchoverPreflight.Finding::check)
@@ -51,7 +51,7 @@ final class SwitchoverPreflightTest {
   }
 
   @Test
-  void thePrimaryIsNotWell() {
+  void thePrimaryIsNotHealthy() {
     cluster.sees("a", new ObservedServer.Down(false));
     assertThat(missing("b")).containsExactly(Check.PRIMARY_HEALTHY);
   }

@@ -196,7 +196,7 @@ final class RecoveryPlanTest {
   }
 
   @Test
-  void whatIsInDoubtIsForAnOperatorToGiveUp() {
+  void whatIsInDoubtIsForAnOperatorToDiscard() {
     Kept kept = trio().sentTo("a b c").silent("a c");
     RecoveryPlan plan = RecoveryPlan.of(kept.sources).orElseThrow();
     assertThat(plan.isPossible(List.of())).isFalse();
@@ -208,7 +208,7 @@ final class RecoveryPlanTest {
   }
 
   @Test
-  void nobodyIsGivenUpWhereNothingIsInDoubt() {
+  void noNodeIsDiscardedWhereNothingIsInDoubt() {
     RecoveryPlan plan = RecoveryPlan.of(trio().sentTo("a b c").silent("c").sources).orElseThrow();
     assertThat(plan.buildLogEntry(List.of(), RecoveryGeneration.FIRST.next(1)).gone()).isEmpty();
     assertThat(plan.buildLogEntry(Texts.nodes("c"), RecoveryGeneration.FIRST.next(1)).gone())

@@ -50,15 +50,15 @@ final class SpeedMeterTest {
       textBlock =
           """
           # case,                      IOPS before, ms, IOPS, MB/s, state
-          five operations a second,        800,  900,    5,   1, SICK
-          each operation takes long,       800,  300,  100,   1, SICK
+          five operations a second,        800,  900,    5,   1, DEGRADED
+          each operation takes long,       800,  300,  100,   1, DEGRADED
           reads use up the limit,          800,  300, 3000,  24, BUSY
           a checkpoint uses up the limit,  800, 9000,  100, 125, BUSY
           a small disk at its limit,        20,  300,  100,   1, BUSY
           a cache has served a peak,     50000,  300,  500,   4, BUSY
           no counters,                      -1,  900,   -1,   0, SLOW
           somewhat slower,                 800,   30,    5,   1, UNCLEAR
-          idle,                            800,    1,    1,   0, WELL
+          idle,                            800,    1,    1,   0, HEALTHY
           """)
   void judgesAVolumeByItsTimeAndItsWork(
       String name, long before, long millis, long operations, long megabytes, State expected) {
@@ -68,19 +68,19 @@ final class SpeedMeterTest {
   }
 
   @Test
-  void aVolumeStaysSickForHoursAndAfterARestartOfTheAgent() {
-    assertThat(run(7200, () -> write("data", 900, 5, 0)).isSick()).isTrue();
+  void aVolumeStaysDegradedForHoursAndAfterARestartOfTheAgent() {
+    assertThat(run(7200, () -> write("data", 900, 5, 0)).isDegraded()).isTrue();
   }
 
   @Test
-  void theTimeAfterASicknessDoesNotCount() {
+  void theTimeAfterADegradationDoesNotCount() {
     Duration lasting = first(run(14, () -> write("data", 900, 5, 0))).lasting();
     assertThat(first(run(3, () -> write("data", 1, 5, 0))).lasting()).isEqualTo(lasting);
   }
 
   @ParameterizedTest
   @CsvSource({"900, false", "1, true"})
-  void onlyANeighbourAtItsLimitExcusesAVolume(long neighbourMillis, boolean isSick) {
+  void onlyANeighbourAtItsLimitExcusesAVolume(long neighbourMillis, boolean isDegraded) {
     NodeSpeed speed =
         run(
             20,
@@ -88,7 +88,7 @@ final class SpeedMeterTest {
               write("WAL", 900, 5, 0);
               write("data", neighbourMillis, 3000, 100);
             });
-    assertThat(speed.isSick()).isEqualTo(isSick);
+    assertThat(speed.isDegraded()).isEqualTo(isDegraded);
   }
 
   @ParameterizedTest(name = "{0}")
@@ -96,11 +96,11 @@ final class SpeedMeterTest {
       textBlock =
           """
           # case,           ms before, handshakes, ms, MB/s, state
-          a fifth is lost,          1, ..x..,   1,   1, SICK
-          a long detour,            1, ....., 100,   1, SICK
+          a fifth is lost,          1, ..x..,   1,   1, DEGRADED
+          a long detour,            1, ....., 100,   1, DEGRADED
           a backup fills the link,  1, ..x.., 100, 120, BUSY
-          a distant node,         100, ....., 110,   1, WELL
-          a host that stalls,       1, xxxxx,   1,   1, WELL
+          a distant node,         100, ....., 110,   1, HEALTHY
+          a host that stalls,       1, xxxxx,   1,   1, HEALTHY
           """)
   void judgesALink(
       String name, long before, String pattern, long millis, long megabytes, State expected) {
@@ -108,13 +108,13 @@ final class SpeedMeterTest {
     assertThat(meter.needsCloserLook("b")).isFalse();
     run(8, () -> shake("b", pattern, millis, megabytes));
     assertThat(first(run(1, () -> shake("b", ".", millis, megabytes))).state()).isEqualTo(expected);
-    assertThat(meter.needsCloserLook("b")).isEqualTo(expected != State.WELL);
+    assertThat(meter.needsCloserLook("b")).isEqualTo(expected != State.HEALTHY);
   }
 
   @Test
-  void aNodeIsBlamedOnlyIfSeveralLinksAreSickAndNoneIsWell() {
-    assertThat(run(9, () -> shake("b", "..x..", 1, 0)).isSick()).isFalse();
-    assertThat(run(6, () -> shake("c", "..x..", 1, 0)).isSick()).isTrue();
-    assertThat(run(1, () -> shake("d", ".....", 1, 0)).isSick()).isFalse();
+  void aNodeIsBlamedOnlyIfSeveralLinksAreDegradedAndNoneIsHealthy() {
+    assertThat(run(9, () -> shake("b", "..x..", 1, 0)).isDegraded()).isFalse();
+    assertThat(run(6, () -> shake("c", "..x..", 1, 0)).isDegraded()).isTrue();
+    assertThat(run(1, () -> shake("d", ".....", 1, 0)).isDegraded()).isFalse();
   }
 }

@@ -6,7 +6,7 @@ import static dev.primacy.core.given.PrimaryBuilder.aPrimary;
 import static dev.primacy.core.given.StandbyBuilder.aStandby;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.RebuildGround;
+import dev.primacy.core.cluster.RebuildJustification;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.config.NodeSettings;
@@ -200,7 +200,7 @@ class TopologyBuilderTest {
         .withNode("n4", aStandby().streamingFrom(address("n1"), "n4_9").build())
         .apply(
             new ReplicatedCommand.OrderRebuild(
-                new NodeId("n4"), RebuildReason.DIVERGED, RebuildGround.NEVER_ACKNOWLEDGED));
+                new NodeId("n4"), RebuildReason.DIVERGED, RebuildJustification.NEVER_ACKNOWLEDGED));
   }
 
   private static NodeSettings mute(NodeSettings s) {

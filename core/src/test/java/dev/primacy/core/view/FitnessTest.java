@@ -28,7 +28,7 @@ final class FitnessTest {
   }
 
   @Test
-  void halfWayThroughTheCureAHostLikeTheLostPrimaryIsBetter() {
+  void halfWayThroughTheFixAHostLikeTheLostPrimaryIsBetter() {
     List.of("a", "c")
         .forEach(n ->
             cluster.facts(

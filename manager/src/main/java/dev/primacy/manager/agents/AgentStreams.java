@@ -99,7 +99,7 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
   private final Inbox inbox;
   private final Metrics metrics;
   private final Supplier<LogStatus> group;
-  private final QuestionsToAgents questions = new QuestionsToAgents(this::send);
+  private final AgentQueries questions = new AgentQueries(this::send);
   // Guarded by this; the newest stream of a node is the last of its list.
   private final Map<ClusterId, SortedMap<NodeId, List<AgentStream>>> streams = new HashMap<>();
   // Guarded by this. Like the last report, they outlast the stream that brought them.
@@ -222,7 +222,7 @@ public final class AgentStreams extends AgentServiceGrpc.AgentServiceImplBase {
     return found;
   }
 
-  public QuestionsToAgents questions() {
+  public AgentQueries questions() {
     return questions;
   }
 

@@ -91,9 +91,9 @@ public record ClientDiagnostics(ClusterView view) {
     String orMove = "; %s, or type: primacy switchover %s".formatted(repair, cluster);
     return switch (primary.findObstacle().orElse(DegradedPrimary.Obstacle.TOO_EARLY)) {
       case TOO_EARLY ->
-          "if that lasts for %s, a standby that is well takes over; %s"
+          "if that lasts for %s, a standby that is healthy takes over; %s"
               .formatted(Amounts.formatMillis(primary.limit().toMillis()), repair);
-      case SWITCHED_OFF -> "it stays primary, because failover.when_sick is false" + orMove;
+      case SWITCHED_OFF -> "it stays primary, because failover.when_degraded is false" + orMove;
       case PAUSED -> "it stays primary until you type: primacy resume " + cluster;
       case NOT_SYNCHRONOUS -> "it stays primary, because its commits wait for no standby" + orMove;
       case WOULD_LOSE_DATA ->
@@ -106,7 +106,7 @@ public record ClientDiagnostics(ClusterView view) {
           "it stays primary, because the last failover for this fault has not helped; look for a common cause, or allow another failover with: primacy resume "
               + cluster;
       case NO_BETTER_SUCCESSOR ->
-          "it stays primary, because too few standbys are well and up to date" + orMove;
+          "it stays primary, because too few standbys are healthy and up to date" + orMove;
       case HARMLESS -> "it stays primary while applications hardly wait for it" + orMove;
     };
   }

@@ -58,7 +58,7 @@ final class ClusterDiagnostics {
       found.removeIf(DiagnosticCode.NO_PRIMARY::matches); // it says the same, without the cause
     }
     if (Stream.of(
-            DiagnosticCode.PRIMARY_SICK,
+            DiagnosticCode.PRIMARY_DEGRADED,
             DiagnosticCode.NEW_CLIENTS_FAIL,
             DiagnosticCode.CLIENT_PROBE_REFUSED,
             DiagnosticCode.CLIENT_PROBE_PENDING)

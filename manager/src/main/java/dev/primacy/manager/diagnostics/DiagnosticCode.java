@@ -199,10 +199,10 @@ public enum DiagnosticCode {
   INDEXES_AT_RISK(SEVERITY_PROBLEM),
   /** A standby is unfit, so a failover prefers another. */
   STANDBY_UNFIT(SEVERITY_WARNING),
-  /** The primary's volume or cable is slow although it does little work. */
-  PRIMARY_SICK(SEVERITY_PROBLEM),
-  /** A standby's volume or cable, or a link between nodes, is slow with little work. */
-  NODE_SICK(SEVERITY_PROBLEM),
+  /** The primary's volume or network is slow although it does little work. */
+  PRIMARY_DEGRADED(SEVERITY_PROBLEM),
+  /** A standby's volume or network, or a link between nodes, is slow with little work. */
+  NODE_DEGRADED(SEVERITY_PROBLEM),
   /** A volume or link is slow, and load may be the cause. */
   NODE_SLOW(SEVERITY_WARNING),
   /** A failover would promote an unfit standby. */

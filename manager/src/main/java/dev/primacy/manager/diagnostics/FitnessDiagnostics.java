@@ -30,7 +30,7 @@ import java.util.stream.Collectors;
  */
 public record FitnessDiagnostics(ClusterView view) {
   static final String LAST_RESORT = "is promoted only as a last resort";
-  private static final int MAX_CURES = 10;
+  private static final int MAX_FIXES = 10;
 
   /** A switchover has more exact warnings for these. */
   private static final Set<Kind> SHOWN_ELSEWHERE =
@@ -57,9 +57,9 @@ public record FitnessDiagnostics(ClusterView view) {
             TARGET_HAS_DEFECTS.createFor(
                 target.name(),
                 target + " " + Fitness.describe(shown),
-                formatCures(shown).isEmpty()
+                formatFixes(shown).isEmpty()
                     ? "for the remedy: primacy check"
-                    : "before applications write there, run " + formatCures(shown)));
+                    : "before applications write there, run " + formatFixes(shown)));
   }
 
   private Optional<Diagnostic> findOtherCollations(NodeId node) {
@@ -76,7 +76,7 @@ public record FitnessDiagnostics(ClusterView view) {
     return Optional.of(
         isLikePrimary
             ? INDEXES_AT_RISK.createWithSubject(
-                node.name(), message, "on the primary, run " + formatCures(defects))
+                node.name(), message, "on the primary, run " + formatFixes(defects))
             : COLLATIONS_DIFFER.createWithSubject(
                 node.name(),
                 message,
@@ -157,11 +157,11 @@ public record FitnessDiagnostics(ClusterView view) {
             && !view.state().isOutOfService(node));
   }
 
-  private static String formatCures(List<Defect> defects) {
+  private static String formatFixes(List<Defect> defects) {
     return defects.stream()
-        .map(Defect::cure)
-        .filter(cure -> !cure.isEmpty())
-        .limit(MAX_CURES)
+        .map(Defect::fix)
+        .filter(fix -> !fix.isEmpty())
+        .limit(MAX_FIXES)
         .collect(Collectors.joining("; "));
   }
 }

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 public final class InspectedProblems {
   public static final Duration INTERVAL = Duration.ofMinutes(1);
   private static final Logger LOGGER = LoggerFactory.getLogger(InspectedProblems.class);
-  private static final int ROUNDS_WHILE_WELL = 10;
+  private static final int ROUNDS_WHILE_HEALTHY = 10;
 
   /**
    * What one inspection has found.
@@ -83,7 +83,7 @@ public final class InspectedProblems {
     byCluster.keySet().retainAll(led);
     round++;
     return led.stream()
-        .filter(id -> round % ROUNDS_WHILE_WELL == 0 || !isKnownHealthy(id))
+        .filter(id -> round % ROUNDS_WHILE_HEALTHY == 0 || !isKnownHealthy(id))
         .toList();
   }
 

@@ -119,7 +119,7 @@ public final class ObservedClusterDiagnostics {
           NODE_STATE_ABSENT,
           NODE_STATE_UNEXPECTED_PRIMARY ->
           buildDiagnostic(node, "its agent has not finished the release", "see its agent's log")
-              .filter(_ -> node.getLettingGo());
+              .filter(_ -> node.getReleasing());
       case NODE_STATE_SILENT ->
           buildDiagnostic(
               node, "its agent is silent", "on its host: systemctl start primacy-agent");

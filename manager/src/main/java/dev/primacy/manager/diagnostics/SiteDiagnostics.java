@@ -100,7 +100,7 @@ public final class SiteDiagnostics {
     return OTHER_SITE_UNUSABLE.create(
         unusable.getMessage()
             + "; writes here are not affected, but the other site may not get them",
-        "after a major upgrade, install the other site anew; otherwise, " + unusable.getRemedy());
+        "after a major upgrade, install the other site again; otherwise, " + unusable.getRemedy());
   }
 
   private boolean hasSameDatabase(ObservedSource.Server server) {
@@ -115,7 +115,7 @@ public final class SiteDiagnostics {
             BOTH_SITES_WRITABLE.create(
                 "the other site takes writes too, on %s, so the commits of one site will be lost"
                     .formatted(server.address()),
-                "find out where your applications have written, and send them all there; to see what each site would lose: primacy site follow %s -c SITE_TO_GIVE_UP --source SITE_TO_KEEP --dry-run"
+                "find out where your applications have written, and send them all there; to see what each site would lose: primacy site follow %s -c SITE_TO_DISCARD --source SITE_TO_KEEP --dry-run"
                     .formatted(cluster)));
   }
 

@@ -28,37 +28,37 @@ public record SpeedDiagnostics(ClusterView view) {
       if (view.hasAnyStalledVolume(node)) {
         continue; // that has a finding of its own
       }
-      List<Measurement> sick = speedOf(node).listSickParts(Duration.ZERO);
-      if (!sick.isEmpty()) {
-        found.add(describeSickNode(node, sick));
+      List<Measurement> degraded = speedOf(node).listDegradedParts(Duration.ZERO);
+      if (!degraded.isEmpty()) {
+        found.add(describeDegradedNode(node, degraded));
       }
       speedOf(node).measurements().stream()
-          .filter(m -> m.isSlow() && !sick.contains(m) && !isToldByOtherEnd(node, m))
+          .filter(m -> m.isSlow() && !degraded.contains(m) && !isToldByOtherEnd(node, m))
           .forEach(m -> found.add(describeSlowPart(node, m)));
     }
     return found;
   }
 
-  private Diagnostic describeSickNode(NodeId node, List<Measurement> sick) {
-    String message = "%s is sick: %s".formatted(node, describe(node, sick));
+  private Diagnostic describeDegradedNode(NodeId node, List<Measurement> degraded) {
+    String message = "%s is degraded: %s".formatted(node, describe(node, degraded));
     String repair =
         "have the %s of %s repaired"
-            .formatted(sick.getFirst().part() == Part.VOLUME ? "storage" : "network", node);
+            .formatted(degraded.getFirst().part() == Part.VOLUME ? "storage" : "network", node);
     return DegradedPrimary.find(view)
         .filter(primary -> primary.node().equals(node))
         .map(primary ->
-            DiagnosticCode.PRIMARY_SICK.createFor(
+            DiagnosticCode.PRIMARY_DEGRADED.createFor(
                 node.name(), "the primary " + message, ClientDiagnostics.advise(primary, repair)))
         .orElseGet(() ->
-            DiagnosticCode.NODE_SICK.createFor(
+            DiagnosticCode.NODE_DEGRADED.createFor(
                 node.name(), message, "it ranks last as a successor; " + repair));
   }
 
   private Diagnostic describeSlowPart(NodeId node, Measurement slow) {
     String figures = describe(node, List.of(slow));
     return switch (slow.state()) {
-      case SICK ->
-          DiagnosticCode.NODE_SICK.createFor(
+      case DEGRADED ->
+          DiagnosticCode.NODE_DEGRADED.createFor(
               node.name(),
               "on %s, %s".formatted(node, figures),
               "either end may be at fault, so this causes no failover; have the network repaired");
@@ -110,7 +110,7 @@ public record SpeedDiagnostics(ClusterView view) {
   }
 
   /**
-   * Both ends measure a link. It is shown once, and at the node whose cable is sick if there is
+   * Both ends measure a link. It is shown once, and at the node whose network is degraded if there is
    * one.
    */
   private boolean isToldByOtherEnd(NodeId node, Measurement link) {
@@ -121,7 +121,7 @@ public record SpeedDiagnostics(ClusterView view) {
                 .filter(back -> back.leadsTo(node) && back.isSlow())
                 .anyMatch(back ->
                     other.compareTo(node) < 0
-                        || speedOf(other).listSickParts(Duration.ZERO).contains(back)));
+                        || speedOf(other).listDegradedParts(Duration.ZERO).contains(back)));
   }
 
   private NodeSpeed speedOf(NodeId node) {

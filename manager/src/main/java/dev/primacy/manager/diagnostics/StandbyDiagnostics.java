@@ -199,7 +199,7 @@ record StandbyDiagnostics(ClusterStatus cluster, NodeStatus node) {
 
   /**
    * After a start, PostgreSQL replays all its WAL before it connects, and keeps the delay. Nobody
-   * can mend that. If a failover would suffer, that is a problem of its own.
+   * can fix that. If a failover would suffer, that is a problem of its own.
    */
   private Optional<Diagnostic> findDelay() {
     ReplayPace pace = node.getDetails().getReplayPace();

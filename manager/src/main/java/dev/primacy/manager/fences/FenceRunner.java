@@ -102,7 +102,7 @@ public final class FenceRunner implements AutoCloseable {
   private void onCommandEnded(Run run, Optional<String> failure) {
     NodeId node = run.request().node();
     boolean cancelled = !wanted.remove(run);
-    CompletableFuture.delayedExecutor(ManagersBesideHost.SILENT_MILLIS, TimeUnit.MILLISECONDS)
+    CompletableFuture.delayedExecutor(SurvivingManagers.SILENT_MILLIS, TimeUnit.MILLISECONDS)
         .execute(() -> goingOff.remove(run));
     if (failure.isEmpty()) {
       log(
@@ -154,7 +154,7 @@ public final class FenceRunner implements AutoCloseable {
   /** Returns why the managers cannot do without that host. Otherwise it counts as off from now. */
   private synchronized Optional<String> reserveHost(Run run, NodeSettings node, Deadline deadline) {
     List<NodeSettings> off = Stream.concat(goingOff.values().stream(), Stream.of(node)).toList();
-    ManagersBesideHost others = ManagersBesideHost.of(settings.id(), log.status().members(), off);
+    SurvivingManagers others = SurvivingManagers.of(settings.id(), log.status().members(), off);
     if (!others.areMajority()) {
       return Optional.of(
           "it was not run, because without the manager on that host no majority would be left; start the missing manager");

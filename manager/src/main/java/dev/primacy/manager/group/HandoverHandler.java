@@ -39,7 +39,7 @@ public record HandoverHandler(Function<SwitchoverRequest, SwitchoverResponse> sw
                 .setRequestedBy(Switchover.BY_SHUTDOWN + request.getNode())
                 .build());
     return HandOverResponse.newBuilder()
-        .addAllHindrances(
+        .addAllObstacles(
             response.getFindingsList().stream()
                 .filter(finding -> !finding.getPassed())
                 .map(SwitchoverFinding::getFound)

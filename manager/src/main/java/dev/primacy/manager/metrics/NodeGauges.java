@@ -31,7 +31,7 @@ final class NodeGauges {
     for (NodeId node : view.state().nodes().ids()) {
       NodeObservations observations = view.observations(node);
       boolean heard = observations.findFreshReport(now, view.times().silent()).isPresent();
-      page.set(ManagerMetric.NODE_HEARD, heard, cluster, node.name());
+      page.set(ManagerMetric.NODE_AGENT_UP, heard, cluster, node.name());
       observations
           .report()
           .ifPresent(h ->

@@ -81,7 +81,7 @@ final class ConfigurationHandler {
       return reject(
           request,
           answer,
-          edit.mergeProblems(problems, ChecksByNodes.of(view, rest, agents).problems()));
+          edit.mergeProblems(problems, NodeConfigurationChecks.of(view, rest, agents).problems()));
     }
     ClusterConfiguration next = requireValid(result);
     if (next.equals(current)) {
@@ -89,7 +89,7 @@ final class ConfigurationHandler {
     }
     requireSourceToStay(view, next.postgres().source());
     requireWritesToContinue(view, next.policy());
-    ChecksByNodes checks = ChecksByNodes.of(view, next, agents);
+    NodeConfigurationChecks checks = NodeConfigurationChecks.of(view, next, agents);
     if (!checks.problems().isEmpty()) {
       return reject(request, answer, edit.mergeProblems(List.of(), checks.problems()));
     }
@@ -161,7 +161,7 @@ final class ConfigurationHandler {
             new ConfigurationEdit(
                     ConfigurationMapper.readSettings(List.of(setting)), List.of(), false)
                 .applyTo(view.state().configuration(), true));
-    ChecksByNodes checks = ChecksByNodes.of(view, next, agents);
+    NodeConfigurationChecks checks = NodeConfigurationChecks.of(view, next, agents);
     if (!checks.problems().isEmpty()) {
       throw buildRefusal(Refusal.Reason.BAD_MESSAGE, checks.problems());
     }

@@ -236,7 +236,7 @@ record SiteMoveHandler(
   }
 
   private static String describeLostSlots(List<String> slots) {
-    return "the other site's next primary has no usable copy of the logical slots %s, so their consumers would have to begin anew"
+    return "the other site's next primary has no usable copy of the logical slots %s, so their consumers would have to start from scratch"
         .formatted(String.join(", ", slots));
   }
 

@@ -149,7 +149,7 @@ final class SwitchoverHandler {
     }
     ServerDetails target =
         details.apply(cluster).getOrDefault(to, ServerDetails.getDefaultInstance());
-    // A sick primary costs more than a cold cache.
+    // A degraded primary costs more than a cold cache.
     if (clear
         && request.getPrewarm()
         && target.hasCache()

@@ -112,7 +112,7 @@ public record ResumeHandler(ReplicatedClusters clusters) {
         view,
         ReplicatedClusters.resolveOptionalNode(state, request.getNode()),
         ReplicatedClusters.resolveOptionalNode(state, request.getPrimary()),
-        request.getGiveUpList().stream()
+        request.getDiscardList().stream()
             .map(name -> ReplicatedClusters.requireNode(state, name))
             .toList());
   }

@@ -66,22 +66,22 @@ record ResumeText(ResumePreflight preflight, NodeId node, Finding finding) {
       case STANDBY_RUNS -> "it follows the " + nameUpstream();
       case STANDBY_STOPPED -> "it is started, and follows the " + nameUpstream();
       case TO_BE_REBUILT -> "it gets a copy of the %s's data".formatted(nameUpstream());
-      case AGENT_SILENT -> "start its agent. If its host is down for good, " + suggestGiveUp();
+      case AGENT_SILENT -> "start its agent. If its host is down for good, " + suggestDiscard();
       case SERVER_SILENT ->
-          "wait for it, or stop it with pg_ctl stop -m immediate. Or " + suggestGiveUp();
+          "wait for it, or stop it with pg_ctl stop -m immediate. Or " + suggestDiscard();
       case OTHER_PRIMARY ->
           preflight.wantedPrimary().isPresent()
-              ? "stop it with pg_ctl stop. Or " + suggestKeepOrGiveUp()
-              : suggestKeepOrGiveUp();
+              ? "stop it with pg_ctl stop. Or " + suggestKeepOrDiscard()
+              : suggestKeepOrDiscard();
       case OWN_WAL ->
           findPromotedNodeToFollow()
               .map(other ->
                   "%s holds that WAL too; to keep it, add --primary %s. Or %s"
-                      .formatted(other, other, suggestGiveUp()))
-              .orElseGet(this::suggestKeepOrGiveUp);
+                      .formatted(other, other, suggestDiscard()))
+              .orElseGet(this::suggestKeepOrDiscard);
       case WAL_END_UNKNOWN ->
-          "create standby.signal there, start it, and let it replay its WAL. Or " + suggestGiveUp();
-      case DATA_REPLACED -> "put the directory back. Or " + suggestGiveUp();
+          "create standby.signal there, start it, and let it replay its WAL. Or " + suggestDiscard();
+      case DATA_REPLACED -> "put the directory back. Or " + suggestDiscard();
       case FOREIGN_DATA ->
           "stop that server and move its directory away; put the old one back if you have it";
       case NOT_PROMOTED -> "start or promote it, or leave out --primary";
@@ -99,11 +99,11 @@ record ResumeText(ResumePreflight preflight, NodeId node, Finding finding) {
         .findFirst();
   }
 
-  private String suggestKeepOrGiveUp() {
+  private String suggestKeepOrDiscard() {
     if (isStandbyCluster()) {
       return suggestAdoption(preflight.view().state())
           + ". Or save what you need from it, and "
-          + suggestGiveUp();
+          + suggestDiscard();
     }
     boolean mayBeKept =
         preflight.node().isEmpty()
@@ -118,13 +118,13 @@ record ResumeText(ResumePreflight preflight, NodeId node, Finding finding) {
                 .formatted(node)
             : "")
         + "save what you need from it, and "
-        + suggestGiveUp();
+        + suggestDiscard();
   }
 
-  private String suggestGiveUp() {
+  private String suggestDiscard() {
     return preflight.wantedPrimary().filter(node::equals).isPresent()
         ? "leave out --primary"
-        : "add --give-up %s: %s".formatted(node, describeCost());
+        : "add --discard %s: %s".formatted(node, describeCost());
   }
 
   private String describeCost() {

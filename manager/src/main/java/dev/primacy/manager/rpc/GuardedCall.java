@@ -117,7 +117,7 @@ final class GuardedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
     if (rules.scope() != CallRules.Scope.UNCHECKED && !limits.allowsAllClusters()) {
       String named = readClusterName(request);
       if (!(named.isEmpty()
-          ? LimitedAnswers.filtersAnswerTo(request)
+          ? ResponseFilter.filtersAnswerTo(request)
           : limits.allowsCluster(named))) {
         return Optional.of(
             "nothing was done: the certificate of %s reaches only %s; for another one, use sudo or --certificates DIR"
@@ -155,7 +155,7 @@ final class GuardedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
   public synchronized void sendMessage(A answer) {
     // A single answer may report a change that was made. A refusal would deny that.
     if (getMethodDescriptor().getType().serverSendsOneMessage() ? !isRefused : mayContinue()) {
-      new LimitedAnswers(limits)
+      new ResponseFilter(limits)
           .filter((Message) answer)
           .ifPresent(shown -> super.sendMessage((A) shown));
     }
@@ -169,7 +169,7 @@ final class GuardedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
           status.isOk() || limits.allowsAllClusters()
               ? Optional.empty()
               : Refusal.fromFailure(status.asRuntimeException(trailers))
-                  .map(new LimitedAnswers(limits)::filter);
+                  .map(new ResponseFilter(limits)::filter);
       replaced.ifPresentOrElse(
           refusal -> close(delegate(), refusal), () -> super.close(status, trailers));
     }

@@ -104,7 +104,7 @@ public final class ClusterStatusMapper {
     return FailoverBudget.newBuilder()
         .setUsed(view.state().failovers())
         .setAllowed(budget.failovers())
-        .setCalmMillis(budget.calm().toMillis())
+        .setResetAfterMillis(budget.resetAfter().toMillis())
         .setCrashes(view.state().crashes())
         .setSilenceDelayMillis(FailoverBackoff.computeForSilence(view.state()).toMillis())
         .setCrashDelayMillis(FailoverBackoff.computeForCrash(view.state()).toMillis())

@@ -47,7 +47,7 @@ public final class NodeStatusMapper {
             .setState(ApiEnums.NODE_STATE.write(shown.state()))
             .setVerdict(ApiEnums.VERDICT.write(shown.verdict()))
             .setObserved(view.state().isObserved(id))
-            .setLettingGo(isBeingReleased(view, id) || (stillChanges && view.state().isObserved()))
+            .setReleasing(isBeingReleased(view, id) || (stillChanges && view.state().isObserved()))
             .setSyncStandby(isAcknowledger(view, id));
     node.grant().ifPresent(a -> builder.setSyncStandbyGrant(a.number()));
     node.rebuild()

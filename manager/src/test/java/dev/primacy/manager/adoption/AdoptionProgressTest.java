@@ -77,7 +77,7 @@ final class AdoptionProgressTest {
   }
 
   @Test
-  void aSilentNodeIsAwaitedAndMayBeGivenUpOnlyBesideAPrimary() {
+  void aSilentNodeIsAwaitedAndMayBeDiscardedOnlyBesideAPrimary() {
     cluster.withStandby("b").apply(new ReplicatedCommand.Release(Optional.of(node("a"))));
     obey();
     cluster.unheard("b");

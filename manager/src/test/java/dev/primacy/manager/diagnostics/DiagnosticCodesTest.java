@@ -130,7 +130,7 @@ final class DiagnosticCodesTest {
       Files.writeString(PAGE, text);
     }
     assertThat(Files.readString(PAGE))
-        .as("written anew by -Dapprove=true")
+        .as("written again by -Dapprove=true")
         .isEqualTo(text.toString())
         .contains(listCodes().stream().map(code -> "`" + code + "`").toList());
   }

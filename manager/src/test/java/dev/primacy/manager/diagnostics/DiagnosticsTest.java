@@ -22,7 +22,7 @@ import dev.primacy.api.v1.StatusResponse;
 import dev.primacy.api.v1.TakeoverObstacle;
 import dev.primacy.api.v1.TroubleKind;
 import dev.primacy.api.v1.Verdict;
-import dev.primacy.manager.rpc.LimitedAnswers;
+import dev.primacy.manager.rpc.ResponseFilter;
 import dev.primacy.tls.CertificateLimits;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -237,7 +237,7 @@ final class DiagnosticsTest {
     StatusResponse all = Diagnostics.addTo(status.build(), 0);
     assertThat(all.getDiagnosticsList()).anyMatch(RECORD_LOST::matches);
     assertThat(
-            new LimitedAnswers(new CertificateLimits(List.of("orders"), false))
+            new ResponseFilter(new CertificateLimits(List.of("orders"), false))
                 .filter(all)
                 .toString())
         .doesNotContain("wages");

@@ -12,7 +12,7 @@ final class FitnessDiagnosticsTest {
       aCluster().withPrimary("a").withStandby("b").withStandby("c");
 
   @Test
-  void followsAnUpgradeOfTheHostsUntilTheCure() {
+  void followsAnUpgradeOfTheHostsUntilTheFix() {
     cluster.facts("b", f -> f.defects("collation_mismatch=shop"));
     assertThat(diagnose()).containsExactly("b collations_differ", "b standby_unfit");
 

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.SourceLag;
-import dev.primacy.core.cluster.RebuildGround;
+import dev.primacy.core.cluster.RebuildJustification;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.given.ClusterBuilder;
@@ -73,10 +73,10 @@ final class SiteDiagnosticsTest {
   }
 
   @Test
-  void aRebuildNeedsOnlyPatience() {
+  void aRebuildNeedsOnlyTime() {
     var order =
         new ReplicatedCommand.OrderRebuild(
-            new NodeId("c"), RebuildReason.REQUESTED, RebuildGround.REINIT, 0, Optional.empty());
+            new NodeId("c"), RebuildReason.REQUESTED, RebuildJustification.REINIT, 0, Optional.empty());
     assertThat(find(withSource(aStandbyCluster().apply(order), "x primary 1").unheard("b")))
         .extracting(Diagnostic::getRemedy)
         .containsExactly("wait until c is rebuilt");

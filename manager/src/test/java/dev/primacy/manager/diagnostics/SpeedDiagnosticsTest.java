@@ -25,7 +25,7 @@ final class SpeedDiagnosticsTest {
   }
 
   /** Gives each node its links. Those between two of these names lose packets. */
-  private void setLossyLinks(String... pairs) {
+  private void setLinksWithPacketLoss(String... pairs) {
     List<String> all = List.of("a", "b", "c");
     for (String node : all) {
       List<Measurement> links =
@@ -37,7 +37,7 @@ final class SpeedDiagnosticsTest {
                 return new Measurement(
                     Part.LINK,
                     peer,
-                    loses ? State.SICK : State.WELL,
+                    loses ? State.DEGRADED : State.HEALTHY,
                     Duration.ZERO,
                     Duration.ofMillis(1),
                     Duration.ofMillis(1),
@@ -60,25 +60,25 @@ final class SpeedDiagnosticsTest {
     assertThat(diagnose())
         .singleElement()
         .asString()
-        .startsWith("primary_sick")
+        .startsWith("primary_degraded")
         .contains("data (/pg) takes 900 ms (usually 1.0 ms)", "the other nodes take up to 2.0 ms");
   }
 
   @Test
-  void blamesOnlyTheNodeWhoseCableIsSick() {
-    setLossyLinks("ac", "bc");
+  void blamesOnlyTheNodeWhoseNetworkIsDegraded() {
+    setLinksWithPacketLoss("ac", "bc");
     assertThat(diagnose())
         .singleElement()
         .asString()
-        .startsWith("node_sick: c is sick: the link to a loses 20%");
+        .startsWith("node_degraded: c is degraded: the link to a loses 20%");
   }
 
   @Test
   void showsASingleLinkOnce() {
-    setLossyLinks("ab");
+    setLinksWithPacketLoss("ab");
     assertThat(diagnose())
         .singleElement()
         .asString()
-        .startsWith("node_sick: on a, the link to b loses 20%");
+        .startsWith("node_degraded: on a, the link to b loses 20%");
   }
 }

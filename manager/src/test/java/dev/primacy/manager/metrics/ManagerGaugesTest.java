@@ -64,7 +64,7 @@ final class ManagerGaugesTest {
         .noneMatch(series -> series.startsWith("primacy_cluster_"))
         .noneMatch(series -> series.startsWith("primacy_node_state"))
         .noneMatch(series -> series.startsWith("primacy_node_lag"))
-        .anyMatch(series -> series.startsWith("primacy_node_heard"));
+        .anyMatch(series -> series.startsWith("primacy_node_agent_up"));
   }
 
   @Test
@@ -78,13 +78,13 @@ final class ManagerGaugesTest {
   void everyManagerReportsWhichAgentsItHears() {
     cluster.silent("b", 2_500);
     Page page = page(Role.FOLLOWER);
-    assertThat(page.value("primacy_node_heard", of("a"))).isEqualTo(1);
-    assertThat(page.value("primacy_node_heard", of("b"))).isZero();
+    assertThat(page.value("primacy_node_agent_up", of("a"))).isEqualTo(1);
+    assertThat(page.value("primacy_node_agent_up", of("b"))).isZero();
     assertThat(page.value("primacy_node_report_age_seconds", of("b"))).isEqualTo(2.5);
   }
 
   @Test
-  void aSteadyClusterIsWell() {
+  void aSteadyClusterIsHealthy() {
     Page page = page(Role.LEADER);
     assertThat(page.value("primacy_cluster_primary_up", CLUSTER)).isEqualTo(1);
     assertThat(page.value("primacy_cluster_epoch", CLUSTER)).isEqualTo(1);
@@ -92,7 +92,7 @@ final class ManagerGaugesTest {
     assertThat(page.value("primacy_cluster_sync_standbys", CLUSTER)).isEqualTo(2);
     assertThat(page.value("primacy_cluster_sync_standbys_streaming", CLUSTER)).isEqualTo(2);
     assertThat(page.value("primacy_cluster_rule_required_acknowledgements", CLUSTER)).isEqualTo(1);
-    assertThat(page.value("primacy_cluster_durability_degraded", CLUSTER)).isZero();
+    assertThat(page.value("primacy_cluster_durability_reduced", CLUSTER)).isZero();
     assertThat(page.of("primacy_cluster_phase"))
         .containsExactly("primacy_cluster_phase{" + CLUSTER + ",phase=\"steady\"}");
     assertThat(page.of("primacy_node_state"))
@@ -151,7 +151,7 @@ final class ManagerGaugesTest {
     cluster.apply(new ReplicatedCommand.ChangeRule(DurabilityRule.NONE_REQUIRED));
     Page page = page(Role.LEADER);
     assertThat(page.value("primacy_cluster_rule_required_acknowledgements", CLUSTER)).isZero();
-    assertThat(page.value("primacy_cluster_durability_degraded", CLUSTER)).isEqualTo(1);
+    assertThat(page.value("primacy_cluster_durability_reduced", CLUSTER)).isEqualTo(1);
   }
 
   @Test
@@ -168,7 +168,7 @@ final class ManagerGaugesTest {
   @Test
   void aClusterThatIsAsynchronousByChoiceIsNotDegraded() {
     ClusterBuilder async = aCluster(Policy.ASYNC).withPrimary("a").withStandby("b");
-    assertThat(page(Role.LEADER, async).value("primacy_cluster_durability_degraded", CLUSTER))
+    assertThat(page(Role.LEADER, async).value("primacy_cluster_durability_reduced", CLUSTER))
         .isZero();
   }
 

@@ -95,7 +95,7 @@ final class ForcedFailoverHandlerTest {
   }
 
   @Test
-  void thePrimaryOfAWellClusterIsNoTarget() {
+  void thePrimaryOfAHealthyClusterIsNoTarget() {
     FailoverResponse answer = sendRequest(to("a"));
     assertThat(answer.getFrom()).isEqualTo(answer.getTo());
     assertThat(requested()).isEmpty();

@@ -8,7 +8,7 @@ import dev.primacy.api.Refusal;
 import dev.primacy.api.v1.ReinitNodeRequest;
 import dev.primacy.api.v1.ReinitNodeResponse;
 import dev.primacy.core.cluster.Node;
-import dev.primacy.core.cluster.RebuildGround;
+import dev.primacy.core.cluster.RebuildJustification;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand.OrderRebuild;
 import dev.primacy.core.given.ClusterBuilder;
@@ -48,7 +48,7 @@ final class ReinitHandlerTest {
     assertThat(request("c").getUnderWay()).isFalse();
     var entry = cluster.state().rebuilds().history().getLast();
     assertThat(entry.reason()).isEqualTo(RebuildReason.DIVERGED);
-    assertThat(entry.ground()).isEqualTo(RebuildGround.REINIT);
+    assertThat(entry.justification()).isEqualTo(RebuildJustification.REINIT);
     assertThat(entry.wal().orElseThrow().bytes()).isEqualTo(60);
   }
 
@@ -59,7 +59,7 @@ final class ReinitHandlerTest {
         .activate()
         .apply(
             new OrderRebuild(
-                new NodeId("c"), RebuildReason.WAL_REMOVED, RebuildGround.PRIMARY_HAS_ALL));
+                new NodeId("c"), RebuildReason.WAL_REMOVED, RebuildJustification.PRIMARY_HAS_ALL));
     cluster.sees("c", new ObservedServer.Absent());
     assertThat(request("c").getUnderWay()).isTrue();
     cluster.sees("c", ObservedServer.Unresponsive.replayingArchive());
@@ -74,7 +74,7 @@ final class ReinitHandlerTest {
         .activate()
         .apply(
             new OrderRebuild(
-                new NodeId("c"), RebuildReason.DIVERGED, RebuildGround.NEVER_ACKNOWLEDGED));
+                new NodeId("c"), RebuildReason.DIVERGED, RebuildJustification.NEVER_ACKNOWLEDGED));
     cluster.sees("c", new ObservedServer.Down(false));
     assertThat(request("c").getUnderWay()).isTrue();
     cluster.facts("c", f -> f.trouble("the rewind waits for space"));

@@ -225,7 +225,7 @@ final class SwitchoverHandlerTest {
   }
 
   @Test
-  void aSickPrimaryDoesNotWaitForPrewarming() {
+  void aDegradedPrimaryDoesNotWaitForPrewarming() {
     var cache = CacheStatus.newBuilder().setWarming(true);
     details = Map.of(new NodeId("b"), ServerDetails.newBuilder().setCache(cache).build());
     cluster.facts("a", f -> f.volume(900, 30));

@@ -31,7 +31,7 @@ final class RequestTextTest {
                     .setReason("new disk"),
                 RestartServerRequest.newBuilder().setNode("b").setIncarnation(7).setInPlace(true),
                 RemoveNodeRequest.newBuilder().setNode("b"),
-                ResumeRequest.newBuilder().addGiveUp("b").addGiveUp("c"),
+                ResumeRequest.newBuilder().addDiscard("b").addDiscard("c"),
                 CreateClusterRequest.newBuilder().addSettings(secret),
                 ChangeConfigurationRequest.newBuilder().addSettings(secret)))
         .map(request -> RequestText.formatRequest(request.build()))
@@ -39,7 +39,7 @@ final class RequestTextTest {
             "pause --for 1h --reason 'new disk'",
             "restart --node b --in-place",
             "remove-node b",
-            "resume --give-up b,c",
+            "resume --discard b,c",
             "cluster create",
             "config set clone.command");
   }

@@ -18,7 +18,7 @@ import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.api.v1.TopologyNode;
 import dev.primacy.api.v1.Verdict;
-import dev.primacy.core.cluster.RebuildGround;
+import dev.primacy.core.cluster.RebuildJustification;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.given.ClusterBuilder;
@@ -139,7 +139,7 @@ final class NodeStatusMapperTest {
     trio.sees("b", PrimaryBuilder.aPrimary().at("2:120").lineage("1:100 2").build())
         .apply(
             new ReplicatedCommand.OrderRebuild(
-                new NodeId("a"), RebuildReason.NO_DATA, RebuildGround.NO_DATA));
+                new NodeId("a"), RebuildReason.NO_DATA, RebuildJustification.NO_DATA));
     assertThat(status(trio).getRole()).isEqualTo(Role.ROLE_PRIMARY);
     assertThat(status(trio).getState()).isEqualTo(NODE_STATE_UNCONFIRMED);
     assertThat(status(trio, "a").getRole()).isEqualTo(Role.ROLE_STANDBY);

@@ -1,12 +1,12 @@
 package dev.primacy.monitor.client;
 
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.reconciliation.ChangeKind;
 import dev.primacy.core.report.AgentReport;
 import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.speed.ClientProbeResult;
 import dev.primacy.core.speed.ClientProbeResult.State;
-import dev.primacy.core.upkeep.ChangeKind;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.monitor.ObservedDuration;
 import dev.primacy.os.BackgroundTask;

@@ -10,7 +10,7 @@ import dev.primacy.os.linux.RunningProcesses;
 import dev.primacy.postgres.config.HostOwnedFiles;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.process.Postmaster;
-import dev.primacy.postgres.session.OwnDatabase;
+import dev.primacy.postgres.session.PrimacyDatabase;
 import dev.primacy.postgres.session.SessionOptions;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
@@ -139,7 +139,7 @@ final class TestClient implements AutoCloseable {
         "socketTimeout",
         String.valueOf(isLoginSlow ? SLOW_LOGIN_TIMEOUT_SECONDS : ANSWER_TIMEOUT_SECONDS));
     return DriverManager.getConnection(
-        "jdbc:postgresql://" + findAddress(config) + "/" + OwnDatabase.NAME, properties);
+        "jdbc:postgresql://" + findAddress(config) + "/" + PrimacyDatabase.NAME, properties);
   }
 
   /**

@@ -23,7 +23,7 @@ import java.util.function.Consumer;
 final class LinkProbe {
   // The kernel repeats a lost packet after one second.
   private static final int LIMIT_MILLIS = 900;
-  // PostgreSQL starts a process for each connection, so a link that is well is tested rarely.
+  // PostgreSQL starts a process for each connection, so a link that is healthy is tested rarely.
   private static final Duration RARELY = Duration.ofSeconds(10);
   private static final int MOST_UNDER_WAY = 10;
 

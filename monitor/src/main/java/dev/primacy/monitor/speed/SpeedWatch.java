@@ -191,7 +191,7 @@ public final class SpeedWatch implements AutoCloseable {
         .flatMap(names::getCachedAndRefresh)
         .map(ip -> new InetSocketAddress(ip.host(), ip.port()))
         .filter(peer ->
-            !peer.isUnresolved() && !peer.getAddress().isLoopbackAddress()) // that has no cable
+            !peer.isUnresolved() && !peer.getAddress().isLoopbackAddress()) // that uses no network
         .ifPresent(peer ->
             IntStream.range(0, count)
                 .forEach(i ->

@@ -5,7 +5,7 @@ import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.linux.RunningProcesses;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.session.ActivityViews;
-import dev.primacy.postgres.session.KeptSession;
+import dev.primacy.postgres.session.PersistentSession;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -49,7 +49,7 @@ public final class StorageWaits implements AutoCloseable {
   /** One uninterrupted sleep of a process. */
   private record Sleep(int pid, long number) {}
 
-  private final KeptSession session;
+  private final PersistentSession session;
   private final BackgroundTask rounds = BackgroundTask.create("storage-waits");
   private volatile Duration median = Duration.ZERO;
   private final AtomicBoolean isAnswered = new AtomicBoolean();
@@ -65,7 +65,7 @@ public final class StorageWaits implements AutoCloseable {
   private Duration unanswered = Duration.ZERO;
 
   public StorageWaits(LocalServerSettings config) {
-    session = new KeptSession(config, Optional.empty());
+    session = new PersistentSession(config, Optional.empty());
   }
 
   /**

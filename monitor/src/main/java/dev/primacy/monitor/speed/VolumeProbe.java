@@ -4,8 +4,8 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import dev.primacy.core.reconciliation.ChangeKind;
 import dev.primacy.core.report.VolumeSample;
-import dev.primacy.core.upkeep.ChangeKind;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.linux.BlockDevice;
 import dev.primacy.os.linux.Libc;

@@ -1,8 +1,8 @@
 package dev.primacy.monitor.speed;
 
 import dev.primacy.api.v1.Disk;
+import dev.primacy.core.reconciliation.AgentMode;
 import dev.primacy.core.report.VolumeSample;
-import dev.primacy.core.upkeep.AgentMode;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.linux.MountPoints;
 import dev.primacy.postgres.gate.ChangeGate;

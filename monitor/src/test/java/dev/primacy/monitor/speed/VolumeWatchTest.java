@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchIOException;
 
 import dev.primacy.api.v1.Disk;
+import dev.primacy.core.reconciliation.AgentMode;
 import dev.primacy.core.report.VolumeSample;
-import dev.primacy.core.upkeep.AgentMode;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.linux.BlockDevice;

@@ -48,7 +48,7 @@ public final class RunningProcesses {
 
   private RunningProcesses() {}
 
-  /** Returns the processor time that a process has used, in hundredths of a second. */
+  /** Returns the CPU time that a process has used, in hundredths of a second. */
   public static long readCpuTicks(int pid) {
     String stat = readProcFile(pid, "stat").orElse("");
     String[] rest = stat.substring(stat.lastIndexOf(')') + 1).split(" ", -1);

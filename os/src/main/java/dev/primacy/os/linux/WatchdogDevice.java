@@ -106,7 +106,7 @@ public final class WatchdogDevice {
     return Duration.ofSeconds(granted);
   }
 
-  /** Starts the timeout anew. Returns false on failure. */
+  /** Starts the timeout again. Returns false on failure. */
   public boolean feed() {
     return Libc.write(descriptor.orElseThrow(), (byte) 0);
   }

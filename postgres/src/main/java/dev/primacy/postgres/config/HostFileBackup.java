@@ -1,7 +1,7 @@
 package dev.primacy.postgres.config;
 
 import dev.primacy.os.DurableFiles;
-import dev.primacy.os.TextWithAnyBytes;
+import dev.primacy.os.LosslessText;
 import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
@@ -215,7 +215,7 @@ public final class HostFileBackup {
     } else if (Files.isRegularFile(from)) {
       DurableFiles.write(
           to,
-          TextWithAnyBytes.decode(Files.readAllBytes(from)),
+          LosslessText.decode(Files.readAllBytes(from)),
           PosixFilePermissions.fromString(Files.isExecutable(from) ? "rwx------" : "rw-------"));
     }
   }

@@ -3,7 +3,7 @@ package dev.primacy.postgres.config;
 import static java.util.stream.Collectors.joining;
 
 import dev.primacy.os.DurableFiles;
-import dev.primacy.postgres.datadir.AdoptionNote;
+import dev.primacy.postgres.datadir.AdoptionMarkerFile;
 import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.AutoConf;
 import dev.primacy.postgres.datadir.LocalServerSettings;
@@ -34,16 +34,16 @@ public final class HostOwnedFiles {
 
   private final LocalServerSettings config;
 
-  private final Supplier<Optional<AdoptionNote>> adoption;
+  private final Supplier<Optional<AdoptionMarkerFile>> adoption;
   private final Map<String, String> carried;
 
   public HostOwnedFiles(LocalServerSettings config) {
-    this(config, () -> AdoptionNote.read(config.dataDir()), Map.of());
+    this(config, () -> AdoptionMarkerFile.read(config.dataDir()), Map.of());
   }
 
   private HostOwnedFiles(
       LocalServerSettings config,
-      Supplier<Optional<AdoptionNote>> adoption,
+      Supplier<Optional<AdoptionMarkerFile>> adoption,
       Map<String, String> carried) {
     this.config = config;
     this.adoption = adoption;
@@ -56,8 +56,8 @@ public final class HostOwnedFiles {
    * @param carried settings of the running server that {@code postgresql.conf} gets
    */
   public static HostOwnedFiles previewAfterAdoption(
-      LocalServerSettings config, AdoptionNote note, Map<String, String> carried) {
-    return new HostOwnedFiles(config, () -> Optional.of(note), carried);
+      LocalServerSettings config, AdoptionMarkerFile marker, Map<String, String> carried) {
+    return new HostOwnedFiles(config, () -> Optional.of(marker), carried);
   }
 
   /** Adds {@code primacy.conf} to the files of a server that somebody else has set up. */
@@ -88,7 +88,7 @@ public final class HostOwnedFiles {
    * @param edited this host's files from before; without them, those in {@code directory} are kept
    */
   public void writeInto(Path directory, EditedFiles edited) throws IOException {
-    Optional<AdoptionNote> adopted = AdoptionNote.read(directory);
+    Optional<AdoptionMarkerFile> adopted = AdoptionMarkerFile.read(directory);
     if (adopted.isPresent()) {
       new InheritedFiles(config).putMissing(directory, edited);
     }
@@ -221,10 +221,10 @@ public final class HostOwnedFiles {
     settings.put("wal_keep_size", "1GB");
     settings.putAll(new InitdbOptions(config).computeWalSizes());
     settings.keySet().removeIf(this::isLeftToOperator);
-    Optional<AdoptionNote> adopted = adoption.get();
+    Optional<AdoptionMarkerFile> adopted = adoption.get();
     if (adopted.isEmpty()) {
       settings.put("password_encryption", "scram-sha-256");
-    } else if (!adopted.get().has(AdoptionNote.Fact.CHECKSUMS)) {
+    } else if (!adopted.get().has(AdoptionMarkerFile.Fact.CHECKSUMS)) {
       settings.put("wal_log_hints", "on");
     }
     settings.putAll(config.parameters());

@@ -1,7 +1,7 @@
 package dev.primacy.postgres.config;
 
 import dev.primacy.os.DurableFiles;
-import dev.primacy.postgres.datadir.AdoptionNote;
+import dev.primacy.postgres.datadir.AdoptionMarkerFile;
 import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.AutoConf;
 import dev.primacy.postgres.datadir.DataDirectory;
@@ -98,7 +98,7 @@ public record InheritedFiles(LocalServerSettings config) {
   /** Returns the {@code ALTER SYSTEM} settings with which a copy begins on this host. */
   public static AutoConf chooseAlterSystemSettings(DataDirectory copy, EditedFiles edited)
       throws IOException {
-    return edited.autoConf().isEmpty() && AdoptionNote.read(copy.path()).isPresent()
+    return edited.autoConf().isEmpty() && AdoptionMarkerFile.read(copy.path()).isPresent()
         ? removeServerSpecificSettings(copy.readAutoConf())
             .without(List.of(HostOwnedFiles.LISTEN, HostOwnedFiles.SOCKETS))
         : edited.readAlterSystemSettings();

@@ -33,7 +33,7 @@ public final class InitdbOptions {
   /** Returns the command that creates the database in this directory. More options may be added. */
   public List<String> buildCommand(Path directory) throws IOException {
     List<String> command = new ArrayList<>();
-    command.add(config.programPath("initdb").toString());
+    command.add(config.binaryPath("initdb").toString());
     options.forEach((name, value) -> {
       if (!name.equals(CHECKSUMS)) {
         command.add("--" + name.replace('_', '-') + "=" + value);

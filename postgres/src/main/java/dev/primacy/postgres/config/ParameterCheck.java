@@ -73,7 +73,7 @@ public final class ParameterCheck {
    * Returns the parameters that this version of PostgreSQL refuses. An unknown name with a dot
    * counts as a setting of an extension, which only the extension could check.
    *
-   * @param binDir the directory of PostgreSQL's programs
+   * @param binDir the directory of PostgreSQL's binaries
    */
   public static List<Refusal> findRefusals(Path binDir, Map<String, String> parameters)
       throws IOException {
@@ -121,7 +121,7 @@ public final class ParameterCheck {
             .or(() -> new ConfigurationFiles(config, config.dataDir()).findOperatorValue(name))
             .map(value -> Map.of(name, value))
             .orElse(Map.of());
-    List<String> lines = new ParameterCheck(config.programPath("postgres")).show(name, setting);
+    List<String> lines = new ParameterCheck(config.binaryPath("postgres")).show(name, setting);
     return lines.isEmpty() ? "" : lines.getLast();
   }
 

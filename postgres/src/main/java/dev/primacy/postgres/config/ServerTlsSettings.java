@@ -1,9 +1,9 @@
 package dev.primacy.postgres.config;
 
-import dev.primacy.postgres.datadir.AdoptionNote;
+import dev.primacy.postgres.datadir.AdoptionMarkerFile;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.PostgresTls;
-import dev.primacy.postgres.session.OwnDatabase;
+import dev.primacy.postgres.session.PrimacyDatabase;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,16 +39,16 @@ public final class ServerTlsSettings {
     return of(
         config,
         () -> new ConfigurationFiles(config, config.dataDir()),
-        AdoptionNote.read(config.dataDir()));
+        AdoptionMarkerFile.read(config.dataDir()));
   }
 
   static Optional<ServerTlsSettings> of(
       LocalServerSettings config,
       Supplier<ConfigurationFiles> files,
-      Optional<AdoptionNote> adoption) {
+      Optional<AdoptionMarkerFile> adoption) {
     boolean staysAsFound =
         config.tls().own().isEmpty()
-            && adoption.filter(note -> !note.has(AdoptionNote.Fact.AGENT_CERTIFICATE)).isPresent();
+            && adoption.filter(marker -> !marker.has(AdoptionMarkerFile.Fact.AGENT_CERTIFICATE)).isPresent();
     return config.tls().mode() == PostgresTls.Mode.OFF
         ? Optional.empty()
         : Optional.of(new ServerTlsSettings(config, files.get(), staysAsFound));
@@ -135,9 +135,9 @@ public final class ServerTlsSettings {
     boolean required = config.tlsDirectory().isRequired();
     boolean encrypted = required || config.tlsDirectory().isEncrypted();
     List<String> rules = new ArrayList<>();
-    List<String> databases = new ArrayList<>(List.of("replication", OwnDatabase.NAME));
+    List<String> databases = new ArrayList<>(List.of("replication", PrimacyDatabase.NAME));
     if (config.source().isConfigured()) {
-      databases.add(OwnDatabase.SUBSTITUTE);
+      databases.add(PrimacyDatabase.SUBSTITUTE);
     }
     for (String database : databases) {
       rules.add(

@@ -146,7 +146,7 @@ public final class TrialStart {
       return;
     }
     long megabytes = ended.lastLine().matches("\\d+") ? Long.parseLong(ended.lastLine()) : 1;
-    new StartNeeds(config).findUnmet(megabytes).forEach(this::reportComplaint);
+    new StartRequirements(config).findUnmet(megabytes).forEach(this::reportComplaint);
   }
 
   private void start(List<String> hba) throws IOException {
@@ -286,7 +286,7 @@ public final class TrialStart {
       throws IOException {
     Files.writeString(
         directory.resolve("postgresql.conf"), HostOwnedFiles.formatSettings(settings));
-    List<String> command = new ArrayList<>(List.of(config.programPath("postgres").toString()));
+    List<String> command = new ArrayList<>(List.of(config.binaryPath("postgres").toString()));
     command.addAll(List.of(options));
     // The command line wins, also over an included file that names the real data directory.
     command.addAll(

@@ -21,7 +21,7 @@ public record ControlData(Map<String, String> entries) {
   public static ControlData of(
       LocalServerSettings config, DataDirectory directory, Deadline deadline) throws IOException {
     Map<String, String> entries = new TreeMap<>();
-    Path program = config.programPath("pg_controldata");
+    Path program = config.binaryPath("pg_controldata");
     EffectOutcome read =
         EffectOutcome.of(
             new ProgramRunner(List.of(program.toString(), directory.path().toString()))

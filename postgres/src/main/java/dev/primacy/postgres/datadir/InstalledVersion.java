@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The version of the PostgreSQL programs that run the data directory. */
+/** The version of the PostgreSQL binaries that run the data directory. */
 public final class InstalledVersion {
 
   private static final Duration PATIENCE = Duration.ofSeconds(10);

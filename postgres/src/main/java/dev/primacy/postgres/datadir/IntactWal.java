@@ -5,8 +5,8 @@ import dev.primacy.core.wal.Position;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.wal.DuplicateTimelines;
 import dev.primacy.postgres.wal.HistoryFiles.Fork;
-import dev.primacy.postgres.wal.TwinTimelines;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -45,7 +45,7 @@ public final class IntactWal {
     }
     List<String> command =
         List.of(
-            config.programPath("pg_waldump").toString(),
+            config.binaryPath("pg_waldump").toString(),
             "--quiet",
             "--start=" + from.lsn(),
             first.get().toString(),
@@ -76,7 +76,7 @@ public final class IntactWal {
       throws IOException {
     OptionalInt timeline = directory.segments().findTimelineOf(end, control.segmentBytes());
     if (timeline.isPresent()) {
-      new TwinTimelines(directory.historyFiles()).correctHistory(timeline.getAsInt(), beforeChange);
+      new DuplicateTimelines(directory.historyFiles()).correctHistory(timeline.getAsInt(), beforeChange);
     }
     return timeline.isEmpty()
         ? Optional.empty()

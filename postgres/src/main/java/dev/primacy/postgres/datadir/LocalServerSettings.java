@@ -84,7 +84,7 @@ public record LocalServerSettings(
    *
    * @param observation one reading of the server's state
    * @param effect one attempt of an effect that has no limit of its own in this record
-   * @param patience a wait for a living server that does not keep the agent from reporting
+   * @param busyTimeout a wait for a living server that does not keep the agent from reporting
    * @param copy copying all data from another node
    * @param immediate an immediate stop, before the processes are killed one by one
    */
@@ -92,7 +92,7 @@ public record LocalServerSettings(
       Duration observation,
       Duration effect,
       Duration immediate,
-      Duration patience,
+      Duration busyTimeout,
       Duration bootstrap,
       Duration copy) {
     public static final Times DEFAULT =
@@ -100,7 +100,7 @@ public record LocalServerSettings(
             Duration.ofMillis(500),
             Duration.ofSeconds(2),
             Duration.ofMillis(800),
-            Policy.Times.DEFAULT.patience(),
+            Policy.Times.DEFAULT.busyTimeout(),
             Duration.ofMinutes(2),
             Duration.ofDays(30));
   }
@@ -207,7 +207,7 @@ public record LocalServerSettings(
     return Stream.concat(Stream.of(listen.host()), alsoListen.stream()).toList();
   }
 
-  public Path programPath(String name) {
+  public Path binaryPath(String name) {
     return binDir.resolve(name);
   }
 
@@ -228,7 +228,7 @@ public record LocalServerSettings(
     return AgentFile.DELETE_OLD_DATA.pathIn(stateDir);
   }
 
-  public Path volumeNoteFile() {
+  public Path volumeMarkerFile() {
     return AgentFile.MOUNT_POINTS.pathIn(stateDir);
   }
 

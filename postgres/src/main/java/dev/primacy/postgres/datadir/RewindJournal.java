@@ -3,7 +3,7 @@ package dev.primacy.postgres.datadir;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
-import dev.primacy.os.TextWithAnyBytes;
+import dev.primacy.os.LosslessText;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.wal.HistoryFiles;
 import dev.primacy.postgres.wal.Segments;
@@ -52,15 +52,15 @@ public record RewindJournal(Path path) {
   }
 
   // Written last. Its lines name the directory that is rewound, and the common checkpoint.
-  private Path noteFile() {
+  private Path stateFile() {
     return path.resolve("note");
   }
 
   /** Returns the directory whose rewind can be repeated; empty if there is none. */
   public Optional<DataDirectory> findInterruptedRewind() throws IOException {
-    return Files.notExists(noteFile())
+    return Files.notExists(stateFile())
         ? Optional.empty()
-        : DurableFiles.read(noteFile())
+        : DurableFiles.read(stateFile())
             .flatMap(text -> text.lines().findFirst())
             .map(path::resolveSibling)
             .filter(draft -> Files.exists(draft.resolve("base")))
@@ -68,7 +68,7 @@ public record RewindJournal(Path path) {
   }
 
   public boolean beginsAt(Lsn checkpoint) throws IOException {
-    return DurableFiles.read(noteFile()).orElse("").endsWith("\n" + checkpoint + "\n");
+    return DurableFiles.read(stateFile()).orElse("").endsWith("\n" + checkpoint + "\n");
   }
 
   /**
@@ -89,7 +89,7 @@ public record RewindJournal(Path path) {
       return EffectOutcome.failed("the rewind was cancelled before it began");
     }
     writeSizes(data);
-    DurableFiles.write(noteFile(), draft.path().getFileName() + "\n" + checkpoint + "\n");
+    DurableFiles.write(stateFile(), draft.path().getFileName() + "\n" + checkpoint + "\n");
     return EffectOutcome.DONE;
   }
 
@@ -121,7 +121,7 @@ public record RewindJournal(Path path) {
    * pg_rewind} deletes the segments that the source no longer has.
    */
   public void restoreWalBefore(Lsn fork, DataDirectory draft) throws IOException {
-    if (Files.notExists(noteFile())) {
+    if (Files.notExists(stateFile())) {
       return;
     }
     for (String name : DurableFiles.listNames(walDirectory())) {
@@ -137,7 +137,7 @@ public record RewindJournal(Path path) {
   }
 
   public void delete() throws IOException {
-    DurableFiles.delete(noteFile());
+    DurableFiles.delete(stateFile());
     DurableFiles.deleteTree(path);
   }
 
@@ -200,7 +200,7 @@ public record RewindJournal(Path path) {
   }
 
   private static long hash(String name) {
-    return HistoryFiles.hash(TextWithAnyBytes.encode(name));
+    return HistoryFiles.hash(LosslessText.encode(name));
   }
 
   private interface RelationAction {

@@ -46,7 +46,7 @@ public final class TestedVersions {
   }
 
   /** Refuses programs of an untested version. Other checks report programs that do not run. */
-  public static Optional<Untested> checkPrograms(Path binDir) {
+  public static Optional<Untested> checkBinaries(Path binDir) {
     return InstalledVersion.findMajor(binDir)
         .flatMap(major ->
             check(binDir.toString(), major, "install one of these versions, and use its programs"));
@@ -56,9 +56,9 @@ public final class TestedVersions {
   public static Optional<Untested> checkHost(Path dataDir, Path binDir) {
     try {
       return checkDatabase(dataDir.toString(), new DataDirectory(dataDir).readMajorVersion())
-          .or(() -> checkPrograms(binDir));
+          .or(() -> checkBinaries(binDir));
     } catch (IOException | NumberFormatException e) {
-      return checkPrograms(binDir); // no data, or none that this user can read
+      return checkBinaries(binDir); // no data, or none that this user can read
     }
   }
 

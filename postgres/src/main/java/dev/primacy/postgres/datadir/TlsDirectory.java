@@ -84,13 +84,13 @@ public record TlsDirectory(Path path) {
   /** Notes whether the date is wrong in a server's certificate, whose CA and name are right. */
   public void recordExpired(Address server, boolean expired) throws IOException {
     if (expired) {
-      DurableFiles.writeIfChanged(expiryNoteFile(server), "");
+      DurableFiles.writeIfChanged(expiryMarkerFile(server), "");
     } else {
-      DurableFiles.delete(expiryNoteFile(server));
+      DurableFiles.delete(expiryMarkerFile(server));
     }
   }
 
-  private Path expiryNoteFile(Address server) {
+  private Path expiryMarkerFile(Address server) {
     return path.resolve("expired-" + server);
   }
 
@@ -105,7 +105,7 @@ public record TlsDirectory(Path path) {
     }
     // libpq cannot overlook a date, and commits would wait for ever for a standby that it locks
     // out. With channel binding, the server proves that it knows the role's secret instead.
-    return Files.exists(expiryNoteFile(server))
+    return Files.exists(expiryMarkerFile(server))
         ? buildLibpqOptions("require", noRoots, "require")
         : buildVerifyingOptions();
   }

@@ -87,7 +87,7 @@ public record DataMountCheck(Path note) {
       places.add(new DataDirectory(mover.paths().dataDir()).walDirectory());
     }
     return Stream.of(
-            new DataMountCheck(config.volumeNoteFile()).findMissingMount(),
+            new DataMountCheck(config.volumeMarkerFile()).findMissingMount(),
             findUnmounted(places),
             mover.findObstacle())
         .flatMap(Optional::stream)

@@ -40,7 +40,7 @@ public final class SeparateWalDisk {
     if (config.walDir().isEmpty()) {
       return Files.exists(data.walDirectory())
           ? present
-          : new DataMountCheck(config.volumeNoteFile())
+          : new DataMountCheck(config.volumeMarkerFile())
               .readLastWalLocation(data)
               .map(wal -> isNamed(wal) ? DurableFiles.parentOf(wal) : wal);
     }

@@ -1,8 +1,8 @@
 package dev.primacy.postgres.gate;
 
-import dev.primacy.core.upkeep.AgentMode;
-import dev.primacy.core.upkeep.ChangeKind;
-import dev.primacy.core.upkeep.Gate;
+import dev.primacy.core.reconciliation.AgentMode;
+import dev.primacy.core.reconciliation.ChangeKind;
+import dev.primacy.core.reconciliation.Gate;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.ArrayList;

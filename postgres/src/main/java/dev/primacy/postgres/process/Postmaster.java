@@ -117,7 +117,7 @@ public record Postmaster(
 
   /**
    * Returns a text that changes while the startup process works: its title, which names the current
-   * WAL file, and the processor time that it has used. Empty before it reads WAL.
+   * WAL file, and the CPU time that it has used. Empty before it reads WAL.
    */
   public String readRecoveryProgress() throws IOException {
     return listChildren().stream()
@@ -135,7 +135,7 @@ public record Postmaster(
     return WAL_FILE.matcher(readRecoveryProgress()).results().map(MatchResult::group).findFirst();
   }
 
-  /** Returns the processor time that the startup process has used, in hundredths of a second. */
+  /** Returns the CPU time that the startup process has used, in hundredths of a second. */
   public long readStartupCpuTicks() throws IOException {
     return listChildren().stream()
         .filter(child -> RunningProcesses.readTitle(child.pid()).contains("startup"))

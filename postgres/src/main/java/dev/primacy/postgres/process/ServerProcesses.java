@@ -23,7 +23,7 @@ public final class ServerProcesses {
 
   /**
    * Returns a text that changes while a process reads or writes files, or while the peer of its
-   * socket takes data. Processor time would not do: a logical walsender uses all that it gets while
+   * socket takes data. CPU time would not do: a logical walsender uses all that it gets while
    * it waits for a silent client.
    */
   public static String readIoProgress(RunningProcesses.ProcessInfo process) {

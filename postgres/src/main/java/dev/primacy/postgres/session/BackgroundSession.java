@@ -40,13 +40,13 @@ public final class BackgroundSession implements AutoCloseable {
         throw e;
       }
     }
-    TaskSupervisor.spawn(name, () -> begun.run(times.patience(), login, work));
+    TaskSupervisor.spawn(name, () -> begun.run(times.busyTimeout(), login, work));
     return begun;
   }
 
-  private void run(Duration patience, Login login, Work work) {
+  private void run(Duration busyTimeout, Login login, Work work) {
     SuperuserSession early = session;
-    try (SuperuserSession opened = early != null ? early : login.open(patience)) {
+    try (SuperuserSession opened = early != null ? early : login.open(busyTimeout)) {
       session = opened;
       if (!ended) {
         opened.disableTimeout();

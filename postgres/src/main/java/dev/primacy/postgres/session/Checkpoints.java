@@ -102,7 +102,7 @@ public final class Checkpoints implements AutoCloseable {
       long began = System.nanoTime();
       opened.execute("checkpoint");
       rounds.add(Duration.ofNanos(System.nanoTime() - began));
-    } while (isRepeated(rounds, isHostShuttingDown || isDegraded, config.times().patience()));
+    } while (isRepeated(rounds, isHostShuttingDown || isDegraded, config.times().busyTimeout()));
     writing = Optional.empty();
   }
 

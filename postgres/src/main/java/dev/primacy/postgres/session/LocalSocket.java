@@ -33,7 +33,7 @@ final class LocalSocket extends Socket {
   private final SocketChannel channel;
   private final Selector selector;
   private final int loginMillis;
-  private final InputStream answers = new BoundedAnswers(openInput(), this);
+  private final InputStream answers = new BoundedResults(openInput(), this);
   private volatile int timeoutMillis;
 
   LocalSocket(Path path, int loginMillis) throws IOException {

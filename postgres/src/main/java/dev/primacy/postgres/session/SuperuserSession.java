@@ -85,7 +85,7 @@ public final class SuperuserSession implements AutoCloseable {
   private static SuperuserSession openAnywhere(
       LocalServerSettings config, Duration answer, String options) throws SQLException {
     SQLException first = null;
-    for (String database : List.of(config.admin().database(), OwnDatabase.NAME, TEMPLATE)) {
+    for (String database : List.of(config.admin().database(), PrimacyDatabase.NAME, TEMPLATE)) {
       try {
         return openWithOptions(config, database, answer, options);
       } catch (SQLException e) {

@@ -10,7 +10,7 @@ import dev.primacy.core.wal.OrderedTimeline;
 import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.os.DurableFiles;
-import dev.primacy.os.TextWithAnyBytes;
+import dev.primacy.os.LosslessText;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -372,7 +372,7 @@ public record HistoryFiles(Path wal) {
     } else if (!original.equals(text)) {
       // This needs no sync, because it is repeated after a power cut.
       try (FileChannel channel = FileChannel.open(file(timeline), StandardOpenOption.WRITE)) {
-        channel.truncate(TextWithAnyBytes.encode(original).length);
+        channel.truncate(LosslessText.encode(original).length);
       }
     }
     return renameStatusFile(timeline, HELD, READY);

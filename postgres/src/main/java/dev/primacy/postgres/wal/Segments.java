@@ -132,32 +132,32 @@ public record Segments(Path wal) {
       }
     }
     return Optional.of(
-        new Lsn(WholeRecords.computeRecordEnd(start.value(), length.getInt(0), segmentBytes)));
+        new Lsn(CompleteWalRecords.computeRecordEnd(start.value(), length.getInt(0), segmentBytes)));
   }
 
   /** Returns whether this timeline's own file has an intact record behind {@code end}. */
   public boolean hasRecordAt(int timeline, Lsn end) throws IOException {
     Optional<Path> file = findFile(timeline, end);
     return file.isPresent()
-        && new WholeRecords(wal, Files.size(file.get()))
+        && new CompleteWalRecords(wal, Files.size(file.get()))
             .findIntactEnd(timeline, end, new Lsn(end.value() + 1))
             .isAfter(end);
   }
 
-  /** See {@link WholeRecords#hasNoCommit}. Also false if a file is missing. */
+  /** See {@link CompleteWalRecords#hasNoCommit}. Also false if a file is missing. */
   public boolean hasNoCommit(Lsn from, Position end) throws IOException {
     int timeline = end.timeline().number();
     Optional<Path> file = findLastFile(timeline);
     return file.isPresent()
-        && new WholeRecords(wal, Files.size(file.get())).hasNoCommit(timeline, from, end.lsn());
+        && new CompleteWalRecords(wal, Files.size(file.get())).hasNoCommit(timeline, from, end.lsn());
   }
 
-  /** See {@link WholeRecords#readRecordAfter}. Also empty if the file is missing. */
+  /** See {@link CompleteWalRecords#readRecordAfter}. Also empty if the file is missing. */
   Optional<byte[]> readRecordAfter(int timeline, Lsn end) throws IOException {
     Optional<Path> file = findFile(timeline, end);
     return file.isEmpty()
         ? Optional.empty()
-        : new WholeRecords(wal, Files.size(file.get())).readRecordAfter(timeline, end);
+        : new CompleteWalRecords(wal, Files.size(file.get())).readRecordAfter(timeline, end);
   }
 
   /**

@@ -105,7 +105,7 @@ final class AgentFileTest {
       Files.writeString(PAGE, page);
     }
 
-    assertThat(Files.readString(PAGE)).as("written anew by -Dapprove=true").isEqualTo(page);
+    assertThat(Files.readString(PAGE)).as("written again by -Dapprove=true").isEqualTo(page);
   }
 
   private static String formatRow(AgentFile file) {

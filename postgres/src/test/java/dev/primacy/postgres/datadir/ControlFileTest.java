@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
-import dev.primacy.postgres.wal.WholeRecords;
+import dev.primacy.postgres.wal.CompleteWalRecords;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -70,6 +70,6 @@ class ControlFileTest {
           over the end of a segment: a longer header       | 1048536 | 114 | 1048696
           """)
   void aRecordIsCutByTheHeadersOfPages(String why, long start, int length, long end) {
-    assertThat(WholeRecords.computeRecordEnd(start, length, SEGMENT)).as(why).isEqualTo(end);
+    assertThat(CompleteWalRecords.computeRecordEnd(start, length, SEGMENT)).as(why).isEqualTo(end);
   }
 }

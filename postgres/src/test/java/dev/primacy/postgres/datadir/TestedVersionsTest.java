@@ -24,7 +24,7 @@ final class TestedVersionsTest {
     "19, use a release of Primacy that is tested with it",
     "'', accepted"
   })
-  void judgesDataAlsoWithoutPrograms(String version, String remedy, @TempDir Path data)
+  void judgesDataAlsoWithoutBinaries(String version, String remedy, @TempDir Path data)
       throws IOException {
     Files.writeString(data.resolve("PG_VERSION"), version + "\n");
     assertThat(TestedVersions.checkHost(data, data).map(Untested::remedy).orElse("accepted"))

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.fail;
 
-import dev.primacy.core.upkeep.AgentMode;
-import dev.primacy.core.upkeep.ChangeKind;
+import dev.primacy.core.reconciliation.AgentMode;
+import dev.primacy.core.reconciliation.ChangeKind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,7 +18,7 @@ class ChangeGateTest {
 
   @Test
   void refusesUntilItHasAMode() throws Exception {
-    assertThat(gate.run(ChangeKind.NOTES, () -> fail("it ran"))).isFalse();
+    assertThat(gate.run(ChangeKind.STATE_FILES, () -> fail("it ran"))).isFalse();
   }
 
   @Test

@@ -18,7 +18,7 @@ class LocalSocketTest {
   void passesOnThePlainTextOfAPostmasterThatCannotFork() throws IOException {
     byte[] refusal = "Ecould not fork new process for connection\n\0".getBytes(UTF_8);
 
-    assertThat(new BoundedAnswers(new ByteArrayInputStream(refusal), () -> {}))
+    assertThat(new BoundedResults(new ByteArrayInputStream(refusal), () -> {}))
         .hasBinaryContent(refusal);
   }
 

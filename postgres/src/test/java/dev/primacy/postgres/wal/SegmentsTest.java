@@ -67,7 +67,7 @@ final class SegmentsTest {
 
   /** A receiver that begins a new timeline writes its current segment again from the beginning. */
   @Test
-  void whatIsHeldCompletesTheSegmentThatALaterTimelineBeganAnew() throws IOException {
+  void whatIsHeldCompletesTheSegmentThatALaterTimelineBeganAgain() throws IOException {
     byte[] parent = bytes(7);
     Files.write(wal.resolve("000000010000000000000300"), parent);
     Files.write(wal.resolve("000000020000000000000300"), Arrays.copyOf(parent, parent.length));

@@ -69,7 +69,7 @@ class AdoptionOnDebianIT extends OnFreshHosts {
         "find /etc/postgresql* %s/*.conf -type f | sort | xargs md5sum".formatted(DATA);
     String files = onEachHost(checksums);
     String postmasters = onEachHost(PID);
-    try (ChaosWriter writer = startPatientWriter(SHOP);
+    try (ChaosWriter writer = startWriterWithLongTimeout(SHOP);
         Connection onPrimary = connect("pg1");
         Connection onStandby = connect("pg2")) {
       assertThat(shell(PLAYBOOK + "adopt"))

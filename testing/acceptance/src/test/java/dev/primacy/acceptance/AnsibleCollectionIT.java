@@ -132,7 +132,7 @@ class AnsibleCollectionIT {
             - hosts: all
               gather_facts: false
               vars:
-                primacy_patience: 0
+                primacy_wait_timeout: 0
                 primacy_roles: [{name: app, password: secret}]
                 primacy_configuration: {source: {hosts: east1}}
                 primacy_certificates: "{{ playbook_dir }}"

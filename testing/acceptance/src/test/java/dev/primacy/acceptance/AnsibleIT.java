@@ -150,7 +150,7 @@ class AnsibleIT extends OnFreshHosts {
     String primary = awaitSteady();
     var byVirtualIp =
         new ConnectionString(List.of(new Address(VIRTUAL_IP, 5432)), "app", "shop", readPassword());
-    try (ChaosWriter writer = startPatientWriter(byVirtualIp)) {
+    try (ChaosWriter writer = startWriterWithLongTimeout(byVirtualIp)) {
       String postmaster = postmaster(primary);
       String adapter = "ssh pg3 systemctl show --property MainPID primacy-pooler@haproxy";
       String oldAdapter = shell(adapter);

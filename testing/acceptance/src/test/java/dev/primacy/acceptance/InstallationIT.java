@@ -83,20 +83,20 @@ class InstallationIT extends OnFreshHosts {
     }
   }
 
-  /** Breaks the primary's host, and mends it after the failover. Returns the new primary. */
+  /** Breaks the primary's host, and fixes it after the failover. Returns the new primary. */
   private static String failOver(
       ChaosWriter writer,
       String fault,
       String primary,
       Consumer<String> breaks,
-      Consumer<String> mends)
+      Consumer<String> fixes)
       throws IOException, InterruptedException {
     int gaps = writer.gaps().size();
     breaks.accept(primary);
     assertThat(writer.awaitGap(gaps, TIMEOUT)).as(fault).isPresent();
     assertThat(writer.awaitMore(10, TIMEOUT)).as("rows on the next primary").isTrue();
     System.out.println(fault + ": " + after(writer, gaps));
-    mends.accept(primary);
+    fixes.accept(primary);
     String next = awaitSteady();
     assertThat(next).as(fault).isNotEqualTo(primary);
     return next;

@@ -199,7 +199,7 @@ class MoveFromPatroniIT extends OnFreshHosts {
         PGPASSWORD=secret pgbench -n -T 3600 -h 127.0.0.1 -p 5000 -U app -c 2 -R 20 -b tpcb-like -f wal.sql app >load.log 2>&1 &
         END
         """);
-    try (ChaosWriter writer = startPatientWriter(haproxy)) {
+    try (ChaosWriter writer = startWriterWithLongTimeout(haproxy)) {
       assertThat(awaitSteady()).as("check under load").isEqualTo(primary);
       int gaps = writer.gaps().size();
       hosts.orElseThrow().kill(primary);

@@ -146,7 +146,7 @@ abstract class OnFreshHosts {
   }
 
   /** The same, for where no call may fail. Three hosts on one machine may stall for a second. */
-  static ChaosWriter startPatientWriter(ConnectionString database) throws SQLException {
+  static ChaosWriter startWriterWithLongTimeout(ConnectionString database) throws SQLException {
     return writing(ChaosWriter.start(database, PAUSE, Duration.ofSeconds(5)));
   }
 

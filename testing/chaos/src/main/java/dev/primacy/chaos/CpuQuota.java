@@ -39,7 +39,7 @@ public final class CpuQuota implements AutoCloseable {
       boolean _ = group.toFile().delete();
       throw new CommandFailure(
           Exit.CONFIGURATION,
-          "cannot limit processor time (%s); run this as root, on a host whose control groups have the controller 'cpu'"
+          "cannot limit CPU time (%s); run this as root, on a host whose control groups have the controller 'cpu'"
               .formatted(e));
     }
   }

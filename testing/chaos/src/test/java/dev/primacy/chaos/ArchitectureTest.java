@@ -13,8 +13,8 @@ import dev.primacy.api.v1.Diagnostic;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.architecture.ModuleArrows;
 import dev.primacy.architecture.WallClocks;
-import dev.primacy.core.upkeep.Subject;
-import dev.primacy.core.upkeep.UpkeepRunner;
+import dev.primacy.core.reconciliation.ReconciliationRunner;
+import dev.primacy.core.reconciliation.Resource;
 import dev.primacy.core.view.ClusterView;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.ProgramRunner;
@@ -170,7 +170,7 @@ final class ArchitectureTest {
             "ArchivedHistories");
     Map<String, String> changing = new TreeMap<>();
     for (JavaClass type : PRODUCTION.that(resideInAPackage("dev.primacy.agent.."))) {
-      routes.findAllFromLambdas(type, UpkeepRunner.Check.class).stream()
+      routes.findAllFromLambdas(type, ReconciliationRunner.Check.class).stream()
           .findFirst()
           .ifPresent(route -> changing.put(type.getSimpleName(), route));
     }
@@ -188,13 +188,13 @@ final class ArchitectureTest {
             // It writes only the state directory. The host's settings bring that to the server.
             "TlsWatch");
     // The search would not find a check that is a class.
-    assertThat(PRODUCTION.get(UpkeepRunner.Check.class).getAllSubclasses()).isEmpty();
+    assertThat(PRODUCTION.get(ReconciliationRunner.Check.class).getAllSubclasses()).isEmpty();
   }
 
   @Test
   void aSubjectChangesNothingWhileItReads() {
     ChangeRoutes routes = new ChangeRoutes(PRODUCTION, "ProgramRunner");
-    assertThat(PRODUCTION.get(Subject.class).getAllSubclasses())
+    assertThat(PRODUCTION.get(Resource.class).getAllSubclasses())
         .filteredOn(resideInAPackage("dev.primacy.agent.."))
         .isNotEmpty()
         .allSatisfy(subject -> assertThat(routes.findAll(subject.reflect(), "read")).isEmpty());

@@ -2,9 +2,9 @@ package dev.primacy.chaos;
 
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
-import dev.primacy.core.upkeep.Gate;
-import dev.primacy.core.upkeep.UpkeepRunner;
-import dev.primacy.core.upkeep.Worker;
+import dev.primacy.core.reconciliation.Gate;
+import dev.primacy.core.reconciliation.ReconciliationRunner;
+import dev.primacy.core.reconciliation.Worker;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.TaskSupervisor;
 import dev.primacy.postgres.gate.ChangeGate;
@@ -65,7 +65,7 @@ final class ChangeRoutes {
   private static final Set<String> BACKGROUND =
       Set.of(
           Worker.Round.class.getName(),
-          UpkeepRunner.Check.class.getName(),
+          ReconciliationRunner.Check.class.getName(),
           BackgroundTask.Work.class.getName(),
           BackgroundSession.Work.class.getName());
 

@@ -41,7 +41,7 @@ class FailoverIT {
   @BeforeEach
   void startWriter() throws SQLException {
     cluster = CLUSTER.cluster();
-    writer = CLUSTER.startPatientWriter();
+    writer = CLUSTER.startWriterWithLongTimeout();
   }
 
   @AfterEach

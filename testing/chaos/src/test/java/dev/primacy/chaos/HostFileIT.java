@@ -139,9 +139,9 @@ class HostFileIT {
         primary.executeSql(
             "create database sorted template template0 encoding 'UTF8' locale_provider icu icu_locale 'en' collation_version '1.0'");
     try {
-      String cure = "alter database sorted refresh collation version";
-      awaitCheck(1, "instead of 1.0", cure);
-      var _ = primary.executeSql(cure);
+      String fix = "alter database sorted refresh collation version";
+      awaitCheck(1, "instead of 1.0", fix);
+      var _ = primary.executeSql(fix);
       awaitCheck(0, "a failover would work now");
     } finally {
       var _ = primary.executeSql("drop database sorted with (force)");

@@ -52,7 +52,7 @@ class HostileContentIT {
   @Test
   void aClusterWithHostileContentReportsItAndFailsOver() throws SQLException, IOException {
     ChaosCluster cluster = CLUSTER.cluster();
-    ChaosWriter writer = CLUSTER.startPatientWriter();
+    ChaosWriter writer = CLUSTER.startWriterWithLongTimeout();
     NodeId old = cluster.findPrimary();
     List<Long> agents = cluster.agentPids();
     var _ = cluster.server(old).executeSql(FILL);

@@ -161,7 +161,7 @@ class HungStorageIT {
       repair.apply();
     }
 
-    assertThat(CLUSTER.operation().getCause().getVerdict()).isEqualTo(Verdict.VERDICT_SICK);
+    assertThat(CLUSTER.operation().getCause().getVerdict()).isEqualTo(Verdict.VERDICT_DEGRADED);
     assertThat(CLUSTER.awaitSteady().getPrimary()).as("when all follow").isNotEqualTo(old.name());
   }
 

@@ -87,7 +87,7 @@ class LateVolumeIT {
   }
 
   @Test
-  void aStandbyWhoseDataAreMissingForAMomentIsNotMadeAnew() throws IOException {
+  void aStandbyWhoseDataAreMissingForAMomentIsNotMadeAgain() throws IOException {
     PlannedNode standby = planned(CLUSTER.testbed().standby(_ -> true).name());
     Object before = Files.getAttribute(standby.dataDir().resolve("base"), "unix:ino");
     cluster.killHost(standby.id());

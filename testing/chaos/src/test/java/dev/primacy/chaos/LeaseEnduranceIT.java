@@ -36,7 +36,7 @@ class LeaseEnduranceIT {
   void keepsItsPrimaryOnSaturatedCoresAndThenSwitchesOver() throws SQLException {
     long epoch = CLUSTER.awaitSteady().getEpoch();
     NodeId next = CLUSTER.testbed().standby(_ -> true);
-    ChaosWriter writer = CLUSTER.startPatientWriter();
+    ChaosWriter writer = CLUSTER.startWriterWithLongTimeout();
     List<BusyCores> loops = Stream.generate(BusyCores::start).limit(LOOPS_PER_CORE).toList();
     try {
       LeaseIT.assertThatItRunsFor(BUSY, cluster.server(CLUSTER.primary()));

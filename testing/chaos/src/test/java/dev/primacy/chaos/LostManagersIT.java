@@ -40,7 +40,7 @@ class LostManagersIT {
   @BeforeEach
   void startWriter() throws SQLException {
     cluster = CLUSTER.cluster();
-    writer = CLUSTER.startPatientWriter();
+    writer = CLUSTER.startWriterWithLongTimeout();
     managers = cluster.plan().managers().stream().map(PlannedManager::id).toList();
     epoch = CLUSTER.epoch();
   }

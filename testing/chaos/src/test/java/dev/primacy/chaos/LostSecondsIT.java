@@ -31,7 +31,7 @@ class LostSecondsIT {
             "--rest-seconds=5",
             "--bin-dir=" + TestPostgres.selected(),
             "--report=" + page,
-            "--scenario=vacuum_full,backup,checkpoint,heavy_reads,busy_cores,slow_standby,all_disks_slow,cold_cache,hung_volume,slow_disk,lossy_cable")) {
+            "--scenario=vacuum_full,backup,checkpoint,heavy_reads,busy_cores,slow_standby,all_disks_slow,cold_cache,hung_volume,slow_disk,packet_loss")) {
       Run run = bench.end(Duration.ofMinutes(40));
       assertThat(run.exit()).as("%s", run).isZero();
     }
@@ -39,7 +39,7 @@ class LostSecondsIT {
     List<String> rows = Files.readAllLines(page);
     assertThat(rows).filteredOn(row -> row.endsWith("| 0 | passed |")).hasSize(11);
     assertThat(rows)
-        .filteredOn(row -> row.matches("\\| (hung_volume|slow_disk|lossy_cable) .*"))
+        .filteredOn(row -> row.matches("\\| (hung_volume|slow_disk|packet_loss) .*"))
         .map(row -> row.split(" \\| ", -1)[5])
         .as("the times of the moves in %s", rows)
         .hasSize(3)

@@ -35,7 +35,7 @@ class MovedManagersIT {
   void threeGrowToFiveAndTwoNewOnesAloneDoAFailover() throws IOException, SQLException {
     ChaosCluster cluster = CLUSTER.cluster();
     List<PlannedManager> first = cluster.plan().managers();
-    ChaosWriter writer = CLUSTER.startPatientWriter();
+    ChaosWriter writer = CLUSTER.startWriterWithLongTimeout();
     long epoch = CLUSTER.epoch();
     try (TopologyClient client =
             TopologyClient.at(first.get(0).api().toString(), first.get(1).api().toString())

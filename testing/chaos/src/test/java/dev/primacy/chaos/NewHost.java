@@ -35,7 +35,7 @@ final class NewHost {
     return directory.resolve("primacy.yaml");
   }
 
-  /** Writes its configuration after that of a node that is well, and gives it all away. */
+  /** Writes its configuration after that of a node that is healthy, and gives it all away. */
   NewHost configured(String clusterName, String nodeName) throws IOException {
     PlannedNode model = cluster.plan().nodes().getFirst();
     String text =

@@ -139,15 +139,15 @@ class PauseIT {
 
   @Test
   @Tag("nightly")
-  void oneOfTwoPrimariesMustBeGivenUp() {
+  void oneOfTwoPrimariesMustBeDiscarded() {
     run(0, "pause");
     pgCtl(standby, "promote");
     awaitWrites();
-    assertThat(run(1, "resume", "--primary", standby.name())).contains("--give-up " + primary);
+    assertThat(run(1, "resume", "--primary", standby.name())).contains("--discard " + primary);
     pgCtl(standby, "stop", "-m", "immediate");
 
-    assertThat(run(1, "resume")).contains("--give-up " + standby);
-    run(0, "resume", "--give-up", standby.name());
+    assertThat(run(1, "resume")).contains("--discard " + standby);
+    run(0, "resume", "--discard", standby.name());
     assertThat(CLUSTER.awaitSteady().getPrimary()).isEqualTo(primary.name());
   }
 
@@ -178,7 +178,7 @@ class PauseIT {
     pgCtl(primary, "stop");
     killAgent(primary);
 
-    run(0, "resume", "--give-up", primary.name());
+    run(0, "resume", "--discard", primary.name());
     assertThat(run(1, "failover", "--to", standby.name(), "--yes")).contains("--primary-is-down");
     run(
         0,

@@ -11,7 +11,7 @@ import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.AcknowledgedWriter;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.OsUser;
-import dev.primacy.localcluster.PostgresPrograms;
+import dev.primacy.localcluster.PostgresBinaries;
 import dev.primacy.localcluster.StartupCacheTraining;
 import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
@@ -89,7 +89,7 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
   private final SharedMemoryFiles sharedMemory = new SharedMemoryFiles();
   private int failures;
   private boolean startsNodes = true;
-  private Optional<Path> programs = TestPostgres.findSelected().or(PostgresPrograms::find);
+  private Optional<Path> programs = TestPostgres.findSelected().or(PostgresBinaries::find);
 
   private RealCluster(int nodes, boolean async, boolean onNetworks, StorageSetup storageSetup) {
     this(nodes, async, onNetworks, LocalClusterLayout.Spec.ANY_NUMBER, false, storageSetup);
@@ -304,7 +304,7 @@ final class RealCluster implements BeforeAllCallback, AfterAllCallback, TestWatc
   }
 
   /** The same, for where no call may fail. */
-  ChaosWriter startPatientWriter() throws SQLException {
+  ChaosWriter startWriterWithLongTimeout() throws SQLException {
     awaitHealthy();
     return writes(ChaosWriter.start(cluster().connectionString(), WRITE_PAUSE, TIMEOUT));
   }

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * An operator requests that a synchronous standby with a damaged page is cloned anew, while clients
+ * An operator requests that a synchronous standby with a damaged page is cloned again, while clients
  * write.
  */
 @Tag(RealCluster.SHARING)
@@ -48,7 +48,7 @@ class ReinitIT {
                 .strip()
                 .equals("0"));
     awaitReportOfDamage(cluster, standby);
-    ChaosWriter writer = CLUSTER.startPatientWriter();
+    ChaosWriter writer = CLUSTER.startWriterWithLongTimeout();
     Path mark = Files.writeString(data.resolve("base/of-the-old-data"), "");
     Run reinit =
         Run.of(cluster, "reinit", cluster.plan().cluster().name(), standby.name(), "--force");

@@ -31,7 +31,7 @@ class RemovedWalIT {
   @Test
   void aStandbyIsCloned() throws SQLException {
     ChaosCluster cluster = CLUSTER.cluster();
-    ChaosWriter writer = CLUSTER.startPatientWriter();
+    ChaosWriter writer = CLUSTER.startWriterWithLongTimeout();
     cluster.killHost(standbys().getFirst());
     removeWal();
     cluster.startAgent(standbys().getFirst());
@@ -58,7 +58,7 @@ class RemovedWalIT {
   @Tag("nightly")
   void aStandbyThatIsSoonBackIsNotCloned() throws SQLException, IOException {
     ChaosCluster cluster = CLUSTER.cluster();
-    ChaosWriter writer = CLUSTER.startPatientWriter();
+    ChaosWriter writer = CLUSTER.startWriterWithLongTimeout();
     NodeId standby = standbys().getFirst();
     Path mark = cluster.plan().node(standby).dataDir().resolve("base/mark");
     Files.createFile(mark);

@@ -223,7 +223,7 @@ class SecondSiteGuideIT {
         berlin,
         """
         kill -STOP $(psql -Atc "select pid from pg_stat_replication where application_name = '%s'")
-        psql -c 'create table given_up ()'
+        psql -c 'create table discard_allowed ()'
         """
             .formatted(ObservedServer.Upstream.STANDBY_LEADER));
     berlin.killManager(manager(berlin));
@@ -250,7 +250,7 @@ class SecondSiteGuideIT {
   private void followParis() throws IOException {
     berlin.startManager(manager(berlin));
     startAgents(berlin);
-    RealSites.awaitReplaced(berlin, "given_up");
+    RealSites.awaitReplaced(berlin, "discard_allowed");
     assertThat(
             requireRefusal(berlin, "failover demo --to " + berlin.plan().nodes().getFirst().id()))
         .contains("promoted to replace this one");
@@ -266,7 +266,7 @@ class SecondSiteGuideIT {
       assertThat(
               berlin
                   .server(node.id())
-                  .executeSql("select to_regclass('kept'), to_regclass('given_up')"))
+                  .executeSql("select to_regclass('kept'), to_regclass('discard_allowed')"))
           .isEqualTo("kept|");
       assertThat(node.directory().resolve("data.primacy-quarantine"))
           .isDirectoryContaining("glob:**-timeline-*");

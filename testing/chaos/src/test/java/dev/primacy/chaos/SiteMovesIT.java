@@ -17,7 +17,7 @@ import dev.primacy.api.v1.ClusterStatus;
 import dev.primacy.api.v1.Phase;
 import dev.primacy.core.TestPostgres;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.localcluster.PostgresPrograms;
+import dev.primacy.localcluster.PostgresBinaries;
 import dev.primacy.manager.diagnostics.DiagnosticCode;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -62,7 +62,7 @@ class SiteMovesIT {
 
   @BeforeEach
   void startBothSites() throws IOException {
-    sites.prepare(TestPostgres.findSelected().or(PostgresPrograms::find).orElseThrow(), true);
+    sites.prepare(TestPostgres.findSelected().or(PostgresBinaries::find).orElseThrow(), true);
     from = sites.first();
     to = sites.second();
     Path wal = file(from, "wal");
@@ -199,7 +199,7 @@ class SiteMovesIT {
                   DiagnosticCode.SOURCE_UNREACHABLE.isIn(
                       status.getClusters(0).getDiagnosticsList()));
       requireSuccess(to, "site promote --yes");
-      runOnPrimary(to, "psql -c 'create table given_up ()'");
+      runOnPrimary(to, "psql -c 'create table discard_allowed ()'");
     }
     await()
         .atMost(RealCluster.SOON)
@@ -208,7 +208,7 @@ class SiteMovesIT {
     RealSites.awaitReplaced(from, "kept");
 
     assertThat(requireSuccess(from, "site promote --force --yes")).contains("take the writes back");
-    RealSites.awaitReplaced(to, "given_up");
+    RealSites.awaitReplaced(to, "discard_allowed");
     requireSuccess(to, "site follow --force --yes --source " + clientFile(from));
     var _ = sites.awaitFollowing(to);
     assertThat(from.server(primary).executeSql("table kept")).isEqualTo("1");
@@ -232,7 +232,7 @@ class SiteMovesIT {
   }
 
   @Test
-  void givesUpAPromotedSiteWithoutMisleadingARestoreOrHoldingItsClients() throws IOException {
+  void demotesAPromotedSiteWithoutMisleadingARestoreOrHoldingItsClients() throws IOException {
     List<Object> data = sites.identifyData();
     assertThat(requireSuccess(to, "site promote --force --yes")).contains("takes writes now");
     sites.awaitWritable(to);

@@ -26,7 +26,7 @@ class StalledCommitsIT {
     ChaosCluster cluster = CLUSTER.cluster();
     NodeId primary = cluster.findPrimary();
     long epoch = CLUSTER.epoch();
-    ChaosWriter writer = CLUSTER.startPatientWriter();
+    ChaosWriter writer = CLUSTER.startWriterWithLongTimeout();
     List<NodeId> standbys =
         cluster.plan().nodes().stream()
             .map(node -> node.id())

@@ -116,7 +116,7 @@ class StandbyClusterAdoptionIT {
     new HandMadeCluster(cluster).pgCtl(first, "promote");
     sql(first, "set synchronous_commit = local; create table by_hand ()");
     assertThat(run(1, "resume")).contains(first + " runs as a primary", "primacy release");
-    run(0, "resume --give-up " + first);
+    run(0, "resume --discard " + first);
     run(0, "reinit --yes --wait 60s " + first);
     assertThat(run(0, "history")).contains("consent: primacy reinit");
     awaitFollowing();

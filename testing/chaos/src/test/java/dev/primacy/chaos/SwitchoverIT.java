@@ -40,7 +40,7 @@ class SwitchoverIT {
   @BeforeEach
   void startWriter() throws SQLException {
     cluster = CLUSTER.cluster();
-    writer = CLUSTER.startPatientWriter();
+    writer = CLUSTER.startWriterWithLongTimeout();
     old = cluster.findPrimary();
     next = CLUSTER.testbed().standby(_ -> true);
   }

@@ -93,7 +93,7 @@ class TlsIT {
             .map(node -> "PostgreSQL on " + node + ": its certificate or its CA expired")
             .toArray(String[]::new));
     ManagerId leader = CLUSTER.testbed().leader();
-    cluster.killManager(leader); // all connections to it begin anew
+    cluster.killManager(leader); // all connections to it begin again
     cluster.startManager(leader);
     cluster.awaitManagers(RealCluster.RECOVERY_TIMEOUT);
     failOver(cluster);

@@ -79,7 +79,7 @@ public final class Simulation {
 
   private SimulationResult runPhases() {
     world.start();
-    awaitCommit(scenario.setUp(), this::isWell);
+    awaitCommit(scenario.setUp(), this::isHealthy);
     world.makeDelaysLong(scenario.seed() % 2 == 0);
     world.faultScheduler().startFaults();
     pauses.ifPresent(SimulatedPauses::start);
@@ -118,7 +118,7 @@ public final class Simulation {
     if (scenario.hosts().stream().anyMatch(HostSettings::delayed)) {
       world.network().hosts().forEach(SimulatedHost::keepAllWal);
     }
-    recover("Liveness", this::isWell);
+    recover("Liveness", this::isHealthy);
     world.ended();
     if (scenario.drill()) {
       new Drill(world).run();
@@ -176,7 +176,7 @@ public final class Simulation {
    * Whether the primary is confirmed, and all other remaining nodes have a grant and are in the
    * durability rule or follow their upstream.
    */
-  private boolean isWell() {
+  private boolean isHealthy() {
     ClusterState state = world.raft().state();
     SortedSet<NodeId> standbys = world.present();
     if (!(state.operation() instanceof Operation.Steady)

@@ -137,7 +137,7 @@ final class AdoptionTest {
     stage.agent(stage.primary()).host().killServer();
     stage.commits(3);
     stage.standbys().forEach(node -> stage.agent(node).power(true));
-    stage.until("commits wait for the clones", stage::isWell);
+    stage.until("commits wait for the clones", stage::isHealthy);
   }
 
   /** Each seed has only two kinds of faults, because no check would pass among all. */
@@ -159,8 +159,8 @@ final class AdoptionTest {
     operate(stage, discarded, 100, isManaged);
     operate(stage, discarded, 10, () -> false);
     stage.world().faultScheduler().calm();
-    operate(stage, discarded, 2000, () -> isManaged.getAsBoolean() && stage.isWell());
-    assertThat(stage.isWell()).as(stage::trace).isTrue();
+    operate(stage, discarded, 2000, () -> isManaged.getAsBoolean() && stage.isHealthy());
+    assertThat(stage.isHealthy()).as(stage::trace).isTrue();
     stage.commits(3);
   }
 
@@ -183,7 +183,7 @@ final class AdoptionTest {
     Epoch epoch = stage.state().epoch();
     stage.agent(stage.primary()).host().killServer();
     stage.until(
-        "it has failed over", () -> epoch.isBefore(stage.state().epoch()) && stage.isWell());
+        "it has failed over", () -> epoch.isBefore(stage.state().epoch()) && stage.isHealthy());
     stage.commits(3);
   }
 

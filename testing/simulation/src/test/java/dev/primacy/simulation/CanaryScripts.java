@@ -1,6 +1,7 @@
 package dev.primacy.simulation;
 
 import static dev.primacy.core.given.Policies.withLease;
+
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.evidence.EpochCause;
@@ -372,7 +373,7 @@ final class CanaryScripts {
     others.forEach(other -> network.heal(a.name(), other.name()));
     stage.agent(a).start();
     stage.until("it is rewound", () -> stage.logged(a).rebuild().isPresent());
-    stage.until("it is a standby", stage::isWell);
+    stage.until("it is a standby", stage::isHealthy);
     stage.crashManagers();
     stage.world().managers().forEach(SimulatedManager::forget);
     stage.agent(stage.primary()).crash(); // so the managers order no new rule and no rewind

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.core.cluster.ZonePromise;
 import dev.primacy.core.config.PromotionPriority;
 import dev.primacy.core.id.NodeId;
-import dev.primacy.core.upkeep.slots.SlotNames;
+import dev.primacy.core.reconciliation.slots.SlotNames;
 import dev.primacy.simulation.operator.SimulatedOperator;
 import dev.primacy.simulation.postgres.SimulatedHost;
 import dev.primacy.simulation.postgres.SimulatedReplayBlockReason;
@@ -100,7 +100,7 @@ final class CombinedFeaturesTest {
   private static Stage withPrimaryN1(ScenarioDraft draft) {
     Stage stage = new Stage(draft.build(), 40);
     new SimulatedOperator(stage.world()).moveTo(N1);
-    stage.until("n1 is primary", () -> stage.isWell() && stage.primary().equals(N1));
+    stage.until("n1 is primary", () -> stage.isHealthy() && stage.primary().equals(N1));
     return stage;
   }
 }

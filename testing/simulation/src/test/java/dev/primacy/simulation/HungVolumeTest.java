@@ -53,7 +53,7 @@ final class HungVolumeTest {
 
     hang(old, false);
 
-    stage.until("all follow", stage::isWell);
+    stage.until("all follow", stage::isHealthy);
     stage.commits(5);
   }
 
@@ -70,7 +70,7 @@ final class HungVolumeTest {
   }
 
   @Test
-  void aChosenNodeWhoseVolumeHangsIsGivenUpSoon() {
+  void aChosenNodeWhoseVolumeHangsTimesOutSoon() {
     stage.agent(old).power(false);
     stage.until("a node is chosen", () -> stage.state().operation() instanceof Operation.Promoting);
     NodeId chosen = stage.primary();

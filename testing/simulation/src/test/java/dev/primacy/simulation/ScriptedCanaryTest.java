@@ -36,14 +36,14 @@ public final class ScriptedCanaryTest {
           Safeguard.LEASE_NEEDS_PROVEN_LEADER,
           Safeguard.COMMAND_BOUND_TO_TERM,
           Safeguard.DETACHED_NODE_KNOWN_TO_PRIMARY,
-          Safeguard.REBUILD_NEEDS_GROUND, // in SecondSiteAheadTest
+          Safeguard.REBUILD_NEEDS_JUSTIFICATION, // in SecondSiteAheadTest
           Safeguard.REPLACED_SITE_STEPS_DOWN, // these two are in TwoSitesTest
           Safeguard.ASK_OTHER_SITE_FIRST,
           Safeguard.FIRST_LEASE_IS_FRESH, // these four are in LeaseOutageTest
           Safeguard.AGENT_CONFIRMS_PRIMARY,
           Safeguard.LEASE_OUTLASTS_ELECTION,
           Safeguard.FENCE_COMMAND_BEFORE_LEASE,
-          Safeguard.OWNED_SETTINGS_ARE_REVERTED, // these two are in UpkeepCanaryTest
+          Safeguard.OWNED_SETTINGS_ARE_REVERTED, // these two are in ReconciliationCanaryTest
           Safeguard.PAUSED_REPLAY_IS_RESUMED,
           Safeguard.RULE_NAMES_OTHER_ZONES,
           Safeguard.ADOPTION_BEGINS_IN_DOUBT,
@@ -208,7 +208,7 @@ public final class ScriptedCanaryTest {
   void discardedDataWinNoFailover() {
     Stage holds = new Stage(Safeguards.ALL, 3, 1);
     discardedNodesReturnInAFailover(holds);
-    holds.until("they are cloned", holds::isWell);
+    holds.until("they are cloned", holds::isHealthy);
     Canary.of(Safeguard.DISCARD_VOIDS_DATA)
         .assertBreaks(without -> discardedNodesReturnInAFailover(new Stage(without, 3, 1)));
   }

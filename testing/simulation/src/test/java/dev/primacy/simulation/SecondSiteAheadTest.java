@@ -2,7 +2,7 @@ package dev.primacy.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.primacy.core.cluster.RebuildGround;
+import dev.primacy.core.cluster.RebuildJustification;
 import dev.primacy.core.cluster.Rebuilds;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.config.PostgresConfiguration;
@@ -39,7 +39,7 @@ final class SecondSiteAheadTest {
   @Test
   void followsALosslessFailoverByItself() {
     World second = play(Event.LOSSLESS_FAILOVER, Safeguards.ALL);
-    assertThat(listGrounds(second)).hasSize(3).containsOnly(RebuildGround.NEVER_ACKNOWLEDGED);
+    assertThat(listJustifications(second)).hasSize(3).containsOnly(RebuildJustification.NEVER_ACKNOWLEDGED);
     assertThat(isOnTimeline(second, 2)).isTrue();
   }
 
@@ -47,7 +47,7 @@ final class SecondSiteAheadTest {
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "LOSSLESS_FAILOVER")
   void keepsAcknowledgedCommitsUntilAnOperatorGivesThemUp(Event event) {
     World second = play(event, Safeguards.ALL);
-    assertThat(listGrounds(second)).isEmpty();
+    assertThat(listJustifications(second)).isEmpty();
     assertThat(isOnTimeline(second, 1)).isTrue();
 
     var consent =
@@ -55,11 +55,11 @@ final class SecondSiteAheadTest {
             new SitePreflight(second.leaderView().orElseThrow()).checkFollowing();
     new SimulatedOperator(second).inject(consent.command());
     second.clock().runUntil(second.clock().micros() + 3_000_000);
-    assertThat(listGrounds(second)).hasSize(3).containsOnly(RebuildGround.SITE_FOLLOW);
+    assertThat(listJustifications(second)).hasSize(3).containsOnly(RebuildJustification.SITE_FOLLOW);
     assertThat(isOnTimeline(second, 2)).isTrue();
     assertThat(second.raft().state().following().orElseThrow().acceptedForks()).isEmpty();
 
-    Canary.of(Safeguard.REBUILD_NEEDS_GROUND).assertBreaks(without -> play(event, without));
+    Canary.of(Safeguard.REBUILD_NEEDS_JUSTIFICATION).assertBreaks(without -> play(event, without));
   }
 
   /** A second restore to the same point would otherwise count as accepted. */
@@ -74,7 +74,7 @@ final class SecondSiteAheadTest {
     new SimulatedOperator(second).inject(consent.command());
     second.clock().runUntil(second.clock().micros() + 15_000_000);
 
-    assertThat(listGrounds(second)).containsOnly(RebuildGround.SITE_FOLLOW);
+    assertThat(listJustifications(second)).containsOnly(RebuildJustification.SITE_FOLLOW);
     assertThat(second.raft().state().following().orElseThrow().acceptedForks()).isEmpty();
   }
 
@@ -149,8 +149,8 @@ final class SecondSiteAheadTest {
     source.goOnFrom(node);
   }
 
-  private static List<RebuildGround> listGrounds(World site) {
-    return site.raft().state().rebuilds().history().stream().map(Rebuilds.Ordered::ground).toList();
+  private static List<RebuildJustification> listJustifications(World site) {
+    return site.raft().state().rebuilds().history().stream().map(Rebuilds.Ordered::justification).toList();
   }
 
   private static boolean isOnTimeline(World site, int number) {

@@ -56,10 +56,10 @@ public final class Stage {
         .filter(canary -> scenario.safeguards().isOff(canary.safeguard()))
         .forEach(canary -> world.checkOnly(canary.invariant()));
     world.start();
-    until("all are admitted", this::isWell);
+    until("all are admitted", this::isHealthy);
   }
 
-  public boolean isWell() {
+  public boolean isHealthy() {
     int nodes = world.scenario().nodes();
     int required = world.scenario().policy().required();
     ClusterState state = world.raft().state();

@@ -21,7 +21,7 @@ public final class LocalPatroni {
   private static final Pattern PAUSED = Pattern.compile("(?i)\"pause\":\\s*\"?(true|on|yes|1)");
 
   private final Path dataDir;
-  private final OtherTools tools;
+  private final OtherFailoverTools tools;
   private final Map<Integer, Long> firstSeen = new HashMap<>();
   private Optional<Integer> process = Optional.empty();
   private Optional<Integer> port = Optional.empty();
@@ -29,7 +29,7 @@ public final class LocalPatroni {
 
   public LocalPatroni(Path dataDir) {
     this.dataDir = dataDir;
-    this.tools = new OtherTools(dataDir);
+    this.tools = new OtherFailoverTools(dataDir);
   }
 
   /** Whether a Patroni has ever managed these data, or those from which they were copied. */
@@ -64,7 +64,7 @@ public final class LocalPatroni {
     if (process.isPresent()) {
       firstSeen.clear(); // it may have been one of several
     }
-    List<Integer> all = OtherTools.listProcesses();
+    List<Integer> all = OtherFailoverTools.listProcesses();
     firstSeen.keySet().retainAll(Set.copyOf(all));
     long now = System.nanoTime();
     process =

@@ -12,7 +12,7 @@ import dev.primacy.postgres.ApplyDelay;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.SettingsWriter;
-import dev.primacy.postgres.WalOriginals;
+import dev.primacy.postgres.WalFileBackups;
 import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.AgentFile.Fates;
 import dev.primacy.postgres.datadir.DataDirectory;
@@ -190,7 +190,7 @@ public final class ServerRelease {
       boolean _ = history.restoreOriginal(ancestor.timeline());
     }
     if (!runs) {
-      new WalEndAtFollow(directory).restore(new WalOriginals(instance)::saveCopy);
+      new WalEndAtFollow(directory).restore(new WalFileBackups(instance)::saveCopy);
     }
   }
 }

@@ -8,7 +8,7 @@ import dev.primacy.agent.archive.backlog.BacklogChange.WakeArchiver;
 import dev.primacy.agent.archive.backlog.BacklogStore.View;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
-import dev.primacy.core.upkeep.ChangeKind;
+import dev.primacy.core.reconciliation.ChangeKind;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.Findings;

@@ -1,6 +1,6 @@
 package dev.primacy.agent.archive.backlog;
 
-import dev.primacy.core.upkeep.slots.SlotNames;
+import dev.primacy.core.reconciliation.slots.SlotNames;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.sql.SQLException;

@@ -2,7 +2,7 @@ package dev.primacy.agent.archive.backlog;
 
 import dev.primacy.agent.archive.WalArchive;
 import dev.primacy.core.order.Goal;
-import dev.primacy.core.upkeep.ChangeKind;
+import dev.primacy.core.reconciliation.ChangeKind;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.FailureText;

@@ -8,9 +8,9 @@ import dev.primacy.agent.archive.backlog.BacklogChange.SetStatus;
 import dev.primacy.agent.archive.backlog.BacklogChange.Status;
 import dev.primacy.agent.archive.backlog.BacklogChange.WakeArchiver;
 import dev.primacy.agent.archive.backlog.BacklogStore.View;
-import dev.primacy.core.upkeep.ChangeKind;
+import dev.primacy.core.reconciliation.ChangeKind;
 import dev.primacy.postgres.LocalInstance;
-import dev.primacy.postgres.WalOriginals;
+import dev.primacy.postgres.WalFileBackups;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -34,18 +34,18 @@ record BacklogEditor(LocalInstance instance, BacklogStore store) {
   }
 
   void saveBacklog(View view) throws IOException, SQLException {
-    instance.gate().run(ChangeKind.NOTES, () -> store.save(view));
+    instance.gate().run(ChangeKind.STATE_FILES, () -> store.save(view));
   }
 
   private void carryOut(View view, BacklogChange change) throws IOException {
     store.requireCurrent(view);
     Path wal = instance.directory().walDirectory();
-    KeptSegments kept = new KeptSegments(wal);
+    RetainedSegments kept = new RetainedSegments(wal);
     switch (change) {
       case SetStatus status -> store.setStatus(view, status);
       case CompletePadding(String name) ->
           new SwitchPadding(wal, view.chain())
-              .padSegment(name, new WalOriginals(instance)::saveCopy);
+              .padSegment(name, new WalFileBackups(instance)::saveCopy);
       case Offer(String name) -> {
         if (kept.has(name)) {
           kept.moveIntoWal(name);

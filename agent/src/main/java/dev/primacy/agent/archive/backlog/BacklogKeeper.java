@@ -3,12 +3,12 @@ package dev.primacy.agent.archive.backlog;
 import dev.primacy.agent.archive.WalArchive;
 import dev.primacy.agent.archive.backlog.BacklogStore.View;
 import dev.primacy.core.id.Address;
+import dev.primacy.core.reconciliation.ChangeKind;
+import dev.primacy.core.reconciliation.ReconciliationRunner;
+import dev.primacy.core.reconciliation.Schedule;
+import dev.primacy.core.reconciliation.Worker;
 import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.report.ObservedServer;
-import dev.primacy.core.upkeep.ChangeKind;
-import dev.primacy.core.upkeep.Schedule;
-import dev.primacy.core.upkeep.UpkeepRunner;
-import dev.primacy.core.upkeep.Worker;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
@@ -18,8 +18,8 @@ import dev.primacy.os.FailureText;
 import dev.primacy.postgres.IdleBackoff;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.gate.TaskWorker;
-import dev.primacy.postgres.session.KeptSession;
-import dev.primacy.postgres.session.OwnDatabase;
+import dev.primacy.postgres.session.PersistentSession;
+import dev.primacy.postgres.session.PrimacyDatabase;
 import dev.primacy.postgres.session.ServerState;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
@@ -50,7 +50,7 @@ public final class BacklogKeeper implements AutoCloseable {
   private final StandbyBacklog asStandby;
   private final PrimaryBacklog asPrimary;
   private final LeaderBacklog asLeader;
-  private final KeptSession session;
+  private final PersistentSession session;
   private final IdleBackoff backoff = new IdleBackoff();
   private final BackgroundTask rounds = BackgroundTask.create("backlog");
   private volatile List<String> nodes = List.of();
@@ -58,7 +58,7 @@ public final class BacklogKeeper implements AutoCloseable {
   private Optional<Situation> last = Optional.empty();
   private volatile Worker.Round round = () -> {};
 
-  /** The work in the background begins anew when any of this changes. */
+  /** The work in the background begins again when any of this changes. */
   private record Situation(
       long incarnation, boolean primary, Optional<Address> upstream, boolean leads) {}
 
@@ -69,7 +69,7 @@ public final class BacklogKeeper implements AutoCloseable {
     this.asStandby = new StandbyBacklog(instance, store);
     this.asLeader = new LeaderBacklog(instance, store);
     this.asPrimary = new PrimaryBacklog(instance, store, archive);
-    this.session = new KeptSession(instance.config(), Optional.empty());
+    this.session = new PersistentSession(instance.config(), Optional.empty());
   }
 
   /** Takes the replication addresses of all nodes. May be called from any thread. */
@@ -85,12 +85,12 @@ public final class BacklogKeeper implements AutoCloseable {
   }
 
   /** Runs the rounds in the background. The runner must rest during effects. */
-  public void addTo(UpkeepRunner upkeep) {
-    upkeep.addCheck(turn -> recordServer(turn.facts()));
-    upkeep.addCheck(
+  public void addTo(ReconciliationRunner reconciliation) {
+    reconciliation.addCheck(turn -> recordServer(turn.facts()));
+    reconciliation.addCheck(
         turn ->
             Schedule.every(INTERVAL)
-                .anewWhen(last)
+                .rerunOnChange(last)
                 .onlyIf(
                     mayArchive(turn.facts().incarnation())
                         && (turn.primary().isPresent()
@@ -159,7 +159,7 @@ public final class BacklogKeeper implements AutoCloseable {
           !now.primary()
               && state.mode().equals("on")
               && instance.config().source().isConfigured()
-              && !OwnDatabase.exists(open);
+              && !PrimacyDatabase.exists(open);
       OptionalLong ofPrimary = isUnknown ? OptionalLong.empty() : update(now, view, state);
       OptionalLong oldest =
           now.leads() && mayArchive(now.incarnation())
@@ -193,7 +193,7 @@ public final class BacklogKeeper implements AutoCloseable {
     asPrimary.withdrawFindings();
     if (!state.mode().equals("on")) {
       asStandby.close();
-      Set<String> kept = new KeptSegments(instance.directory().walDirectory()).list();
+      Set<String> kept = new RetainedSegments(instance.directory().walDirectory()).list();
       if (editor.apply(view, BacklogPlan.planWithoutArchive(kept)) && state.mode().equals("off")) {
         withoutArchive = now.incarnation();
         session.close();

@@ -23,7 +23,7 @@ final class BacklogPlan {
   /**
    * The names of a node's files at one moment.
    *
-   * @param kept see {@link KeptSegments}
+   * @param kept see {@link RetainedSegments}
    */
   record WalFiles(Set<String> inWal, StatusFiles status, Set<String> kept) {}
 

@@ -23,7 +23,7 @@ import org.postgresql.PGConnection;
 /** Reads the backlog and the waiting segments of another node, with the rights of a rewind. */
 final class PeerWal implements AutoCloseable {
 
-  private static final String KEPT = "pg_wal/" + KeptSegments.DIRECTORY;
+  private static final String KEPT = "pg_wal/" + RetainedSegments.DIRECTORY;
   private static final int PIECE = 256 * 1024;
 
   private final Address address;

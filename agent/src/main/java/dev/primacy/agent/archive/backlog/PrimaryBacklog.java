@@ -9,7 +9,7 @@ import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.id.Address;
-import dev.primacy.core.upkeep.ChangeKind;
+import dev.primacy.core.reconciliation.ChangeKind;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.Findings;
@@ -47,7 +47,7 @@ final class PrimaryBacklog {
   private final BacklogEditor editor;
   private final Path wal;
   private final ArchiveStatus status;
-  private final KeptSegments kept;
+  private final RetainedSegments kept;
   private final ArchiveComparison comparison;
   private final Map<String, BackgroundTask> searches = new TreeMap<>();
   // Late segments that this primary has had. Others may have been removed before its promotion.
@@ -61,7 +61,7 @@ final class PrimaryBacklog {
     this.editor = new BacklogEditor(instance, store);
     this.wal = instance.directory().walDirectory();
     this.status = new ArchiveStatus(wal);
-    this.kept = new KeptSegments(wal);
+    this.kept = new RetainedSegments(wal);
     this.comparison = new ArchiveComparison(instance, store, archive);
   }
 
@@ -90,7 +90,7 @@ final class PrimaryBacklog {
     List<Long> hole = markLateSegmentsReady(view, backlog);
     if (hole.isEmpty()) {
       // It must not count for a later hole.
-      instance.gate().run(ChangeKind.NOTES, () -> Files.deleteIfExists(confirmationFile()));
+      instance.gate().run(ChangeKind.STATE_FILES, () -> Files.deleteIfExists(confirmationFile()));
     } else if (isBackedUpAfter(chain, hole.getLast())) {
       LOGGER.info(
           "a backup is newer than the hole in the archive, which lacks {}", chain.describe(hole));

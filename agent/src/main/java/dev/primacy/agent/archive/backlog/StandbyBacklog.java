@@ -5,7 +5,7 @@ import dev.primacy.agent.archive.backlog.BacklogStore.View;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.id.Address;
-import dev.primacy.core.upkeep.ChangeKind;
+import dev.primacy.core.reconciliation.ChangeKind;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.FailureText;
 import dev.primacy.os.TaskSupervisor;
@@ -35,7 +35,7 @@ final class StandbyBacklog implements AutoCloseable {
   private final BacklogStore store;
   private final BacklogEditor editor;
   private final Path wal;
-  private final KeptSegments kept;
+  private final RetainedSegments kept;
   private final BackgroundTask polls = BackgroundTask.create("backlog-of-primary");
   private final BackgroundTask copies = BackgroundTask.create("backlog-copy");
   private volatile Optional<PeerWal> primary = Optional.empty();
@@ -48,7 +48,7 @@ final class StandbyBacklog implements AutoCloseable {
     this.store = store;
     this.editor = new BacklogEditor(instance, store);
     this.wal = instance.directory().walDirectory();
-    this.kept = new KeptSegments(wal);
+    this.kept = new RetainedSegments(wal);
   }
 
   /** Whether the last poll has ended, and has found nothing that waits for the archive. */

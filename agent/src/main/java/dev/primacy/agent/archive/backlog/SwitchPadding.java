@@ -2,8 +2,8 @@ package dev.primacy.agent.archive.backlog;
 
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.DurableFiles;
+import dev.primacy.postgres.wal.CompleteWalRecords;
 import dev.primacy.postgres.wal.WalFileNames;
-import dev.primacy.postgres.wal.WholeRecords;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -71,7 +71,7 @@ record SwitchPadding(Path wal, SegmentChain chain) {
   /** Begins a page earlier if it can, because the switch record may lie on two pages. */
   private boolean endsWithSwitch(String name, long start, long used) throws IOException {
     int timeline = WalFileNames.parseTimeline(name);
-    WholeRecords records = new WholeRecords(wal, chain.segmentBytes());
+    CompleteWalRecords records = new CompleteWalRecords(wal, chain.segmentBytes());
     Lsn upTo = new Lsn(start + used);
     Optional<Lsn> from =
         used > PAGE

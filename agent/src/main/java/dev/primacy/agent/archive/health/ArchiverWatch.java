@@ -1,17 +1,17 @@
 package dev.primacy.agent.archive.health;
 
 import dev.primacy.api.v1.Archiver;
-import dev.primacy.core.upkeep.Schedule;
-import dev.primacy.core.upkeep.UpkeepRunner;
+import dev.primacy.core.reconciliation.ReconciliationRunner;
+import dev.primacy.core.reconciliation.Schedule;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.TaskSupervisor;
 import dev.primacy.os.WallClock;
 import dev.primacy.postgres.IdleBackoff;
 import dev.primacy.postgres.LocalInstance;
-import dev.primacy.postgres.datadir.DrillNote;
+import dev.primacy.postgres.datadir.DrillMarkerFile;
 import dev.primacy.postgres.gate.TaskWorker;
 import dev.primacy.postgres.process.Postmaster;
-import dev.primacy.postgres.session.KeptSession;
+import dev.primacy.postgres.session.PersistentSession;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -32,7 +32,7 @@ public final class ArchiverWatch implements AutoCloseable {
   private volatile boolean closed;
 
   // Guarded by this, which the agent's loop never takes.
-  private final KeptSession session;
+  private final PersistentSession session;
   private ArchiverReview review = new ArchiverReview();
   private long incarnation;
   private final IdleBackoff backoff = new IdleBackoff();
@@ -40,14 +40,14 @@ public final class ArchiverWatch implements AutoCloseable {
 
   public ArchiverWatch(LocalInstance instance) {
     this.instance = instance;
-    this.session = new KeptSession(instance.config(), Optional.empty());
+    this.session = new PersistentSession(instance.config(), Optional.empty());
     this.trial = new TrialFetch(instance);
   }
 
   /** Checks the archiver and the archive in the background. */
-  public void addTo(UpkeepRunner upkeep) {
-    upkeep.addCheck(_ -> schedule(), _ -> check(), new TaskWorker("archiver-watch"));
-    upkeep.addCheck(
+  public void addTo(ReconciliationRunner reconciliation) {
+    reconciliation.addCheck(_ -> schedule(), _ -> check(), new TaskWorker("archiver-watch"));
+    reconciliation.addCheck(
         _ -> trial.schedule(),
         turn -> trial.runRound(turn.server()),
         new TaskWorker("trial-fetch"));
@@ -74,7 +74,7 @@ public final class ArchiverWatch implements AutoCloseable {
       long running =
           Postmaster.of(instance.config().dataDir())
               .filter(p -> !closed && p.isAlive() && p.acceptsSessions())
-              .filter(_ -> !new DrillNote(instance.directory()).exists())
+              .filter(_ -> !new DrillMarkerFile(instance.directory()).exists())
               .map(Postmaster::incarnation)
               .orElse(0L);
       if (running != incarnation) {
@@ -91,7 +91,7 @@ public final class ArchiverWatch implements AutoCloseable {
                 statistics =
                     Optional.of(
                         ArchiverStatistics.read(
-                            session.getOrOpen(running, instance.config().times().patience()))));
+                            session.getOrOpen(running, instance.config().times().busyTimeout()))));
         publish(statistics.orElseThrow());
       }
       if (running == 0) {

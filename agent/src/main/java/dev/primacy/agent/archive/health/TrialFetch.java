@@ -7,8 +7,8 @@ import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.api.v1.Archiver;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.core.id.Address;
+import dev.primacy.core.reconciliation.Schedule;
 import dev.primacy.core.report.ObservedServer;
-import dev.primacy.core.upkeep.Schedule;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.FailureText;
 import dev.primacy.postgres.Findings;
@@ -88,7 +88,7 @@ final class TrialFetch {
 
   Schedule schedule() {
     return Schedule.every(interval().dividedBy(answered ? 1 : RETRIES_PER_INTERVAL))
-        .anewWhen(restoreCommand());
+        .rerunOnChange(restoreCommand());
   }
 
   Archiver addTo(Archiver figures) {
@@ -143,7 +143,7 @@ final class TrialFetch {
     LocalServerSettings config = instance.config();
     if (server instanceof ObservedServer.Primary) {
       try (SuperuserSession session =
-          SuperuserSession.openForPolls(config, config.times().patience())) {
+          SuperuserSession.openForPolls(config, config.times().busyTimeout())) {
         return Optional.of(queryLastArchived(session.connection()));
       }
     }

@@ -5,11 +5,11 @@ import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_HISTORY_N
 import dev.primacy.agent.archive.WalArchive;
 import dev.primacy.agent.archive.backlog.Archiver;
 import dev.primacy.api.v1.ServerFinding;
+import dev.primacy.core.reconciliation.ChangeKind;
+import dev.primacy.core.reconciliation.ReconciliationRunner;
+import dev.primacy.core.reconciliation.Schedule;
 import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.report.ObservedServer;
-import dev.primacy.core.upkeep.ChangeKind;
-import dev.primacy.core.upkeep.Schedule;
-import dev.primacy.core.upkeep.UpkeepRunner;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Position;
 import dev.primacy.os.Deadline;
@@ -70,7 +70,7 @@ public final class TimelineWatch {
   private volatile boolean urgent;
   private volatile Optional<Run> current = Optional.empty();
 
-  // Only the upkeep task uses these.
+  // Only the reconciliation task uses these.
   private Optional<Run> kept = Optional.empty();
   private final Map<Integer, SkippedHistory> skipped = new TreeMap<>();
   // Only the search task uses this.
@@ -96,13 +96,13 @@ public final class TimelineWatch {
   }
 
   /** Searches the archive and looks after the history files, each in its own thread. */
-  public void addTo(UpkeepRunner upkeep) {
-    upkeep.addCheck(turn -> recordRun(turn.facts()));
-    upkeep.addCheck(
+  public void addTo(ReconciliationRunner reconciliation) {
+    reconciliation.addCheck(turn -> recordRun(turn.facts()));
+    reconciliation.addCheck(
         _ -> schedule(current.filter(Run::primary).isPresent() ? INTERVAL : ON_STANDBY),
         _ -> searchArchive(newest),
         new TaskWorker("archived-timelines"));
-    upkeep.addCheck(
+    reconciliation.addCheck(
         _ -> schedule(urgent ? SOON : INTERVAL),
         _ -> maintainHistoryFiles(newest),
         new TaskWorker("history-files"));
@@ -110,7 +110,7 @@ public final class TimelineWatch {
 
   /** In a new run, the failover needs the processors first. */
   private Schedule schedule(Duration interval) {
-    return Schedule.every(interval).anewWhen(runs.get(), SOON).onlyIf(current.isPresent());
+    return Schedule.every(interval).rerunOnChange(runs.get(), SOON).onlyIf(current.isPresent());
   }
 
   private void recordRun(LocalFacts facts) {

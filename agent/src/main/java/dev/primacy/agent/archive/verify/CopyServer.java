@@ -72,7 +72,7 @@ final class CopyServer {
     ShellCommand.Ended ended =
         new ShellCommand(HostMemory.RUN_AS_OOM_VICTIM)
             .withArguments(
-                List.of(live.programPath("postgres").toString(), "-D", copy.root().toString()))
+                List.of(live.binaryPath("postgres").toString(), "-D", copy.root().toString()))
             .withEnvironment(copy.buildEnvironment())
             .onLine(log::parseLine)
             .awaitAllOutput()

@@ -27,7 +27,7 @@ final class ReplayLog {
   private static final int TIMELINE_DIGITS = 8;
 
   private final TargetCommits.Commit target;
-  private Deadline patience = Deadline.after(LONGEST_FILE);
+  private Deadline progressDeadline = Deadline.after(LONGEST_FILE);
   private String segment = "";
   private boolean isSegmentRestored;
   private int newestHistory = 1;
@@ -49,7 +49,7 @@ final class ReplayLog {
         segment = asked.group(1);
         isSegmentRestored = false;
       }
-      patience = Deadline.after(LONGEST_FILE);
+      progressDeadline = Deadline.after(LONGEST_FILE);
     } else if (restored.find()) {
       isSegmentRestored |= restored.group(1).equals(segment);
       newestHistory = Math.max(newestHistory, WalFileNames.parseTimeline(restored.group(1)));
@@ -73,7 +73,7 @@ final class ReplayLog {
   }
 
   synchronized boolean isStalled() {
-    return patience.hasPassed();
+    return progressDeadline.hasPassed();
   }
 
   synchronized String describeProgress() {

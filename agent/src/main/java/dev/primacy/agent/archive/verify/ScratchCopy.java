@@ -142,7 +142,7 @@ record ScratchCopy(Path root) {
     Files.setPosixFilePermissions(data, Files.getPosixFilePermissions(live.dataDir()));
   }
 
-  /** PostgreSQL would make the links in tablespace_map anew, with their live paths. */
+  /** PostgreSQL would make the links in tablespace_map again, with their live paths. */
   private void requireOwnTablespaces() throws VerificationFailure, IOException {
     SortedSet<String> all = new TreeSet<>(DurableFiles.listNames(tablespaceLinksDirectory()));
     DurableFiles.read(dataDirectory().path().resolve("tablespace_map"))

@@ -78,10 +78,10 @@ final class TargetCommits {
   /** Returns false if the primary has changed first. */
   private boolean awaitArchive(Commit commit) throws VerificationFailure, IOException {
     Duration limit = host.config().get().cluster().postgres().backup().maxArchiveDelay();
-    Deadline patience = deadline.limitTo(limit);
+    Deadline waitDeadline = deadline.limitTo(limit);
     long began = System.nanoTime();
     while (true) {
-      boolean isLast = patience.hasPassed();
+      boolean isLast = waitDeadline.hasPassed();
       WalArchive.Answer answer = fetch(commit.walFile());
       if (answer instanceof WalArchive.Answer.Found) {
         return true;
@@ -157,9 +157,9 @@ final class TargetCommits {
 
   /** Waits through a change of primary. */
   private <T> T runOnPrimary(Query<T> query) throws VerificationFailure {
-    Deadline patience = deadline.limitTo(PRIMARY_PATIENCE);
+    Deadline waitDeadline = deadline.limitTo(PRIMARY_PATIENCE);
     String why = "the cluster has none";
-    for (long began = System.nanoTime(); !patience.hasPassed(); backOff(began)) {
+    for (long began = System.nanoTime(); !waitDeadline.hasPassed(); backOff(began)) {
       Optional<Address> primary = host.primary().get();
       if (primary.isEmpty()) {
         continue;

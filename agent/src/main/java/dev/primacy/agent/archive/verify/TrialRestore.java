@@ -53,7 +53,7 @@ final class TrialRestore {
 
   /** Returns only after a success. Notes the figures in {@code run}. */
   void run(Verification.Builder run) throws VerificationFailure, IOException {
-    var untested = TestedVersions.checkPrograms(config.binDir());
+    var untested = TestedVersions.checkBinaries(config.binDir());
     if (untested.isPresent()) {
       throw new VerificationFailure("nothing was restored: " + untested.get().describe());
     }

@@ -186,7 +186,7 @@ public final class VirtualIp {
       // On another thread, because a hung disk must not delay the renewal.
       TaskSupervisor.spawn(
           "virtual-ip",
-          () -> new VirtualIpNotes(settings.postgres().stateDir()).add(address.address()));
+          () -> new VirtualIpStateFiles(settings.postgres().stateDir()).add(address.address()));
       LOGGER.info("{} has taken {}", settings.node(), address.address());
     }
     state = State.HELD;

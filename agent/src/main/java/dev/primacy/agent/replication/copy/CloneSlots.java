@@ -1,11 +1,11 @@
 package dev.primacy.agent.replication.copy;
 
 import dev.primacy.core.id.Address;
-import dev.primacy.core.upkeep.Subject;
-import dev.primacy.core.upkeep.Turn;
-import dev.primacy.core.upkeep.UpkeepRunner;
-import dev.primacy.core.upkeep.slots.CloneSlotPlan;
-import dev.primacy.core.upkeep.slots.SlotNames;
+import dev.primacy.core.reconciliation.ReconciliationRunner;
+import dev.primacy.core.reconciliation.Resource;
+import dev.primacy.core.reconciliation.Turn;
+import dev.primacy.core.reconciliation.slots.CloneSlotPlan;
+import dev.primacy.core.reconciliation.slots.SlotNames;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.datadir.AgentFile;
@@ -31,7 +31,7 @@ import java.util.function.Supplier;
  * beside the agent's state names the slots, so that they are deleted even if the agent starts again
  * meanwhile.
  */
-public final class CloneSlots implements Subject<CloneSlotPlan.Facts, CloneSlotPlan.Release> {
+public final class CloneSlots implements Resource<CloneSlotPlan.Facts, CloneSlotPlan.Release> {
 
   private static final long CAUGHT_UP_BYTES = 16L << 20;
   private static final String UNDEFINED_OBJECT = "42704";
@@ -130,7 +130,7 @@ public final class CloneSlots implements Subject<CloneSlotPlan.Facts, CloneSlotP
    * Lets the runner release the slots that are no longer needed. They are listed in the turn:
    * before the round runs, a clone or rewind may have begun to create its slot.
    */
-  public void addTo(UpkeepRunner runner) {
+  public void addTo(ReconciliationRunner runner) {
     CloneSlotPlan plan = new CloneSlotPlan(CAUGHT_UP_BYTES);
     runner.addCheck(plan::schedule, _ -> releasable = listSlots());
     runner.add(plan, this, new TaskWorker("clone-slots"));

@@ -10,7 +10,7 @@ import dev.primacy.postgres.config.InheritedFiles;
 import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
-import dev.primacy.postgres.datadir.StandbyNote;
+import dev.primacy.postgres.datadir.StandbyMarkerFile;
 import dev.primacy.postgres.disk.DataFiles;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -39,7 +39,7 @@ public record CopiedDataDirectory(DataDirectory directory) {
         InheritedFiles.chooseAlterSystemSettings(directory, edited)
             .with(OwnedSettings.buildDetachedSettings(config))
             .format());
-    new StandbyNote(directory).write();
+    new StandbyMarkerFile(directory).write();
     new HostOwnedFiles(config).writeInto(directory.path(), edited);
     if (source.isPresent()) {
       new CopySource(config, source.get()).fetchHistory(directory.historyFiles());

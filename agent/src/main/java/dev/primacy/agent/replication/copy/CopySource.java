@@ -6,19 +6,19 @@ import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
-import dev.primacy.os.TextWithAnyBytes;
+import dev.primacy.os.LosslessText;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.config.HostOwnedFiles;
 import dev.primacy.postgres.datadir.AutoConf;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.session.ConnInfo;
-import dev.primacy.postgres.session.OwnDatabase;
+import dev.primacy.postgres.session.PrimacyDatabase;
 import dev.primacy.postgres.session.Queries;
 import dev.primacy.postgres.session.SessionOptions;
 import dev.primacy.postgres.session.SuperuserSession;
+import dev.primacy.postgres.wal.DuplicateTimelines;
 import dev.primacy.postgres.wal.HistoryFiles;
-import dev.primacy.postgres.wal.TwinTimelines;
 import dev.primacy.postgres.wal.WalFileNames;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -97,7 +97,7 @@ public final class CopySource {
     this.address = address;
   }
 
-  /** Returns the statements that grant these rights, for the database {@link OwnDatabase#NAME}. */
+  /** Returns the statements that grant these rights, for the database {@link PrimacyDatabase#NAME}. */
   public static List<String> buildGrantStatements(String role) {
     return List.of(
         "grant execute on function primacy.checkpoint() to " + role,
@@ -106,7 +106,7 @@ public final class CopySource {
         // For the verification of backups.
         "grant execute on function pg_catalog.pg_create_restore_point(text), pg_catalog.pg_switch_wal() to "
             + role,
-        "grant connect on database " + OwnDatabase.NAME + " to " + role,
+        "grant connect on database " + PrimacyDatabase.NAME + " to " + role,
         """
         grant execute on function pg_catalog.pg_ls_dir(text, boolean, boolean),
           pg_catalog.pg_stat_file(text, boolean), pg_catalog.pg_read_binary_file(text),
@@ -125,7 +125,7 @@ public final class CopySource {
         "dbname",
         config.source().isConfigured()
             ? query("select current_database()", row -> row.getString(1)).getFirst()
-            : OwnDatabase.NAME);
+            : PrimacyDatabase.NAME);
     // A slow source is waited for. These end the wait for a host that is gone.
     parameters.put("keepalives_idle", "30");
     parameters.put("keepalives_interval", "30");
@@ -140,9 +140,9 @@ public final class CopySource {
    */
   public EffectOutcome runCheckpoint(Deadline deadline) throws SQLException, IOException {
     try (Connection connection = connect()) {
-      boolean isOwn = OwnDatabase.isDatabaseOf(connection);
+      boolean isOwn = PrimacyDatabase.isDatabaseOf(connection);
       Optional<String> distrust =
-          isOwn ? OwnDatabase.explainIfUntrusted(connection) : Optional.empty();
+          isOwn ? PrimacyDatabase.explainIfUntrusted(connection) : Optional.empty();
       if (distrust.isPresent()) {
         return EffectOutcome.failed(distrust.get());
       }
@@ -216,7 +216,7 @@ public final class CopySource {
   boolean isForeign() throws SQLException, IOException {
     return config.isOfSource(address)
         && !queryIfAdmitted("select current_database()", row -> row.getString(1))
-            .contains(OwnDatabase.NAME);
+            .contains(PrimacyDatabase.NAME);
   }
 
   /** Returns no rows if a standby cluster may only replicate. */
@@ -273,7 +273,7 @@ public final class CopySource {
   public Optional<Upstream> readUpstream() throws SQLException, IOException {
     String sql = "select pg_read_binary_file('postgresql.auto.conf') where pg_is_in_recovery()";
     try (Connection connection = connectEvenIfFull()) {
-      return Queries.queryAll(connection, sql, row -> TextWithAnyBytes.decode(row.getBytes(1)))
+      return Queries.queryAll(connection, sql, row -> LosslessText.decode(row.getBytes(1)))
           .stream()
           .findFirst()
           .flatMap(text -> AutoConf.parse(text).getValue(OwnedSettings.PRIMARY_CONNINFO))
@@ -395,7 +395,7 @@ public final class CopySource {
     try (Connection connection = connectForReplication();
         Statement statement = connection.createStatement()) {
       for (int timeline = Math.max(2, first); timeline <= newest; timeline++) {
-        if (new TwinTimelines(own)
+        if (new DuplicateTimelines(own)
             .isTwin(timeline, fetchHistoryFile(statement, timeline).orElse(""))) {
           return OptionalInt.of(timeline);
         }
@@ -408,7 +408,7 @@ public final class CopySource {
       throws SQLException {
     try (ResultSet file = statement.executeQuery("TIMELINE_HISTORY " + timeline)) {
       return file.next()
-          ? Optional.of(TextWithAnyBytes.decode(file.getBytes(2)))
+          ? Optional.of(LosslessText.decode(file.getBytes(2)))
           : Optional.empty();
     } catch (SQLException e) {
       // The source has no file for this number, so its history does not contain it.
@@ -447,18 +447,18 @@ public final class CopySource {
   /** Like {@link #connect()}, but takes a place of {@code max_wal_senders}. Close it soon. */
   public Connection connectAsWalsender() throws SQLException, IOException {
     return connect(
-        OwnDatabase.NAME, Map.of("replication", "database", "preferQueryMode", "simple"));
+        PrimacyDatabase.NAME, Map.of("replication", "database", "preferQueryMode", "simple"));
   }
 
   public Connection connect() throws SQLException, IOException {
     Map<String, String> options = Map.of("tcpKeepAlive", "true");
     try {
-      return connect(OwnDatabase.NAME, options);
+      return connect(PrimacyDatabase.NAME, options);
     } catch (SQLException e) {
       if (!isKeptOutBySource(e)) {
         throw e;
       }
-      return connect(OwnDatabase.SUBSTITUTE, options);
+      return connect(PrimacyDatabase.SUBSTITUTE, options);
     }
   }
 

@@ -62,7 +62,7 @@ public record WalFetch(LocalServerSettings config, Address source) {
 
   private List<String> buildCommand(Path draft, Lsn until) {
     return List.of(
-        config.programPath("pg_receivewal").toString(),
+        config.binaryPath("pg_receivewal").toString(),
         "--directory=" + draft,
         "--endpos=" + until,
         "--no-loop",

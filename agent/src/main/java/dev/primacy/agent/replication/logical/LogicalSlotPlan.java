@@ -1,7 +1,7 @@
 package dev.primacy.agent.replication.logical;
 
-import dev.primacy.core.upkeep.Change;
-import dev.primacy.core.upkeep.ChangeKind;
+import dev.primacy.core.reconciliation.Change;
+import dev.primacy.core.reconciliation.ChangeKind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -8,11 +8,11 @@ import dev.primacy.agent.replication.logical.LogicalSlotPlan.Step;
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.id.Address;
+import dev.primacy.core.reconciliation.ReconciliationRunner;
+import dev.primacy.core.reconciliation.Schedule;
+import dev.primacy.core.reconciliation.Turn;
 import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.report.ObservedServer.Upstream;
-import dev.primacy.core.upkeep.Schedule;
-import dev.primacy.core.upkeep.Turn;
-import dev.primacy.core.upkeep.UpkeepRunner;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
@@ -22,8 +22,8 @@ import dev.primacy.postgres.config.HostOwnedFiles;
 import dev.primacy.postgres.datadir.AutoConf;
 import dev.primacy.postgres.gate.TaskWorker;
 import dev.primacy.postgres.session.ConnInfo;
-import dev.primacy.postgres.session.KeptSession;
-import dev.primacy.postgres.session.OwnDatabase;
+import dev.primacy.postgres.session.PersistentSession;
+import dev.primacy.postgres.session.PrimacyDatabase;
 import dev.primacy.postgres.session.ServerState;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
@@ -69,7 +69,7 @@ public final class LogicalSlotWatch implements AutoCloseable {
   private volatile long incarnationWithoutSlots;
 
   // Only the thread of a round uses these.
-  private final KeptSession local;
+  private final PersistentSession local;
   private final IdleBackoff backoff = new IdleBackoff();
   private final Map<String, Deadline> lost = new TreeMap<>();
   private final Map<String, Deadline> hidden = new TreeMap<>();
@@ -85,7 +85,7 @@ public final class LogicalSlotWatch implements AutoCloseable {
   public LogicalSlotWatch(LocalInstance instance) {
     this.instance = instance;
 
-    this.local = new KeptSession(instance.config(), Optional.empty());
+    this.local = new PersistentSession(instance.config(), Optional.empty());
     restoreDefaults();
   }
 
@@ -101,7 +101,7 @@ public final class LogicalSlotWatch implements AutoCloseable {
   }
 
   /** Lets the runner begin the rounds. */
-  public void addTo(UpkeepRunner runner) {
+  public void addTo(ReconciliationRunner runner) {
     runner.addCheck(
         turn ->
             Schedule.every(INTERVAL)
@@ -145,7 +145,7 @@ public final class LogicalSlotWatch implements AutoCloseable {
 
   private void runRound(long incarnation) throws SQLException, IOException {
     try {
-      SuperuserSession session = local.getOrOpen(incarnation, instance.config().times().patience());
+      SuperuserSession session = local.getOrOpen(incarnation, instance.config().times().busyTimeout());
       SlotSupport support = SlotSupport.of(session);
       if (support != SlotSupport.NONE) {
         update(incarnation, session, support);
@@ -176,7 +176,7 @@ public final class LogicalSlotWatch implements AutoCloseable {
         ConnInfo.parseUpstream(state.settings().primaryConninfo())
             .filter(u ->
                 state.inRecovery() && Address.parse(u.address()).isPresent() && !u.isForCatchUp());
-    if (upstream.filter(Upstream::isOfStandbyCluster).isPresent() && !OwnDatabase.exists(session)) {
+    if (upstream.filter(Upstream::isOfStandbyCluster).isPresent() && !PrimacyDatabase.exists(session)) {
       upstream = Optional.empty(); // the sync worker could not log in to a source without Primacy
     }
     Source source =

@@ -97,7 +97,7 @@ final class SlotSynchronization implements AutoCloseable {
   private void holdPosition(String slot) {
     try {
       if (holder == null) {
-        holder = SuperuserSession.open(instance.config(), instance.config().times().patience());
+        holder = SuperuserSession.open(instance.config(), instance.config().times().busyTimeout());
       }
       holdUntil = Deadline.after(HOLD);
       holder.execute(

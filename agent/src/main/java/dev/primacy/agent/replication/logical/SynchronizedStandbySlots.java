@@ -1,7 +1,7 @@
 package dev.primacy.agent.replication.logical;
 
 import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.upkeep.slots.SlotNames;
+import dev.primacy.core.reconciliation.slots.SlotNames;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
 import java.io.IOException;

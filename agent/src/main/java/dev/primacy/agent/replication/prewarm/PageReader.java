@@ -1,9 +1,9 @@
 package dev.primacy.agent.replication.prewarm;
 
-import static dev.primacy.core.upkeep.PrewarmPass.PAGE_BYTES;
+import static dev.primacy.core.reconciliation.PrewarmPass.PAGE_BYTES;
 
+import dev.primacy.core.reconciliation.PrewarmPass;
 import dev.primacy.core.units.Amounts;
-import dev.primacy.core.upkeep.PrewarmPass;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.FailureText;
 import dev.primacy.os.linux.Libc;

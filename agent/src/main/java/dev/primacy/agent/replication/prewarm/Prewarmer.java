@@ -3,17 +3,17 @@ package dev.primacy.agent.replication.prewarm;
 import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.api.v1.CacheStatus;
 import dev.primacy.core.id.Address;
+import dev.primacy.core.reconciliation.PrewarmPass;
+import dev.primacy.core.reconciliation.ReconciliationRunner;
+import dev.primacy.core.reconciliation.Schedule;
+import dev.primacy.core.reconciliation.Turn;
 import dev.primacy.core.units.Amounts;
-import dev.primacy.core.upkeep.PrewarmPass;
-import dev.primacy.core.upkeep.Schedule;
-import dev.primacy.core.upkeep.Turn;
-import dev.primacy.core.upkeep.UpkeepRunner;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.FailureText;
 import dev.primacy.os.linux.HostMemory;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.gate.TaskWorker;
-import dev.primacy.postgres.session.OwnDatabase;
+import dev.primacy.postgres.session.PrimacyDatabase;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -66,12 +66,12 @@ public final class Prewarmer implements AutoCloseable {
   }
 
   /** The runner must also run during effects, so that a pass ends when its goal does. */
-  public void addTo(UpkeepRunner upkeep) {
-    upkeep.addCheck(turn ->
+  public void addTo(ReconciliationRunner reconciliation) {
+    reconciliation.addCheck(turn ->
         wanted =
             PrewarmPass.find(
                 turn, instance.config().cluster().postgres().prewarmRate(), request.get()));
-    upkeep.addCheck(this::schedule, _ -> wanted.ifPresent(this::run), new TaskWorker("prewarm"));
+    reconciliation.addCheck(this::schedule, _ -> wanted.ifPresent(this::run), new TaskWorker("prewarm"));
   }
 
   private Schedule schedule(Turn turn) {
@@ -174,8 +174,8 @@ public final class Prewarmer implements AutoCloseable {
       throws SQLException, IOException {
     // A copy of a source without Primacy has nobody to ask.
     try (SuperuserSession own =
-        SuperuserSession.open(instance.config(), instance.config().times().patience())) {
-      if (!OwnDatabase.exists(own)) {
+        SuperuserSession.open(instance.config(), instance.config().times().busyTimeout())) {
+      if (!PrimacyDatabase.exists(own)) {
         return Optional.empty();
       }
     }
@@ -183,7 +183,7 @@ public final class Prewarmer implements AutoCloseable {
     for (Address server :
         pass.servers().stream().flatMap(each -> Address.parse(each).stream()).toList()) {
       try (Connection connection = new CopySource(instance.config(), server).connect()) {
-        if (CopySource.isPrimary(connection) && OwnDatabase.isDatabaseOf(connection)) {
+        if (CopySource.isPrimary(connection) && PrimacyDatabase.isDatabaseOf(connection)) {
           return Optional.of(PrimaryPages.fetch(connection, arena, deadline));
         }
       } catch (SQLException e) {

@@ -1,8 +1,8 @@
 package dev.primacy.agent.replication.prewarm;
 
-import dev.primacy.core.upkeep.PrewarmPass;
+import dev.primacy.core.reconciliation.PrewarmPass;
 import dev.primacy.os.Deadline;
-import dev.primacy.postgres.session.OwnDatabase;
+import dev.primacy.postgres.session.PrimacyDatabase;
 import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -83,7 +83,7 @@ public final class PrimaryPages {
   /** Asks the primary, and commits nothing there. The list lasts as long as the arena. */
   static PrimaryPages fetch(Connection primary, Arena arena, Deadline deadline)
       throws SQLException {
-    Optional<String> distrust = OwnDatabase.explainIfUntrusted(primary);
+    Optional<String> distrust = PrimacyDatabase.explainIfUntrusted(primary);
     if (distrust.isPresent()) {
       throw new SQLException(distrust.get());
     }

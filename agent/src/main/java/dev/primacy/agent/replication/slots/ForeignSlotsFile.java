@@ -1,7 +1,7 @@
 package dev.primacy.agent.replication.slots;
 
-import dev.primacy.core.upkeep.slots.Slot;
-import dev.primacy.core.upkeep.slots.SlotFacts;
+import dev.primacy.core.reconciliation.slots.Slot;
+import dev.primacy.core.reconciliation.slots.SlotFacts;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.datadir.AgentFile;
 import java.io.IOException;

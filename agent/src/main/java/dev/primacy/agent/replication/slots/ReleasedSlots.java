@@ -1,9 +1,9 @@
 package dev.primacy.agent.replication.slots;
 
 import dev.primacy.core.id.Address;
+import dev.primacy.core.reconciliation.slots.Slot;
+import dev.primacy.core.reconciliation.slots.SlotNames;
 import dev.primacy.core.report.ObservedServer;
-import dev.primacy.core.upkeep.slots.Slot;
-import dev.primacy.core.upkeep.slots.SlotNames;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.LocalInstance;

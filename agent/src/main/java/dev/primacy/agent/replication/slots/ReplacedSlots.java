@@ -1,6 +1,6 @@
 package dev.primacy.agent.replication.slots;
 
-import dev.primacy.core.upkeep.slots.SlotNames;
+import dev.primacy.core.reconciliation.slots.SlotNames;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.LocalServerSettings;

@@ -1,17 +1,17 @@
 package dev.primacy.agent.replication.slots;
 
+import dev.primacy.core.reconciliation.slots.SlotChange;
+import dev.primacy.core.reconciliation.slots.SlotChange.Advance;
+import dev.primacy.core.reconciliation.slots.SlotChange.Create;
+import dev.primacy.core.reconciliation.slots.SlotChange.Discard;
+import dev.primacy.core.reconciliation.slots.SlotChange.Drop;
+import dev.primacy.core.reconciliation.slots.SlotChange.DropForDiskSpace;
+import dev.primacy.core.reconciliation.slots.SlotChange.ForgetReplaced;
+import dev.primacy.core.reconciliation.slots.SlotChange.ForgetUsed;
+import dev.primacy.core.reconciliation.slots.SlotChange.Reset;
+import dev.primacy.core.reconciliation.slots.SlotChange.TerminateWalsender;
+import dev.primacy.core.reconciliation.slots.SlotNames;
 import dev.primacy.core.units.Amounts;
-import dev.primacy.core.upkeep.slots.SlotChange;
-import dev.primacy.core.upkeep.slots.SlotChange.Advance;
-import dev.primacy.core.upkeep.slots.SlotChange.Create;
-import dev.primacy.core.upkeep.slots.SlotChange.Discard;
-import dev.primacy.core.upkeep.slots.SlotChange.Drop;
-import dev.primacy.core.upkeep.slots.SlotChange.ForgetReplaced;
-import dev.primacy.core.upkeep.slots.SlotChange.ForgetUsed;
-import dev.primacy.core.upkeep.slots.SlotChange.GiveUp;
-import dev.primacy.core.upkeep.slots.SlotChange.Reset;
-import dev.primacy.core.upkeep.slots.SlotChange.TerminateWalsender;
-import dev.primacy.core.upkeep.slots.SlotNames;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.datadir.LocalServerSettings;
@@ -105,7 +105,7 @@ record SlotEditor(LocalInstance instance, String server, Session session, Walsen
         }
         new ForeignSlotsFile(instance.config().dataDir()).forget(name);
       }
-      case GiveUp(String name, long keptBytes) -> {
+      case DropForDiskSpace(String name, long keptBytes) -> {
         return terminateReaderAndDrop(name, keptBytes);
       }
     }

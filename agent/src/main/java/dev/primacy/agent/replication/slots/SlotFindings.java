@@ -7,11 +7,11 @@ import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_SLOT_NOT_
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNREAD_SLOT;
 
 import dev.primacy.api.v1.ServerFinding;
+import dev.primacy.core.reconciliation.slots.OriginalSlots;
+import dev.primacy.core.reconciliation.slots.Slot;
+import dev.primacy.core.reconciliation.slots.SlotFacts;
+import dev.primacy.core.reconciliation.slots.SlotNames;
 import dev.primacy.core.units.Amounts;
-import dev.primacy.core.upkeep.slots.OriginalSlots;
-import dev.primacy.core.upkeep.slots.Slot;
-import dev.primacy.core.upkeep.slots.SlotFacts;
-import dev.primacy.core.upkeep.slots.SlotNames;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.postgres.Findings;
 import java.util.ArrayList;
@@ -78,7 +78,7 @@ record SlotFindings(
               slot.name(),
               "the replication slot %1$s needs WAL from %2$s on, which this node does not have, so its reader cannot go on"
                   .formatted(slot.name(), slot.position().orElse(Lsn.ZERO)),
-              "give the reader the missing files from the archive or from pg_wal of another node; or start it anew, and first "
+              "give the reader the missing files from the archive or from pg_wal of another node; or start it from scratch, and first "
                   + describeDrop(slot)));
     }
     if (!slot.active() && slot.keptBytes() > local.server().usualBytes()) {

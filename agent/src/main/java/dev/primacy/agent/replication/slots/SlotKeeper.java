@@ -5,22 +5,22 @@ import dev.primacy.api.v1.SlotWal;
 import dev.primacy.core.config.SourceSettings;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.reconciliation.ChangeKind;
+import dev.primacy.core.reconciliation.ReconciliationRunner;
+import dev.primacy.core.reconciliation.Turn;
+import dev.primacy.core.reconciliation.Worker;
+import dev.primacy.core.reconciliation.slots.OriginalSlots;
+import dev.primacy.core.reconciliation.slots.Slot;
+import dev.primacy.core.reconciliation.slots.SlotChange;
+import dev.primacy.core.reconciliation.slots.SlotFacts;
+import dev.primacy.core.reconciliation.slots.SlotGoal;
+import dev.primacy.core.reconciliation.slots.SlotNames;
+import dev.primacy.core.reconciliation.slots.SlotPlan;
+import dev.primacy.core.reconciliation.slots.SlotSituation;
+import dev.primacy.core.reconciliation.slots.SlotTimers;
+import dev.primacy.core.reconciliation.slots.StreamingSlotPlan;
 import dev.primacy.core.safeguard.Safeguards;
 import dev.primacy.core.time.MonoTime;
-import dev.primacy.core.upkeep.ChangeKind;
-import dev.primacy.core.upkeep.Turn;
-import dev.primacy.core.upkeep.UpkeepRunner;
-import dev.primacy.core.upkeep.Worker;
-import dev.primacy.core.upkeep.slots.OriginalSlots;
-import dev.primacy.core.upkeep.slots.Slot;
-import dev.primacy.core.upkeep.slots.SlotChange;
-import dev.primacy.core.upkeep.slots.SlotFacts;
-import dev.primacy.core.upkeep.slots.SlotGoal;
-import dev.primacy.core.upkeep.slots.SlotNames;
-import dev.primacy.core.upkeep.slots.SlotPlan;
-import dev.primacy.core.upkeep.slots.SlotSituation;
-import dev.primacy.core.upkeep.slots.SlotTimers;
-import dev.primacy.core.upkeep.slots.StreamingSlotPlan;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.FailureText;
@@ -29,8 +29,8 @@ import dev.primacy.postgres.IdleBackoff;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.config.SlotLimit;
 import dev.primacy.postgres.gate.TaskWorker;
-import dev.primacy.postgres.session.KeptSession;
-import dev.primacy.postgres.session.OwnDatabase;
+import dev.primacy.postgres.session.PersistentSession;
+import dev.primacy.postgres.session.PrimacyDatabase;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -62,7 +62,7 @@ public final class SlotKeeper implements AutoCloseable {
   private final LocalInstance instance;
   private final Runnable wake;
   private final BooleanSupplier seenStreaming;
-  private final KeptSession session;
+  private final PersistentSession session;
   private final StreamingSlot streaming;
   private final ReplacedSlots replaced;
   private Deadline nextMeasurement = Deadline.after(Duration.ZERO);
@@ -84,7 +84,7 @@ public final class SlotKeeper implements AutoCloseable {
     this.instance = instance;
     this.wake = wake;
     this.seenStreaming = seenStreaming;
-    this.session = new KeptSession(instance.config(), Optional.empty());
+    this.session = new PersistentSession(instance.config(), Optional.empty());
     this.streaming = new StreamingSlot(instance);
     this.replaced = new ReplacedSlots(instance.config());
     this.current = new Rounds(SlotSituation.NONE);
@@ -116,7 +116,7 @@ public final class SlotKeeper implements AutoCloseable {
   }
 
   /** Lets the runner keep the slots. */
-  public void addTo(UpkeepRunner runner) {
+  public void addTo(ReconciliationRunner runner) {
     runner.addCheck(this::followSituation);
     runner.add(new StreamingSlotPlan(), streaming);
     runner.addCheck(
@@ -350,7 +350,7 @@ public final class SlotKeeper implements AutoCloseable {
         return;
       }
       SuperuserSession open =
-          session.getOrOpen(situation.incarnation(), instance.config().times().patience());
+          session.getOrOpen(situation.incarnation(), instance.config().times().busyTimeout());
       boolean measured = measureDisk(open);
       for (int pass = 0; pass < MOST_PASSES; pass++) {
         ForeignSlotsFile foreign = new ForeignSlotsFile(instance.config().dataDir());
@@ -367,7 +367,7 @@ public final class SlotKeeper implements AutoCloseable {
         try {
           changed = protectDisk(facts, editor, open, now); // before anything that needs space
           if (!changed) {
-            instance.gate().run(ChangeKind.NOTES, () -> saveNotes(foreign, facts, measured));
+            instance.gate().run(ChangeKind.STATE_FILES, () -> saveStateFiles(foreign, facts, measured));
             changed =
                 !editor.apply(plan.changes(), () -> over).stream()
                     .allMatch(SlotChange.Advance.class::isInstance);
@@ -406,7 +406,7 @@ public final class SlotKeeper implements AutoCloseable {
       boolean leads = situation.leads();
       SourceSettings source = instance.config().source();
       // Only a site under Primacy follows this one after a move.
-      boolean mayBeFollowed = !leads || (!source.hosts().isEmpty() && OwnDatabase.exists(open));
+      boolean mayBeFollowed = !leads || (!source.hosts().isEmpty() && PrimacyDatabase.exists(open));
       String name =
           situation.primary() || leads ? self.map(SlotNames::forNode).orElse("") : ownName;
       return new SlotGoal(
@@ -421,15 +421,15 @@ public final class SlotKeeper implements AutoCloseable {
     private boolean protectDisk(
         SlotFacts facts, SlotEditor editor, SuperuserSession open, MonoTime now)
         throws SQLException, IOException {
-      List<SlotChange.GiveUp> made =
+      List<SlotChange.DropForDiskSpace> made =
           editor.apply(SlotPlan.planDiskProtection(facts, instance.config().source()), () -> over);
-      timers = timers.withGivenUp(made, now);
+      timers = timers.withDropped(made, now);
       // Only a checkpoint removes the WAL.
       return !made.isEmpty()
           && instance.gate().run(ChangeKind.WAL_RETENTION, () -> open.execute("checkpoint"));
     }
 
-    private void saveNotes(ForeignSlotsFile foreign, SlotFacts facts, boolean measured)
+    private void saveStateFiles(ForeignSlotsFile foreign, SlotFacts facts, boolean measured)
         throws IOException {
       if (measured) {
         new SlotLimit(instance.config()).adjust(freeBytes, walBytes);

@@ -1,10 +1,10 @@
 package dev.primacy.agent.replication.slots;
 
-import dev.primacy.core.upkeep.slots.Slot;
-import dev.primacy.core.upkeep.slots.SlotFacts;
-import dev.primacy.core.upkeep.slots.SlotFacts.Sender;
-import dev.primacy.core.upkeep.slots.SlotFacts.ServerValues;
-import dev.primacy.core.upkeep.slots.SlotNames;
+import dev.primacy.core.reconciliation.slots.Slot;
+import dev.primacy.core.reconciliation.slots.SlotFacts;
+import dev.primacy.core.reconciliation.slots.SlotFacts.Sender;
+import dev.primacy.core.reconciliation.slots.SlotFacts.ServerValues;
+import dev.primacy.core.reconciliation.slots.SlotNames;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.postgres.config.SlotLimit;
 import dev.primacy.postgres.datadir.LocalServerSettings;

@@ -1,9 +1,9 @@
 package dev.primacy.agent.replication.slots;
 
-import dev.primacy.core.upkeep.Subject;
-import dev.primacy.core.upkeep.Turn;
-import dev.primacy.core.upkeep.slots.StreamingSlotPlan.Facts;
-import dev.primacy.core.upkeep.slots.StreamingSlotPlan.UseSlot;
+import dev.primacy.core.reconciliation.Resource;
+import dev.primacy.core.reconciliation.Turn;
+import dev.primacy.core.reconciliation.slots.StreamingSlotPlan.Facts;
+import dev.primacy.core.reconciliation.slots.StreamingSlotPlan.UseSlot;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
@@ -19,7 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Reads and sets {@code primary_slot_name}. */
-final class StreamingSlot implements Subject<Facts, UseSlot> {
+final class StreamingSlot implements Resource<Facts, UseSlot> {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(StreamingSlot.class);
 

@@ -2,14 +2,14 @@ package dev.primacy.agent.replication.slots;
 
 import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.core.id.Address;
-import dev.primacy.core.upkeep.slots.OriginalSlots;
-import dev.primacy.core.upkeep.slots.Slot;
-import dev.primacy.core.upkeep.slots.SlotChange;
+import dev.primacy.core.reconciliation.slots.OriginalSlots;
+import dev.primacy.core.reconciliation.slots.Slot;
+import dev.primacy.core.reconciliation.slots.SlotChange;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.TaskSupervisor;
 import dev.primacy.postgres.LocalInstance;
-import dev.primacy.postgres.session.OwnDatabase;
+import dev.primacy.postgres.session.PrimacyDatabase;
 import dev.primacy.postgres.session.Queries;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
@@ -79,7 +79,7 @@ final class UpstreamSlots implements AutoCloseable {
     try (PreparedStatement server =
         open.prepareStatement(
             "select redo_lsn, %s, current_setting('archive_mode') <> 'off', %s from pg_control_checkpoint() where pg_is_in_recovery() = ?"
-                .formatted(OwnDatabase.isDatabaseOf(open) ? NOTES : "null", FINGERPRINT))) {
+                .formatted(PrimacyDatabase.isDatabaseOf(open) ? NOTES : "null", FINGERPRINT))) {
       open.setNetworkTimeout(Runnable::run, ANSWER_MILLIS);
       server.setBoolean(1, isStandby);
       ResultSet row = server.executeQuery();

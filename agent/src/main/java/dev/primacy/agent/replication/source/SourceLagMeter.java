@@ -94,7 +94,7 @@ final class SourceLagMeter {
 
   private void readLastCommit() throws SQLException {
     try (SuperuserSession session =
-        SuperuserSession.openForPolls(instance.config(), instance.config().times().patience())) {
+        SuperuserSession.openForPolls(instance.config(), instance.config().times().busyTimeout())) {
       long now = System.nanoTime();
       lastCommitNanos =
           session

@@ -1,11 +1,11 @@
 package dev.primacy.agent.server.autovacuum;
 
-import dev.primacy.core.upkeep.AnalyzePlan;
-import dev.primacy.core.upkeep.ChangeKind;
-import dev.primacy.core.upkeep.Schedule;
-import dev.primacy.core.upkeep.Turn;
-import dev.primacy.core.upkeep.UpkeepRunner;
-import dev.primacy.core.upkeep.Worker;
+import dev.primacy.core.reconciliation.AnalyzePlan;
+import dev.primacy.core.reconciliation.ChangeKind;
+import dev.primacy.core.reconciliation.ReconciliationRunner;
+import dev.primacy.core.reconciliation.Schedule;
+import dev.primacy.core.reconciliation.Turn;
+import dev.primacy.core.reconciliation.Worker;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.gate.TaskWorker;
 import dev.primacy.postgres.session.SuperuserSession;
@@ -54,7 +54,7 @@ public final class AutovacuumCounters implements AutoCloseable {
   }
 
   /** The runner must not rest during effects, because its turns also stop the work. */
-  public void addTo(UpkeepRunner runner) {
+  public void addTo(ReconciliationRunner runner) {
     runner.addCheck(turn -> newest = buildPlan().schedule(turn));
     runner.addCheck(_ -> newest, turn -> runRounds(runner, turn), worker);
   }
@@ -63,7 +63,7 @@ public final class AutovacuumCounters implements AutoCloseable {
     return new AnalyzePlan(instance.config().cluster().policy().analyzes());
   }
 
-  private void runRounds(UpkeepRunner runner, Turn turn) throws Exception {
+  private void runRounds(ReconciliationRunner runner, Turn turn) throws Exception {
     Object current = buildPlan().schedule(turn).situation();
     if (!current.equals(situation)) {
       situation = current;
@@ -96,13 +96,13 @@ public final class AutovacuumCounters implements AutoCloseable {
 
   private List<String> listDatabases() throws SQLException {
     try (var session =
-        SuperuserSession.open(instance.config(), instance.config().times().patience())) {
+        SuperuserSession.open(instance.config(), instance.config().times().busyTimeout())) {
       return session.query(DATABASES, row -> row.getString(1));
     }
   }
 
   /** Returns whether the step is done. */
-  private boolean runRound(UpkeepRunner runner, Step step, Turn turn) throws Exception {
+  private boolean runRound(ReconciliationRunner runner, Step step, Turn turn) throws Exception {
     try (var session = new YieldingSession(instance, step.database(), step.method().costs)) {
       var analyzer =
           new DatabaseAnalyzer(session, step.method(), readPromotionTime(turn), this::isWanted);

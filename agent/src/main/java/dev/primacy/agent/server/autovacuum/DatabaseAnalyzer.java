@@ -1,8 +1,8 @@
 package dev.primacy.agent.server.autovacuum;
 
-import dev.primacy.core.upkeep.AnalyzePlan;
-import dev.primacy.core.upkeep.Subject;
-import dev.primacy.core.upkeep.Turn;
+import dev.primacy.core.reconciliation.AnalyzePlan;
+import dev.primacy.core.reconciliation.Resource;
+import dev.primacy.core.reconciliation.Turn;
 import dev.primacy.os.FailureText;
 import dev.primacy.postgres.session.Queries;
 import java.io.IOException;
@@ -15,7 +15,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Finds and recounts the tables of one database, for one round of the {@link AnalyzePlan}. */
-final class DatabaseAnalyzer implements Subject<List<AnalyzePlan.Table>, AnalyzePlan.Recount> {
+final class DatabaseAnalyzer implements Resource<List<AnalyzePlan.Table>, AnalyzePlan.Recount> {
   private static final Logger LOGGER = LoggerFactory.getLogger(DatabaseAnalyzer.class);
 
   // The agent's heap is small.

@@ -1,6 +1,6 @@
 package dev.primacy.agent.server.autovacuum;
 
-import dev.primacy.core.upkeep.ChangeKind;
+import dev.primacy.core.reconciliation.ChangeKind;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.TaskSupervisor;
 import dev.primacy.postgres.LocalInstance;
@@ -29,7 +29,7 @@ final class YieldingSession implements AutoCloseable {
     record Failed(SQLException cause) implements Result {}
   }
 
-  // PostgreSQL counts the cost anew for each statement, so it would not slow down small tables.
+  // PostgreSQL counts the cost again for each statement, so it would not slow down small tables.
   private static final Duration SHORTEST_STATEMENT = Duration.ofMillis(50);
   private static final Duration LOCK_CHECK_INTERVAL = Duration.ofMillis(250);
   private static final Duration RESULT_INTERVAL = Duration.ofMillis(20);
@@ -154,7 +154,7 @@ final class YieldingSession implements AutoCloseable {
 
   private SuperuserSession open() throws SQLException {
     SuperuserSession session =
-        SuperuserSession.open(instance.config(), database, instance.config().times().patience());
+        SuperuserSession.open(instance.config(), database, instance.config().times().busyTimeout());
     if (session.isWalsender()) {
       session.close();
       throw new SQLException("all connections of max_connections are taken");

@@ -19,7 +19,7 @@ import dev.primacy.postgres.disk.DataMountCheck;
 import dev.primacy.postgres.disk.DataMover;
 import dev.primacy.postgres.disk.SeparateWalDisk;
 import dev.primacy.postgres.process.EffectOutcome;
-import dev.primacy.postgres.session.OwnDatabase;
+import dev.primacy.postgres.session.PrimacyDatabase;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -85,7 +85,7 @@ public record ClusterBootstrapper(LocalInstance instance, IncarnationObservation
     Path draft = instance.replacementPaths().bootstrapDirectory();
     Optional<String> obstacle =
         DataMountCheck.findObstacle(config)
-            .or(() -> TestedVersions.checkPrograms(config.binDir()).map(Untested::describe));
+            .or(() -> TestedVersions.checkBinaries(config.binDir()).map(Untested::describe));
     if (obstacle.isPresent()) {
       return EffectOutcome.failed(obstacle.get());
     }
@@ -173,9 +173,9 @@ public record ClusterBootstrapper(LocalInstance instance, IncarnationObservation
     LocalServerSettings config = instance.config();
     createRole(
         config.replication().user(), "login replication", config.replication().passwordFile());
-    new CatalogObjects(instance.session()).createDatabase(OwnDatabase.NAME, config.admin().user());
+    new CatalogObjects(instance.session()).createDatabase(PrimacyDatabase.NAME, config.admin().user());
     try (SuperuserSession session =
-        SuperuserSession.open(config, OwnDatabase.NAME, config.times().effect())) {
+        SuperuserSession.open(config, PrimacyDatabase.NAME, config.times().effect())) {
       new CatalogObjects(session).createSchema(Optional.of(config.replication().user()));
     }
   }

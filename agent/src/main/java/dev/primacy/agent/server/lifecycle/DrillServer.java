@@ -9,9 +9,9 @@ import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.config.ConfigurationFiles;
 import dev.primacy.postgres.datadir.DataDirectory;
-import dev.primacy.postgres.datadir.DrillNote;
+import dev.primacy.postgres.datadir.DrillMarkerFile;
 import dev.primacy.postgres.datadir.LocalServerSettings;
-import dev.primacy.postgres.datadir.StandbyNote;
+import dev.primacy.postgres.datadir.StandbyMarkerFile;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.process.Postmaster;
 import dev.primacy.postgres.wal.HistoryFiles;
@@ -62,7 +62,7 @@ public record DrillServer(LocalInstance instance, IncarnationObservations observ
 
   /** Stops the server if it runs, starts it on the drill's port, and promotes it. */
   public EffectOutcome open(OpenDrill effect, Deadline deadline) throws IOException, SQLException {
-    new DrillNote(instance.directory()).write();
+    new DrillMarkerFile(instance.directory()).write();
     return stop(deadline).then(() -> start(effect, deadline)).then(() -> promote(deadline));
   }
 
@@ -73,7 +73,7 @@ public record DrillServer(LocalInstance instance, IncarnationObservations observ
         instance
             .lock()
             .await(
-                deadline.limitTo(instance.config().times().patience()),
+                deadline.limitTo(instance.config().times().busyTimeout()),
                 INTERVAL,
                 () -> instance.findPostmaster().isEmpty());
     return stopper.stop(deadline.limitTo(instance.config().times().effect()));
@@ -89,10 +89,10 @@ public record DrillServer(LocalInstance instance, IncarnationObservations observ
     }
     DataDirectory directory = instance.directory();
     HistoryFiles history = directory.historyFiles();
-    new StandbyNote(directory).delete();
+    new StandbyMarkerFile(directory).delete();
     history.prepareForPromotion(
         history.findNewestNumber(),
-        new Timeline(new DrillNote(directory).chooseNextTimeline(), effect.order()),
+        new Timeline(new DrillMarkerFile(directory).chooseNextTimeline(), effect.order()),
         List.of());
     return EffectOutcome.DONE;
   }

@@ -6,10 +6,10 @@ import dev.primacy.monitor.IncarnationObservations;
 import dev.primacy.monitor.WalEndFinder;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
-import dev.primacy.postgres.WalOriginals;
+import dev.primacy.postgres.WalFileBackups;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.session.ServerState;
-import dev.primacy.postgres.wal.WholeRecords;
+import dev.primacy.postgres.wal.CompleteWalRecords;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.Optional;
@@ -36,8 +36,8 @@ record IncompleteWalRecordRemover(LocalInstance instance) {
     if (last.isEmpty()) {
       return Optional.empty();
     }
-    WholeRecords records =
-        new WholeRecords(instance.directory().walDirectory(), state.settings().segmentBytes());
+    CompleteWalRecords records =
+        new CompleteWalRecords(instance.directory().walDirectory(), state.settings().segmentBytes());
     Optional<Position> end = WalEndFinder.findEndUpTo(instance.directory(), last.get(), state);
     return end.isPresent()
             && records.continuesInNextSegment(end.get().timeline().number(), end.get().lsn())
@@ -49,7 +49,7 @@ record IncompleteWalRecordRemover(LocalInstance instance) {
   EffectOutcome remove(Position start, Deadline deadline) throws SQLException, IOException {
     EffectOutcome stopped = new ServerStopper(instance).stop(deadline);
     if (stopped instanceof EffectOutcome.Done) {
-      instance.directory().segments().removeIncomplete(start, new WalOriginals(instance)::saveCopy);
+      instance.directory().segments().removeIncomplete(start, new WalFileBackups(instance)::saveCopy);
     }
     return stopped;
   }

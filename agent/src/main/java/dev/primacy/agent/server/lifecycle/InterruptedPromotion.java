@@ -5,13 +5,13 @@ import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
-import dev.primacy.postgres.WalOriginals;
+import dev.primacy.postgres.WalFileBackups;
 import dev.primacy.postgres.datadir.ControlData;
 import dev.primacy.postgres.datadir.DataDirectory;
-import dev.primacy.postgres.datadir.StandbyNote;
+import dev.primacy.postgres.datadir.StandbyMarkerFile;
 import dev.primacy.postgres.process.EffectOutcome;
+import dev.primacy.postgres.wal.DuplicateTimelines;
 import dev.primacy.postgres.wal.HistoryFiles;
-import dev.primacy.postgres.wal.TwinTimelines;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,13 +40,13 @@ public final class InterruptedPromotion {
     DataDirectory directory = instance.directory();
     int newest = history.findNewestNumber();
     if (newest <= directory.readCheckpointTimeline()
-        || Files.exists(new StandbyNote(directory).file())
+        || Files.exists(new StandbyMarkerFile(directory).file())
         || directory.segments().hasRecordAt(newest, history.readForks(newest).getLast().lsn())) {
       return;
     }
     // The record may only be damaged. The control file names a timeline before its first commit.
     if (ControlData.of(instance.config(), directory, deadline).timeline() < newest) {
-      new WalOriginals(instance).saveCopy(history.file(newest));
+      new WalFileBackups(instance).saveCopy(history.file(newest));
       history.delete(history.file(newest));
     }
   }
@@ -62,7 +62,7 @@ public final class InterruptedPromotion {
     List<Path> files =
         end.isEmpty() || history.exists(ordered.number())
             ? List.of()
-            : new TwinTimelines(history)
+            : new DuplicateTimelines(history)
                 .listUnreachedHistoryFiles(end.get().timeline().number(), Lineage.FIRST);
     return files.isEmpty() ? EffectOutcome.DONE : stopAndDeleteHistoryFiles(files, deadline);
   }
@@ -74,7 +74,7 @@ public final class InterruptedPromotion {
       return failed;
     }
     for (Path file : files) {
-      new WalOriginals(instance).saveCopy(file);
+      new WalFileBackups(instance).saveCopy(file);
       history.delete(file);
     }
     return EffectOutcome.failed(

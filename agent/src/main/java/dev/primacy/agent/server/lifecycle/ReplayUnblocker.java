@@ -1,8 +1,8 @@
 package dev.primacy.agent.server.lifecycle;
 
-import dev.primacy.core.upkeep.ReplayPlan;
-import dev.primacy.core.upkeep.Subject;
-import dev.primacy.core.upkeep.Turn;
+import dev.primacy.core.reconciliation.ReplayPlan;
+import dev.primacy.core.reconciliation.Resource;
+import dev.primacy.core.reconciliation.Turn;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.config.StandbyLimits;
 import dev.primacy.postgres.process.EffectOutcome;
@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 
 /** Reads the facts of the {@link ReplayPlan} from the real server, and makes its changes. */
 public record ReplayUnblocker(LocalInstance instance, BooleanSupplier acknowledges)
-    implements Subject<ReplayPlan.Facts, ReplayPlan.Step> {
+    implements Resource<ReplayPlan.Facts, ReplayPlan.Step> {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(ReplayUnblocker.class);
   // A receiver that has got a whole timeline waits until replay asks it for the next one.

@@ -9,12 +9,12 @@ import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.SettingsWriter;
-import dev.primacy.postgres.WalOriginals;
+import dev.primacy.postgres.WalFileBackups;
 import dev.primacy.postgres.config.ConfigurationFiles;
 import dev.primacy.postgres.config.HostOwnedFiles;
 import dev.primacy.postgres.config.StandbyLimits;
 import dev.primacy.postgres.datadir.DataDirectory;
-import dev.primacy.postgres.datadir.DrillNote;
+import dev.primacy.postgres.datadir.DrillMarkerFile;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.datadir.StaleLockFiles;
 import dev.primacy.postgres.datadir.WalEndAtFollow;
@@ -89,7 +89,7 @@ public record ServerStarter(LocalInstance instance, IncarnationObservations obse
     // These files were prepared for a promotion that did not happen. The server would take them for
     // its ancestry.
     directory.historyFiles().forgetPreparations();
-    new WalEndAtFollow(directory).restore(new WalOriginals(instance)::saveCopy);
+    new WalEndAtFollow(directory).restore(new WalFileBackups(instance)::saveCopy);
   }
 
   /**
@@ -169,11 +169,11 @@ public record ServerStarter(LocalInstance instance, IncarnationObservations obse
     // In a new session, neither a signal to the agent's process group nor the agent's end reaches
     // the server.
     List<String> command = new ArrayList<>(List.of("setsid"));
-    command.add(config.programPath("postgres").toString());
+    command.add(config.binaryPath("postgres").toString());
     command.addAll(List.of("-D", config.dataDir().toString()));
     SortedMap<String, String> settings =
         OwnedSettings.buildCommandLineSettings(config, config.directory().readMajorVersion());
-    if (new DrillNote(config.directory()).exists()) {
+    if (new DrillMarkerFile(config.directory()).exists()) {
       settings.putAll(DrillServer.buildIsolatingSettings(config));
     }
     settings.putAll(further);

@@ -1,14 +1,14 @@
 package dev.primacy.agent.server.lifecycle;
 
 import dev.primacy.agent.replication.logical.LogicalSlotWatch;
+import dev.primacy.core.reconciliation.ChangeKind;
+import dev.primacy.core.reconciliation.Resource;
+import dev.primacy.core.reconciliation.Turn;
+import dev.primacy.core.reconciliation.shutdown.ShutdownPlan;
+import dev.primacy.core.reconciliation.shutdown.ShutdownProgress;
+import dev.primacy.core.reconciliation.shutdown.ShutdownWait.Child;
 import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.time.MonoTime;
-import dev.primacy.core.upkeep.ChangeKind;
-import dev.primacy.core.upkeep.Subject;
-import dev.primacy.core.upkeep.Turn;
-import dev.primacy.core.upkeep.shutdown.ShutdownPlan;
-import dev.primacy.core.upkeep.shutdown.ShutdownProgress;
-import dev.primacy.core.upkeep.shutdown.ShutdownWait.Child;
 import dev.primacy.monitor.LocalFactsCollector;
 import dev.primacy.os.Deadline;
 import dev.primacy.os.linux.Libc;
@@ -24,7 +24,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Notices a shutdown of the real server, and carries out the steps of the {@link ShutdownPlan}. */
-public final class ShutdownSupervisor implements Subject<ShutdownPlan.Facts, ShutdownPlan.Step> {
+public final class ShutdownSupervisor implements Resource<ShutdownPlan.Facts, ShutdownPlan.Step> {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(ShutdownSupervisor.class);
 

@@ -1,8 +1,8 @@
 package dev.primacy.agent.server.lifecycle;
 
-import dev.primacy.core.upkeep.shutdown.ShutdownWait;
-import dev.primacy.core.upkeep.shutdown.ShutdownWait.Child;
-import dev.primacy.core.upkeep.shutdown.ShutdownWait.Stage;
+import dev.primacy.core.reconciliation.shutdown.ShutdownWait;
+import dev.primacy.core.reconciliation.shutdown.ShutdownWait.Child;
+import dev.primacy.core.reconciliation.shutdown.ShutdownWait.Stage;
 import dev.primacy.os.linux.RunningProcesses;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.process.Postmaster;

@@ -1,10 +1,10 @@
 package dev.primacy.agent.server.lifecycle;
 
+import dev.primacy.core.reconciliation.RepairPlan;
+import dev.primacy.core.reconciliation.Resource;
+import dev.primacy.core.reconciliation.Turn;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.report.ObservedServer.Upstream;
-import dev.primacy.core.upkeep.RepairPlan;
-import dev.primacy.core.upkeep.Subject;
-import dev.primacy.core.upkeep.Turn;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.OwnedSettings;
@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.Set;
 
 /** Gives the standby leader its {@code restore_command}, while {@code source.archive} is set. */
-public record SourceArchive(LocalInstance instance) implements Subject<Boolean, RepairPlan.Repair> {
+public record SourceArchive(LocalInstance instance) implements Resource<Boolean, RepairPlan.Repair> {
   private static final String RETRY_INTERVAL = "wal_retrieve_retry_interval";
 
   /** Returns the settings that differ from those of a detached standby. */

@@ -13,14 +13,14 @@ import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.SettingsWriter;
 import dev.primacy.postgres.datadir.DataDirectory;
 import dev.primacy.postgres.datadir.LocalServerSettings;
-import dev.primacy.postgres.datadir.StandbyNote;
+import dev.primacy.postgres.datadir.StandbyMarkerFile;
 import dev.primacy.postgres.datadir.WalEndAtFollow;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.process.Postmaster;
 import dev.primacy.postgres.session.ConnInfo;
-import dev.primacy.postgres.session.OwnDatabase;
+import dev.primacy.postgres.session.PrimacyDatabase;
 import dev.primacy.postgres.session.ServerState;
-import dev.primacy.postgres.wal.TwinTimelines;
+import dev.primacy.postgres.wal.DuplicateTimelines;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -85,7 +85,7 @@ public record StandbyAttacher(
     if (!files.isEmpty()) {
       return new InterruptedPromotion(instance).stopAndDeleteHistoryFiles(files, deadline);
     }
-    writeNotes(effect);
+    writeStateFiles(effect);
     Optional<Position> held =
         WalEndFinder.findEndUpTo(instance.directory(), state.replayed(), state);
     if (held.isPresent()) {
@@ -117,7 +117,7 @@ public record StandbyAttacher(
       throws IOException {
     return end.isEmpty()
         ? List.of()
-        : new TwinTimelines(instance.directory().historyFiles())
+        : new DuplicateTimelines(instance.directory().historyFiles())
             .listUnreachedHistoryFiles(end.get().timeline().number(), effect.lineage());
   }
 
@@ -125,7 +125,7 @@ public record StandbyAttacher(
   private EffectOutcome attachWithoutSession(
       Attach effect, Optional<Address> upstream, Postmaster postmaster, Position end)
       throws IOException {
-    writeNotes(effect);
+    writeStateFiles(effect);
     new WalEndAtFollow(instance.directory()).record(end);
     new SettingsWriter(instance)
         .write(
@@ -134,7 +134,7 @@ public record StandbyAttacher(
     return EffectOutcome.doneIf(SettingsWriter.reload(postmaster), "the server has exited");
   }
 
-  private void writeNotes(Attach effect) throws IOException {
+  private void writeStateFiles(Attach effect) throws IOException {
     DataDirectory directory = instance.directory();
     boolean followsOtherSite = effect.upstream().isOfStandbyCluster();
     directory.writeToken(effect.token());
@@ -142,7 +142,7 @@ public record StandbyAttacher(
       directory.historyFiles().setOfOtherSite(followsOtherSite);
     }
     // The other site's timeline may have no ID yet. It is noted when the server reaches it.
-    new StandbyNote(directory)
+    new StandbyMarkerFile(directory)
         .write(
             followsOtherSite
                 ? directory.historyFiles().readNewestLineage().current()
@@ -174,7 +174,7 @@ public record StandbyAttacher(
     options.put("host", upstream.host());
     options.put("port", Integer.toString(upstream.port()));
     options.put("user", config.replication().user());
-    options.put("dbname", OwnDatabase.NAME); // only the slot sync worker uses it
+    options.put("dbname", PrimacyDatabase.NAME); // only the slot sync worker uses it
     options.put("passfile", config.passFile().toString());
     options.put("application_name", applicationName);
     options.putAll(config.buildLibpqOptions(upstream));

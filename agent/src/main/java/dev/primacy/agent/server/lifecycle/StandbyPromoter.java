@@ -12,14 +12,14 @@ import dev.primacy.os.linux.Libc;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.ServerStateLock;
 import dev.primacy.postgres.SettingsWriter;
-import dev.primacy.postgres.datadir.StandbyNote;
+import dev.primacy.postgres.datadir.StandbyMarkerFile;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.process.Postmaster;
 import dev.primacy.postgres.session.ReplayBlockReason;
 import dev.primacy.postgres.session.ServerState;
 import dev.primacy.postgres.session.SuperuserSession;
+import dev.primacy.postgres.wal.CompleteWalRecords;
 import dev.primacy.postgres.wal.HistoryFiles;
-import dev.primacy.postgres.wal.WholeRecords;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -49,7 +49,7 @@ public final class StandbyPromoter {
 
   public StandbyPromoter(LocalInstance instance) {
     this.instance = instance;
-    this.stallTimeout = instance.config().times().patience().multipliedBy(2);
+    this.stallTimeout = instance.config().times().busyTimeout().multipliedBy(2);
   }
 
   public EffectOutcome ensurePromoted(Promote effect, Deadline deadline)
@@ -98,8 +98,8 @@ public final class StandbyPromoter {
     }
     int timeline = end.get().timeline().number();
     Lsn upTo = end.get().lsn();
-    WholeRecords records =
-        new WholeRecords(instance.directory().walDirectory(), state.settings().segmentBytes());
+    CompleteWalRecords records =
+        new CompleteWalRecords(instance.directory().walDirectory(), state.settings().segmentBytes());
     Lsn checked = state.replayed();
     while (checked.isBefore(upTo)) {
       Lsn from = checked;
@@ -145,7 +145,7 @@ public final class StandbyPromoter {
       return EffectOutcome.failed("the server is already on timeline " + own);
     }
     history.setOfOtherSite(false);
-    new StandbyNote(instance.directory()).delete();
+    new StandbyMarkerFile(instance.directory()).delete();
     history.prepareForPromotion(written, wanted, effect.skipped());
     return EffectOutcome.DONE;
   }
@@ -154,7 +154,7 @@ public final class StandbyPromoter {
     return new SettingsWriter(instance)
         .writeAndReload(
             SynchronizedStandbySlots.buildSettingsForRule(instance, effect.rule()),
-            instance.lock().createDeadline(instance.config().times().patience()));
+            instance.lock().createDeadline(instance.config().times().busyTimeout()));
   }
 
   /** Does what {@code pg_ctl promote} does. That needs no answer, which could come too late. */

@@ -1,10 +1,10 @@
 package dev.primacy.agent.server.lifecycle;
 
 import dev.primacy.agent.server.settings.DurabilityRuleLoader;
+import dev.primacy.core.reconciliation.Resource;
+import dev.primacy.core.reconciliation.StreamPlan;
+import dev.primacy.core.reconciliation.Turn;
 import dev.primacy.core.report.ObservedServer;
-import dev.primacy.core.upkeep.StreamPlan;
-import dev.primacy.core.upkeep.Subject;
-import dev.primacy.core.upkeep.Turn;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.monitor.LocalFactsCollector;
 import dev.primacy.os.Deadline;
@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 
 /** Reads the facts of the {@link StreamPlan} from the real server, and makes its changes. */
 public record StreamGuard(LocalInstance instance, LocalFactsCollector collector)
-    implements Subject<StreamPlan.Facts, StreamPlan.Step> {
+    implements Resource<StreamPlan.Facts, StreamPlan.Step> {
   private static final Logger LOGGER = LoggerFactory.getLogger(StreamGuard.class);
 
   @Override

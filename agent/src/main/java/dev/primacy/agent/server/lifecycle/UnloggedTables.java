@@ -2,11 +2,11 @@ package dev.primacy.agent.server.lifecycle;
 
 import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNLOGGED_TABLES;
 
-import dev.primacy.core.upkeep.RepairPlan;
-import dev.primacy.core.upkeep.Subject;
-import dev.primacy.core.upkeep.Turn;
-import dev.primacy.core.upkeep.UnloggedFilesPlan;
-import dev.primacy.core.upkeep.UpkeepRunner;
+import dev.primacy.core.reconciliation.ReconciliationRunner;
+import dev.primacy.core.reconciliation.RepairPlan;
+import dev.primacy.core.reconciliation.Resource;
+import dev.primacy.core.reconciliation.Turn;
+import dev.primacy.core.reconciliation.UnloggedFilesPlan;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Position;
 import dev.primacy.os.FailureText;
@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * again at the same WAL end. In every other case PostgreSQL empties them (decision 0046).
  */
 public final class UnloggedTables
-    implements Subject<UnloggedFilesPlan.Facts, UnloggedFilesPlan.Step> {
+    implements Resource<UnloggedFilesPlan.Facts, UnloggedFilesPlan.Step> {
 
   private static final Logger LOGGER = LoggerFactory.getLogger(UnloggedTables.class);
   private static final String SUBJECT = "unlogged tables";
@@ -100,9 +100,9 @@ public final class UnloggedTables
   }
 
   /** Frees the space of files that are restored or outdated. */
-  public void addTo(UpkeepRunner upkeep) {
-    upkeep.add(new UnloggedFilesPlan(), this);
-    upkeep.add(
+  public void addTo(ReconciliationRunner reconciliation) {
+    reconciliation.add(new UnloggedFilesPlan(), this);
+    reconciliation.add(
         _ -> RepairPlan.ofUnloggedFiles(released),
         new ReleasedFiles(),
         new TaskWorker("unlogged-tables"));
@@ -137,7 +137,7 @@ public final class UnloggedTables
     }
   }
 
-  private final class ReleasedFiles implements Subject<Boolean, RepairPlan.Repair> {
+  private final class ReleasedFiles implements Resource<Boolean, RepairPlan.Repair> {
     @Override
     public Boolean read(Turn turn) {
       return released.isPresent();
@@ -178,15 +178,15 @@ public final class UnloggedTables
   }
 
   private void rebuildIndexes() throws SQLException {
-    Duration patience = instance.config().times().patience();
+    Duration busyTimeout = instance.config().times().busyTimeout();
     List<Map.Entry<Long, String>> databases;
-    try (SuperuserSession session = SuperuserSession.open(instance.config(), patience)) {
+    try (SuperuserSession session = SuperuserSession.open(instance.config(), busyTimeout)) {
       databases = session.query(DATABASES, row -> Map.entry(row.getLong(1), row.getString(2)));
     }
     for (Map.Entry<Long, String> database : databases) {
       if (files.needsReindex(database.getKey())) {
         try (var session =
-            SuperuserSession.open(instance.config(), database.getValue(), patience)) {
+            SuperuserSession.open(instance.config(), database.getValue(), busyTimeout)) {
           session.disableTimeout();
           List<String> indexes;
           do {

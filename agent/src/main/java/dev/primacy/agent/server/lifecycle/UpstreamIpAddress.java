@@ -1,9 +1,9 @@
 package dev.primacy.agent.server.lifecycle;
 
 import dev.primacy.core.id.Address;
-import dev.primacy.core.upkeep.ConninfoPlan;
-import dev.primacy.core.upkeep.Subject;
-import dev.primacy.core.upkeep.Turn;
+import dev.primacy.core.reconciliation.ConninfoPlan;
+import dev.primacy.core.reconciliation.Resource;
+import dev.primacy.core.reconciliation.Turn;
 import dev.primacy.monitor.HostNames;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.LocalInstance;
@@ -23,7 +23,7 @@ import java.util.Optional;
  * its end: 10 s with the resolver's defaults. Also keeps the TLS options there up to date.
  */
 public final class UpstreamIpAddress
-    implements Subject<Optional<ConninfoPlan.Facts>, ConninfoPlan.Write> {
+    implements Resource<Optional<ConninfoPlan.Facts>, ConninfoPlan.Write> {
   private static final String KEY = "hostaddr";
 
   private final LocalInstance instance;

@@ -2,13 +2,13 @@ package dev.primacy.agent.server.lifecycle;
 
 import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.core.id.Address;
+import dev.primacy.core.reconciliation.ReconciliationRunner;
+import dev.primacy.core.reconciliation.RepairPlan;
+import dev.primacy.core.reconciliation.Resource;
+import dev.primacy.core.reconciliation.Schedule;
+import dev.primacy.core.reconciliation.Turn;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.report.ObservedServer.Upstream;
-import dev.primacy.core.upkeep.RepairPlan;
-import dev.primacy.core.upkeep.Schedule;
-import dev.primacy.core.upkeep.Subject;
-import dev.primacy.core.upkeep.Turn;
-import dev.primacy.core.upkeep.UpkeepRunner;
 import dev.primacy.os.FailureText;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.config.HostOwnedFiles;
@@ -28,7 +28,7 @@ import java.util.Optional;
  *
  * <p>Also passes a new password to the WAL receiver, which reads it at each attempt to connect.
  */
-public final class UpstreamLogin implements Subject<Boolean, RepairPlan.Repair> {
+public final class UpstreamLogin implements Resource<Boolean, RepairPlan.Repair> {
 
   private static final Duration INTERVAL = Duration.ofSeconds(30);
   private static final Duration INTERVAL_AFTER_REFUSAL = Duration.ofSeconds(5);
@@ -48,13 +48,13 @@ public final class UpstreamLogin implements Subject<Boolean, RepairPlan.Repair> 
   }
 
   /** Keeps a standby's password file up to date, and tests its login in the background. */
-  public void addTo(UpkeepRunner upkeep) {
-    upkeep.addCheck(turn -> turn.standby().ifPresent(this::recordUpstream));
-    upkeep.add(RepairPlan.PASSWORD_FILE, this);
-    upkeep.addCheck(
+  public void addTo(ReconciliationRunner reconciliation) {
+    reconciliation.addCheck(turn -> turn.standby().ifPresent(this::recordUpstream));
+    reconciliation.add(RepairPlan.PASSWORD_FILE, this);
+    reconciliation.addCheck(
         turn ->
             Schedule.every(refusal.isPresent() ? INTERVAL_AFTER_REFUSAL : INTERVAL)
-                .anewWhen(List.of(tested, passwordChanges), AFTER_ATTACH)
+                .rerunOnChange(List.of(tested, passwordChanges), AFTER_ATTACH)
                 .onlyIf(applies(turn)),
         _ -> tested.flatMap(upstream -> Address.parse(upstream.address())).ifPresent(this::test),
         new TaskWorker("upstream-login"));

@@ -3,7 +3,7 @@ package dev.primacy.agent.server.settings;
 import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.agent.replication.prewarm.PrimaryPages;
 import dev.primacy.postgres.EpochMarkerTable;
-import dev.primacy.postgres.session.OwnDatabase;
+import dev.primacy.postgres.session.PrimacyDatabase;
 import dev.primacy.postgres.session.SecretStatement;
 import dev.primacy.postgres.session.SqlText;
 import dev.primacy.postgres.session.SuperuserSession;
@@ -55,7 +55,7 @@ public record CatalogObjects(SuperuserSession session) {
    */
   public void createSchema(Optional<String> copier) throws SQLException {
     List<String> statements = new ArrayList<>();
-    statements.add("revoke all on database " + OwnDatabase.NAME + " from public");
+    statements.add("revoke all on database " + PrimacyDatabase.NAME + " from public");
     statements.add("create schema if not exists primacy");
     statements.add(EpochMarkerTable.TABLE);
 

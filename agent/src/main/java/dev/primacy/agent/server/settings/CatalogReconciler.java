@@ -2,11 +2,11 @@ package dev.primacy.agent.server.settings;
 
 import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.core.id.Epoch;
+import dev.primacy.core.reconciliation.ChangeKind;
+import dev.primacy.core.reconciliation.ReconciliationRunner;
+import dev.primacy.core.reconciliation.Schedule;
+import dev.primacy.core.reconciliation.Turn;
 import dev.primacy.core.report.ObservedServer;
-import dev.primacy.core.upkeep.ChangeKind;
-import dev.primacy.core.upkeep.Schedule;
-import dev.primacy.core.upkeep.Turn;
-import dev.primacy.core.upkeep.UpkeepRunner;
 import dev.primacy.postgres.EpochMarkerTable;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.IdleBackoff;
@@ -14,7 +14,7 @@ import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.gate.ChangeGate;
 import dev.primacy.postgres.gate.TaskWorker;
-import dev.primacy.postgres.session.OwnDatabase;
+import dev.primacy.postgres.session.PrimacyDatabase;
 import dev.primacy.postgres.session.SqlText;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
@@ -101,12 +101,12 @@ public final class CatalogReconciler implements AutoCloseable {
   }
 
   /** Checks a primary in the background. */
-  public void addTo(UpkeepRunner upkeep) {
-    upkeep.addCheck(this::recordIncarnation);
-    upkeep.addCheck(
+  public void addTo(ReconciliationRunner reconciliation) {
+    reconciliation.addCheck(this::recordIncarnation);
+    reconciliation.addCheck(
         turn ->
             Schedule.every(INTERVAL)
-                .anewWhen(promotions.get(), promotions.get() == 0 ? Duration.ZERO : INTERVAL)
+                .rerunOnChange(promotions.get(), promotions.get() == 0 ? Duration.ZERO : INTERVAL)
                 .onlyIf(turn.primary().isPresent()),
         this::checkOnChange,
         new TaskWorker("catalog-watch"));
@@ -241,7 +241,7 @@ public final class CatalogReconciler implements AutoCloseable {
     if (kept != null && kept.isOpen()) {
       return kept;
     }
-    SuperuserSession opened = EpochMarkerTable.openSession(config, config.times().patience());
+    SuperuserSession opened = EpochMarkerTable.openSession(config, config.times().busyTimeout());
     opened.disableTimeout();
     opened.hideQueries();
     session = opened;
@@ -282,7 +282,7 @@ public final class CatalogReconciler implements AutoCloseable {
 
   private Optional<String> reviewOwnDatabase(SuperuserSession open, long forIncarnation)
       throws SQLException {
-    String name = OwnDatabase.NAME;
+    String name = PrimacyDatabase.NAME;
     Optional<Boolean> isOpen = allowsConnections(open, name);
     if (isOpen.isEmpty()) {
       new CatalogObjects(open).createDatabase(name, config.admin().user());
@@ -301,7 +301,7 @@ public final class CatalogReconciler implements AutoCloseable {
       inside.disableTimeout();
       inside.hideQueries();
     }
-    Optional<String> distrust = OwnDatabase.explainIfUntrusted(inside.connectionForQueries());
+    Optional<String> distrust = PrimacyDatabase.explainIfUntrusted(inside.connectionForQueries());
     if (distrust.isPresent()) {
       closeSession(); // so that the database can be renamed
       return distrust;

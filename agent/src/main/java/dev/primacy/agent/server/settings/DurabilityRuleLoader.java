@@ -12,7 +12,7 @@ import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.SettingsWriter;
 import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.LocalServerSettings;
-import dev.primacy.postgres.datadir.StandbyNote;
+import dev.primacy.postgres.datadir.StandbyMarkerFile;
 import dev.primacy.postgres.process.EffectOutcome;
 import dev.primacy.postgres.process.Postmaster;
 import dev.primacy.postgres.session.ActivityViews;
@@ -105,7 +105,7 @@ public record DurabilityRuleLoader(LocalInstance instance) {
     Files.deleteIfExists(proofFile());
     instance.directory().writeRuleMarker();
     instance.directory().putStandbySignal();
-    new StandbyNote(instance.directory()).delete(); // a promotion by hand leaves it
+    new StandbyMarkerFile(instance.directory()).delete(); // a promotion by hand leaves it
     Map<String, String> settings =
         new TreeMap<>(SynchronizedStandbySlots.buildSettingsForRule(instance, rule));
     settings.put(OwnedSettings.COMMIT, OwnedSettings.chooseSynchronousCommit(instance.config()));

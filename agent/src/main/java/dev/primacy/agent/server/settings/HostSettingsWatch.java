@@ -5,10 +5,10 @@ import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_HOST_FILE
 
 import dev.primacy.agent.server.systemd.FormerUnits;
 import dev.primacy.api.v1.ServerFinding;
+import dev.primacy.core.reconciliation.RepairPlan;
+import dev.primacy.core.reconciliation.Resource;
+import dev.primacy.core.reconciliation.Turn;
 import dev.primacy.core.report.LocalFacts;
-import dev.primacy.core.upkeep.RepairPlan;
-import dev.primacy.core.upkeep.Subject;
-import dev.primacy.core.upkeep.Turn;
 import dev.primacy.postgres.IdleBackoff;
 import dev.primacy.postgres.LocalInstance;
 import dev.primacy.postgres.SettingsWriter;
@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * Applies changes of this host's configuration file to the running server, by reloads and never by
  * a restart, and collects the findings for operators, such as settings that still differ.
  */
-public final class HostSettingsWatch implements Subject<Boolean, RepairPlan.Repair> {
+public final class HostSettingsWatch implements Resource<Boolean, RepairPlan.Repair> {
 
   // PostgreSQL 15 does not know reserved_connections. Counting all processes is much cheaper than
   // reading the view.

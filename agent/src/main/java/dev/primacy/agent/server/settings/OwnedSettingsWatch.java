@@ -2,10 +2,10 @@ package dev.primacy.agent.server.settings;
 
 import dev.primacy.agent.replication.logical.SynchronizedStandbySlots;
 import dev.primacy.core.durability.DurabilityRule;
-import dev.primacy.core.upkeep.SettingsChange;
-import dev.primacy.core.upkeep.SettingsPlan;
-import dev.primacy.core.upkeep.Subject;
-import dev.primacy.core.upkeep.Turn;
+import dev.primacy.core.reconciliation.Resource;
+import dev.primacy.core.reconciliation.SettingsChange;
+import dev.primacy.core.reconciliation.SettingsPlan;
+import dev.primacy.core.reconciliation.Turn;
 import dev.primacy.monitor.IncarnationObservations;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.ApplyDelay;
@@ -24,7 +24,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the facts of the {@link SettingsPlan} from the real server, and makes its changes. */
-public final class OwnedSettingsWatch implements Subject<SettingsPlan.Facts, SettingsChange> {
+public final class OwnedSettingsWatch implements Resource<SettingsPlan.Facts, SettingsChange> {
 
   private final LocalInstance instance;
   private final IncarnationObservations observations;

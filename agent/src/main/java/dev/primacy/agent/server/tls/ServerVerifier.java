@@ -4,7 +4,7 @@ import dev.primacy.core.id.Address;
 import dev.primacy.os.ProgramRunner;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.session.ConnInfo;
-import dev.primacy.postgres.session.OwnDatabase;
+import dev.primacy.postgres.session.PrimacyDatabase;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -59,7 +59,7 @@ final class ServerVerifier {
         new ConnInfo(Map.of("host", server.host()))
             .with("port", Integer.toString(server.port()))
             .with("user", config.replication().user())
-            .with("dbname", OwnDatabase.NAME);
+            .with("dbname", PrimacyDatabase.NAME);
     ConnInfo verifying = plain.withAll(config.tlsDirectory().buildVerifyingOptions());
     // A server that is just starting must not count as one with a wrong certificate.
     if (!isReady(config, plain)) {
@@ -78,7 +78,7 @@ final class ServerVerifier {
   private static boolean isReady(LocalServerSettings config, ConnInfo server) {
     return ProgramRunner.run(
             List.of(
-                config.programPath("pg_isready").toString(),
+                config.binaryPath("pg_isready").toString(),
                 "--timeout=0",
                 "--dbname=" + server.format()),
             "",

@@ -6,11 +6,11 @@ import static dev.primacy.api.v1.ServerFindingKind.SERVER_FINDING_KIND_UNVERIFIE
 
 import dev.primacy.api.v1.ServerFinding;
 import dev.primacy.core.id.Address;
+import dev.primacy.core.reconciliation.ChangeKind;
+import dev.primacy.core.reconciliation.ReconciliationRunner;
+import dev.primacy.core.reconciliation.Schedule;
+import dev.primacy.core.reconciliation.Turn;
 import dev.primacy.core.report.ObservedServer;
-import dev.primacy.core.upkeep.ChangeKind;
-import dev.primacy.core.upkeep.Schedule;
-import dev.primacy.core.upkeep.Turn;
-import dev.primacy.core.upkeep.UpkeepRunner;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.FailureText;
 import dev.primacy.postgres.Findings;
@@ -126,17 +126,17 @@ public final class TlsWatch implements AutoCloseable {
   /**
    * Checks in the background, and more often while there is a finding or a standby gets no stream.
    */
-  public void addTo(UpkeepRunner upkeep) {
-    upkeep.addCheck(
+  public void addTo(ReconciliationRunner reconciliation) {
+    reconciliation.addCheck(
         turn ->
             findUnreached(turn)
                 .filter(_ -> findings.isEmpty())
-                .map(upstream -> Schedule.every(SHORT_INTERVAL).anewWhen(upstream, SHORT_INTERVAL))
+                .map(upstream -> Schedule.every(SHORT_INTERVAL).rerunOnChange(upstream, SHORT_INTERVAL))
                 .orElse(Schedule.NEVER),
         _ -> checkSoon());
-    upkeep.addCheck(
+    reconciliation.addCheck(
         _ ->
-            Schedule.every(findings.isEmpty() ? INTERVAL : SHORT_INTERVAL).anewWhen(requests.get()),
+            Schedule.every(findings.isEmpty() ? INTERVAL : SHORT_INTERVAL).rerunOnChange(requests.get()),
         turn -> instance.gate().run(ChangeKind.STATE_DIRECTORY, () -> check(findUnreached(turn))),
         new TaskWorker("postgres-tls"));
   }

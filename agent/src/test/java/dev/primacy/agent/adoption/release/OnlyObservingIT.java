@@ -13,7 +13,7 @@ import dev.primacy.core.order.Goal;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.monitor.HostNames;
 import dev.primacy.os.ProgramRunner;
-import dev.primacy.postgres.datadir.StandbyNote;
+import dev.primacy.postgres.datadir.StandbyMarkerFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -64,7 +64,7 @@ class OnlyObservingIT {
                   .equals("15/mainstreaming"));
       for (TestServer server : List.of(a, b)) {
         server.config.directory().writeToken(7);
-        new StandbyNote(server.config.directory()).write();
+        new StandbyMarkerFile(server.config.directory()).write();
         server.local.setNodes(Map.of("a", a.address(), "b", b.address()));
       }
       List<Object> before = List.of(traces(a), traces(b));
@@ -184,7 +184,7 @@ class OnlyObservingIT {
     String wal = server.config.directory().walDirectory().toString();
     List<String> dump =
         List.of(
-            server.config.programPath("pg_waldump").toString(),
+            server.config.binaryPath("pg_waldump").toString(),
             "-p",
             wal,
             "-t",

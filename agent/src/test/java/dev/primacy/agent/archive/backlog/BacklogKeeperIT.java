@@ -27,8 +27,8 @@ import dev.primacy.core.effect.LocalEffect.StartDetached;
 import dev.primacy.core.effect.LocalEffect.Stop;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.reconciliation.slots.SlotNames;
 import dev.primacy.core.report.ObservedServer;
-import dev.primacy.core.upkeep.slots.SlotNames;
 import dev.primacy.core.wal.OrderedTimeline;
 import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
@@ -101,7 +101,7 @@ class BacklogKeeperIT {
     write(a, 3);
     // The clone begins after this segment, so the agent must fetch it. It fetches the oldest last.
     String oldest = waiting(a).getFirst();
-    await(() -> new KeptSegments(wal(b)).has(oldest));
+    await(() -> new RetainedSegments(wal(b)).has(oldest));
     lose(a, b);
     await(() -> b.standby().settled());
     promote(b, new OrderedTimeline(new Timeline(++timeline, 4700), b.standby().end()));
@@ -109,7 +109,7 @@ class BacklogKeeperIT {
     write(b, 3);
 
     TestServer c = copy("c", b);
-    Path obstacle = Files.createFile(wal(c).resolve(KeptSegments.DIRECTORY));
+    Path obstacle = Files.createFile(wal(c).resolve(RetainedSegments.DIRECTORY));
     follow(c, b);
     await(() -> finding(c, SERVER_FINDING_KIND_UNARCHIVED_WAL_NOT_KEPT).contains(oldest));
     Files.delete(obstacle);
@@ -193,7 +193,7 @@ class BacklogKeeperIT {
     a.execute("alter system set archive_mode = always");
     Files.createFile(down);
     a.restartByHand();
-    Path kept = Files.createDirectories(wal(a).resolve(KeptSegments.DIRECTORY));
+    Path kept = Files.createDirectories(wal(a).resolve(RetainedSegments.DIRECTORY));
     Path segment = Files.createFile(kept.resolve(WalFileNames.formatSegmentName(1, 1, SEGMENT)));
     write(a, 2);
 

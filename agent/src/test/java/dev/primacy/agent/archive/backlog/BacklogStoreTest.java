@@ -86,7 +86,7 @@ class BacklogStoreTest {
 
   @Test
   void nothingIsFetchedWhileWaitingWalTakesHalfOfTheSpace() throws Exception {
-    KeptSegments kept = new KeptSegments(directory.walDirectory());
+    RetainedSegments kept = new RetainedSegments(directory.walDirectory());
     long bytes = CopySpace.measureUsableBytes(directory.walDirectory()) / 10;
     kept.add(name(1, 1), bytes, _ -> true);
     for (int segment = 4; segment < 100; segment++) {

@@ -129,7 +129,7 @@ class TimelineWatchIT {
     Path streamed = Files.createDirectory(cluster.root().resolve("streamed"));
     ProcessBuilder receiver =
         new ProcessBuilder(
-            a.config.programPath("pg_receivewal").toString(),
+            a.config.binaryPath("pg_receivewal").toString(),
             "-D" + streamed,
             "-dpostgresql://primacy_replication@" + a.address());
     receiver.environment().put("PGPASSWORD", "pass:replication");

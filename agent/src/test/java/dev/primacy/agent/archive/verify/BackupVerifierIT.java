@@ -10,7 +10,7 @@ import dev.primacy.agent.local.OrdinaryUser;
 import dev.primacy.agent.local.TestCluster;
 import dev.primacy.agent.local.TestServer;
 import dev.primacy.api.v1.Verification;
-import dev.primacy.core.VersionedPrograms;
+import dev.primacy.core.VersionedBinaries;
 import dev.primacy.core.config.BackupSettings;
 import dev.primacy.core.config.ClusterConfiguration;
 import dev.primacy.core.config.PostgresConfiguration;
@@ -159,7 +159,7 @@ class BackupVerifierIT {
 
   @Test
   void namesWhatWouldSpoilARestore() throws Exception {
-    programs = VersionedPrograms.create(root, "19.0");
+    programs = VersionedBinaries.create(root, "19.0");
     failsWith("has PostgreSQL 19, but Primacy is tested");
     programs = a.config.binDir();
     failsWith("no backup was restored: backup.verify_command failed with exit code 1");
@@ -277,7 +277,7 @@ class BackupVerifierIT {
         "PGPASSFILE=%s %s -h 127.0.0.1 -p %d -U %s -D backup -c fast --no-sync --no-manifest %s"
             .formatted(
                 a.config.passFile(),
-                a.config.programPath("pg_basebackup"),
+                a.config.binaryPath("pg_basebackup"),
                 a.config.listen().port(),
                 a.config.replication().user(),
                 options));

@@ -9,7 +9,7 @@ import dev.primacy.agent.local.TestServer;
 import dev.primacy.api.v1.HostDefect;
 import dev.primacy.api.v1.ServerActivity;
 import dev.primacy.api.v1.ServerInventory;
-import dev.primacy.core.upkeep.slots.SlotNames;
+import dev.primacy.core.reconciliation.slots.SlotNames;
 import dev.primacy.monitor.ActivityInspector;
 import dev.primacy.monitor.InventoryScan;
 import dev.primacy.monitor.RecentInventory;
@@ -113,7 +113,7 @@ class ActivityInspectorIT {
     ProgramRunner command =
         new ProgramRunner(
             List.of(
-                a.config.programPath("pg_basebackup").toString(),
+                a.config.binaryPath("pg_basebackup").toString(),
                 "--host=127.0.0.1",
                 "--port=" + a.config.listen().port(),
                 "--username=" + a.config.replication().user(),
@@ -191,7 +191,7 @@ class ActivityInspectorIT {
   }
 
   @Test
-  void comparesCollationsWithTheRecordedVersionsAndNamesACureThatWorks() throws Exception {
+  void comparesCollationsWithTheRecordedVersionsAndNamesAFixThatWorks() throws Exception {
     a.execute(
         "create database \"Shop\" template template0 encoding 'UTF8' locale_provider icu icu_locale 'en' collation_version '1.0'");
     try (SuperuserSession session = SuperuserSession.open(a.config, "Shop", TestServer.PATIENCE)) {
@@ -208,7 +208,7 @@ class ActivityInspectorIT {
               database -> assertThat(database).contains("Shop", "instead of 1.0"),
               collation -> assertThat(collation).contains("Shop.public.german", "instead of 2.0"));
       for (HostDefect defect : found) {
-        for (String statement : defect.getCure().replace("in \"Shop\": ", "").split(";", -1)) {
+        for (String statement : defect.getFix().replace("in \"Shop\": ", "").split(";", -1)) {
           session.execute(statement);
         }
       }

@@ -5,8 +5,8 @@ import dev.primacy.agent.local.TestCluster;
 import dev.primacy.agent.local.TestServer;
 import dev.primacy.core.TestPostgres;
 import dev.primacy.core.effect.LocalEffect;
+import dev.primacy.core.reconciliation.slots.SlotNames;
 import dev.primacy.core.report.ObservedServer;
-import dev.primacy.core.upkeep.slots.SlotNames;
 import dev.primacy.os.DurableFiles;
 import dev.primacy.os.ProgramRunner;
 import java.io.IOException;
@@ -81,7 +81,7 @@ abstract class LogicalServers {
     consumers.add(
         new ProgramRunner(
                 List.of(
-                    server.config.programPath("pg_recvlogical").toString(),
+                    server.config.binaryPath("pg_recvlogical").toString(),
                     "-h" + server.config.admin().socketDir(),
                     "-p" + server.config.listen().port(),
                     "-dpostgres",

@@ -10,7 +10,7 @@ import dev.primacy.agent.replication.copy.CopySource;
 import dev.primacy.api.v1.CacheStatus;
 import dev.primacy.core.id.Address;
 import dev.primacy.core.order.Goal;
-import dev.primacy.core.upkeep.PrewarmPass;
+import dev.primacy.core.reconciliation.PrewarmPass;
 import dev.primacy.core.wal.MaxWalEndToFollow;
 import dev.primacy.os.Deadline;
 import dev.primacy.postgres.session.SuperuserSession;

@@ -3,7 +3,7 @@ package dev.primacy.agent.replication.slots;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.primacy.core.Releases;
-import dev.primacy.core.upkeep.slots.SlotPlanTest;
+import dev.primacy.core.reconciliation.slots.SlotPlanTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -13,12 +13,12 @@ import dev.primacy.api.v1.ServerFindingKind;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.reconciliation.AgentMode;
+import dev.primacy.core.reconciliation.ReconciliationRunner;
+import dev.primacy.core.reconciliation.Turn;
+import dev.primacy.core.reconciliation.slots.SlotChange;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.time.MonoTime;
-import dev.primacy.core.upkeep.AgentMode;
-import dev.primacy.core.upkeep.Turn;
-import dev.primacy.core.upkeep.UpkeepRunner;
-import dev.primacy.core.upkeep.slots.SlotChange;
 import dev.primacy.core.wal.Lineage;
 import dev.primacy.core.wal.Lsn;
 import dev.primacy.core.wal.Timeline;
@@ -28,7 +28,7 @@ import dev.primacy.postgres.config.HostOwnedFiles;
 import dev.primacy.postgres.config.SlotLimit;
 import dev.primacy.postgres.datadir.AgentFile;
 import dev.primacy.postgres.datadir.LocalServerSettings;
-import dev.primacy.postgres.session.KeptSession;
+import dev.primacy.postgres.session.PersistentSession;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -249,11 +249,11 @@ class SlotKeeperIT {
     create(a, "barman");
     List<SuperuserSession> clients = new ArrayList<>();
     String isWalsender = "select from pg_stat_replication where pid = pg_backend_pid()";
-    try (KeptSession kept = new KeptSession(a.config, Optional.empty())) {
+    try (PersistentSession kept = new PersistentSession(a.config, Optional.empty())) {
       do {
         clients.add(a.session());
       } while (clients.getLast().query(isWalsender, _ -> true).isEmpty());
-      SuperuserSession ofRound = kept.getOrOpen(1, a.config.times().patience());
+      SuperuserSession ofRound = kept.getOrOpen(1, a.config.times().busyTimeout());
       kept.finishRound();
       assertThat(ofRound.isOpen()).isFalse();
 
@@ -288,9 +288,9 @@ class SlotKeeperIT {
         .isEmpty();
     assertThat(slot(a, options.getLast().replace("--slot=", ""), "restart_lsn")).isNotEmpty();
 
-    UpkeepRunner upkeep = new UpkeepRunner(b.local.gate());
-    slots.addTo(upkeep);
-    assertThat(upkeep.run(earlier)).isEmpty();
+    ReconciliationRunner reconciliation = new ReconciliationRunner(b.local.gate());
+    slots.addTo(reconciliation);
+    assertThat(reconciliation.run(earlier)).isEmpty();
     await(() -> Files.notExists(AgentFile.CLONE_SLOTS.pathIn(b.config)));
   }
 
@@ -349,7 +349,7 @@ class SlotKeeperIT {
   private Process receive(TestServer server, Path archive) throws IOException {
     ProcessBuilder program =
         new ProcessBuilder(
-            server.config.programPath("pg_receivewal").toString(),
+            server.config.binaryPath("pg_receivewal").toString(),
             "--host=127.0.0.1",
             "--port=" + server.config.listen().port(),
             "--username=primacy_replication",

@@ -81,7 +81,7 @@ abstract class TwoSites {
             PostgresConfiguration.DEFAULT_PREWARM_RATE));
   }
 
-  /** Starts the agents of one site anew. At both sites, the nodes are n1, n2 and so on. */
+  /** Starts the agents of one site again. At both sites, the nodes are n1, n2 and so on. */
   void formSite(List<TestServer> nodes, TestServer... source) {
     Map<String, String> addresses = new TreeMap<>();
     for (TestServer node : nodes) {

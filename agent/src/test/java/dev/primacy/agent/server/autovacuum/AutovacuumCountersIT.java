@@ -11,10 +11,10 @@ import dev.primacy.core.durability.PrimaryEpoch;
 import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.reconciliation.AgentMode;
+import dev.primacy.core.reconciliation.ReconciliationRunner;
+import dev.primacy.core.reconciliation.Turn;
 import dev.primacy.core.time.MonoTime;
-import dev.primacy.core.upkeep.AgentMode;
-import dev.primacy.core.upkeep.Turn;
-import dev.primacy.core.upkeep.UpkeepRunner;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.os.BackgroundTask;
 import dev.primacy.postgres.LocalInstance;
@@ -45,7 +45,7 @@ class AutovacuumCountersIT {
   private TestServer a;
   private LocalInstance instance;
   private AutovacuumCounters counters;
-  private UpkeepRunner runner;
+  private ReconciliationRunner runner;
   private Goal.BePrimary primary;
   private MonoTime now = new MonoTime(0);
 
@@ -212,7 +212,7 @@ class AutovacuumCountersIT {
   }
 
   private void startAgent() {
-    runner = new UpkeepRunner(instance.gate());
+    runner = new ReconciliationRunner(instance.gate());
     counters = new AutovacuumCounters(instance, new TaskWorker(task));
     counters.addTo(runner);
   }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.primacy.agent.local.OrdinaryUser;
 import dev.primacy.agent.local.TestCluster;
 import dev.primacy.agent.local.TestServer;
-import dev.primacy.core.VersionedPrograms;
+import dev.primacy.core.VersionedBinaries;
 import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.core.effect.LocalEffect.Clone;
@@ -243,11 +243,11 @@ class ClusterBootstrapperIT {
   }
 
   @Test
-  void untestedProgramsMakeNoDataAndStopNoServer() throws Exception {
+  void untestedBinariesMakeNoDataAndStopNoServer() throws Exception {
     TestServer a = cluster.primary("a");
     TestServer b = cluster.server("b");
     int postmaster = a.postmaster();
-    Path untested = VersionedPrograms.create(cluster.root(), "19beta1");
+    Path untested = VersionedBinaries.create(cluster.root(), "19beta1");
     for (TestServer server : List.of(a, b)) {
       var c = server.config;
       server.restartAgent(

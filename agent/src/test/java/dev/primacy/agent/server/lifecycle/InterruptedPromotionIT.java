@@ -20,10 +20,10 @@ import dev.primacy.core.wal.Position;
 import dev.primacy.core.wal.Timeline;
 import dev.primacy.os.linux.Libc;
 import dev.primacy.os.linux.RunningProcesses;
-import dev.primacy.postgres.datadir.StandbyNote;
+import dev.primacy.postgres.datadir.StandbyMarkerFile;
 import dev.primacy.postgres.process.Postmaster;
+import dev.primacy.postgres.wal.CompleteWalRecords;
 import dev.primacy.postgres.wal.HistoryFiles;
-import dev.primacy.postgres.wal.WholeRecords;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -70,7 +70,7 @@ class InterruptedPromotionIT {
   @Test
   void afterItsHistoryFileItFollowsAnotherNodeOrIsPromotedAgain() throws Exception {
     for (TestServer server : List.of(a, b)) {
-      new StandbyNote(server.config.directory()).delete();
+      new StandbyMarkerFile(server.config.directory()).delete();
       Files.copy(segment(server, Timeline.FIRST), segment(server, DEAD));
       server.does(new Stop());
       writeDeadHistory(server);
@@ -87,7 +87,7 @@ class InterruptedPromotionIT {
   @Test
   void standbysThatGotOnlyItsHistoryFileGiveItUp() throws Exception {
     for (TestServer server : List.of(a, b)) {
-      new StandbyNote(server.config.directory()).write();
+      new StandbyMarkerFile(server.config.directory()).write();
       server.does(new Stop());
       writeDeadHistory(server);
       start(server);
@@ -155,7 +155,7 @@ class InterruptedPromotionIT {
     Files.write(segment(b, DEAD), new byte[16 << 20]);
     Files.writeString(b.config.directory().historyFiles().file(NEXT.number()), "1\t0/F000100\tx\n");
     assertThat(
-            new WholeRecords(b.config.directory().walDirectory(), 16 << 20)
+            new CompleteWalRecords(b.config.directory().walDirectory(), 16 << 20)
                 .findEndBefore(NEXT.number(), fork.lsn()))
         .hasValue(fork.lsn());
   }

@@ -139,7 +139,7 @@ class ShutdownSupervisorIT {
     List<String> command =
         new ArrayList<>(
             List.of(
-                a.config.programPath(program).toString(),
+                a.config.binaryPath(program).toString(),
                 "-h127.0.0.1",
                 "-p" + a.config.listen().port(),
                 "-U" + System.getProperty("user.name")));

@@ -347,7 +347,7 @@ class StandbyPromoterIT {
   }
 
   @Test
-  void aPromotionThatIsGivenUpNeverHappensLater() throws Exception {
+  void anAbortedPromotionNeverHappensLater() throws Exception {
     b.does(new Detach());
     holdUpReplay(b, Libc.SIGSTOP);
     Future<Boolean> promoted = THREADS.submit(() -> b.local.perform(promotion(NINTH)));

@@ -115,7 +115,7 @@ class UnloggedTablesIT {
 
   private LocalEffect promotion(TestServer server, int timeline) {
     server.does(new LocalEffect.Detach());
-    // Without upkeep, so that the links stay.
+    // Without reconciliation, so that the links stay.
     await()
         .until(() ->
             server.local.observe().server() instanceof ObservedServer.Standby standby

@@ -21,7 +21,7 @@ import dev.primacy.os.DurableFiles;
 import dev.primacy.postgres.EpochMarkerTable;
 import dev.primacy.postgres.datadir.LocalServerSettings;
 import dev.primacy.postgres.process.EffectOutcome;
-import dev.primacy.postgres.session.OwnDatabase;
+import dev.primacy.postgres.session.PrimacyDatabase;
 import dev.primacy.postgres.session.ScramSecret;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
@@ -146,7 +146,7 @@ public class CatalogReconcilerIT {
   void everyWayForAnotherRoleIntoTheAgentsStatementsIsFound() throws Exception {
     try (SuperuserSession own = sessionIn("primacy")) {
       own.execute("grant connect on database primacy to app; grant select on primacy.epoch to app");
-      assertThat(OwnDatabase.explainIfUntrusted(own.connection()))
+      assertThat(PrimacyDatabase.explainIfUntrusted(own.connection()))
           .as("a role that only reads")
           .isEmpty();
       for (String change :
@@ -171,7 +171,7 @@ public class CatalogReconcilerIT {
                   + " alter function public.f owner to app;"
                   + " create event trigger e on sql_drop execute function public.f()")) {
         own.execute("begin;" + change);
-        assertThat(OwnDatabase.explainIfUntrusted(own.connection())).as(change).isPresent();
+        assertThat(PrimacyDatabase.explainIfUntrusted(own.connection())).as(change).isPresent();
         own.execute("rollback");
       }
     }

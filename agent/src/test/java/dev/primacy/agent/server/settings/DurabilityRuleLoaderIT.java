@@ -13,7 +13,7 @@ import dev.primacy.core.effect.LocalEffect.Stop;
 import dev.primacy.core.effect.LocalEffect.WriteMarker;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.os.linux.Libc;
-import dev.primacy.postgres.session.OwnDatabase;
+import dev.primacy.postgres.session.PrimacyDatabase;
 import dev.primacy.postgres.session.SuperuserSession;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -121,7 +121,7 @@ class DurabilityRuleLoaderIT {
   }
 
   @Test
-  void aForeignChangeOfTheRuleIsUndoneAndProvenAnew() throws Exception {
+  void aForeignChangeOfTheRuleIsUndoneAndProvenAgain() throws Exception {
     LoadRule rule = load(1, b, c);
     a.does(rule);
     try (SuperuserSession foreign = a.session()) {
@@ -186,7 +186,7 @@ class DurabilityRuleLoaderIT {
 
   private String marker() throws SQLException {
     try (SuperuserSession session =
-        SuperuserSession.open(a.config, OwnDatabase.NAME, TestServer.PATIENCE)) {
+        SuperuserSession.open(a.config, PrimacyDatabase.NAME, TestServer.PATIENCE)) {
       return session.queryOne("select max(epoch) from primacy.epoch", row -> row.getString(1));
     }
   }

@@ -11,8 +11,8 @@ import dev.primacy.core.durability.DurabilityRule;
 import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.core.effect.LocalEffect.LoadRule;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.reconciliation.ChangeKind;
 import dev.primacy.core.report.ObservedServer;
-import dev.primacy.core.upkeep.ChangeKind;
 import dev.primacy.postgres.Findings;
 import dev.primacy.postgres.OwnedSettings;
 import dev.primacy.postgres.session.SuperuserSession;
@@ -124,7 +124,7 @@ class OwnedSettingsWatchIT {
   }
 
   @Test
-  void aReplacedRuleIsProvenAnewAndARestartedPrimaryGetsTheSentinel() throws Exception {
+  void aReplacedRuleIsProvenAgainAndARestartedPrimaryGetsTheSentinel() throws Exception {
     TestServer standby = cluster.standby("b", primary, 11);
     LoadRule rule = new LoadRule(4, DurabilityRule.anyOf(1, List.of(standby.admission(11))));
     primary.does(rule);

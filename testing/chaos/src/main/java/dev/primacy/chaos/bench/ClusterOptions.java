@@ -2,7 +2,7 @@ package dev.primacy.chaos.bench;
 
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.OsUser;
-import dev.primacy.localcluster.PostgresPrograms;
+import dev.primacy.localcluster.PostgresBinaries;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
@@ -21,7 +21,7 @@ final class ClusterOptions {
   @Option(
       names = "--bin-dir",
       paramLabel = "DIR",
-      description = "The directory of PostgreSQL's programs. Default: the newest tested one.")
+      description = "The directory of PostgreSQL's binaries. Default: the newest tested one.")
   private @Nullable Path binDir;
 
   /** Checks the options, and makes the start-up caches if they are missing. */
@@ -39,8 +39,8 @@ final class ClusterOptions {
     FailoverBench.requireNew(directory);
     Path programs =
         binDir != null
-            ? PostgresPrograms.requireIn(binDir.toAbsolutePath())
-            : PostgresPrograms.find().orElseThrow(FailoverBench::noPostgres);
+            ? PostgresBinaries.requireIn(binDir.toAbsolutePath())
+            : PostgresBinaries.find().orElseThrow(FailoverBench::noPostgres);
     return new LocalClusterLayout.Spec(
         directory,
         programs,

@@ -13,7 +13,7 @@ import dev.primacy.chaos.bench.Series.Tool;
 import dev.primacy.localcluster.LocalClusterLayout;
 import dev.primacy.localcluster.OsUser;
 import dev.primacy.localcluster.PlaygroundDiscoveryDirectory;
-import dev.primacy.localcluster.PostgresPrograms;
+import dev.primacy.localcluster.PostgresBinaries;
 import dev.primacy.localcluster.StartupCacheTraining;
 import dev.primacy.operatorclient.CommandFailure;
 import dev.primacy.operatorclient.Exit;
@@ -135,7 +135,7 @@ final class FailoverBench implements Callable<Integer> {
     Path directory =
         dir == null ? Files.createTempDirectory("primacy-bench-") : dir.toAbsolutePath();
     requireNew(directory);
-    Path programs = PostgresPrograms.find().orElseThrow(FailoverBench::noPostgres);
+    Path programs = PostgresBinaries.find().orElseThrow(FailoverBench::noPostgres);
     MachineInfo machine = MachineInfo.here();
     LocalClusterLayout.Spec spec =
         new LocalClusterLayout.Spec(directory, programs, OsUser.forCaller(), NODES, false);

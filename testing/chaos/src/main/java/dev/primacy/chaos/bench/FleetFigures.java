@@ -27,7 +27,7 @@ record FleetFigures(
     Optional<String> problem) {
 
   /**
-   * Processor time at rest, in percent of one core. The busiest manager is the first.
+   * CPU time at rest, in percent of one core. The busiest manager is the first.
    *
    * @param pace the speed of the simulation, in percent; below 100, agents report too seldom
    */

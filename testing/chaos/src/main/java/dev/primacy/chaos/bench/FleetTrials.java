@@ -131,14 +131,14 @@ final class FleetTrials implements AutoCloseable {
     List<Long> pids =
         Stream.concat(Stream.of(ProcessHandle.current().pid()), real.managerPids().stream())
             .toList();
-    List<Duration> before = pids.stream().map(FleetTrials::processorTime).toList();
+    List<Duration> before = pids.stream().map(FleetTrials::cpuTime).toList();
     Duration lostBefore = fleet.lostTime();
     long began = System.nanoTime();
     var _ = Deadline.after(rest).await(STATUS_POLL, () -> false);
     long nanos = System.nanoTime() - began;
     List<Long> percent =
         IntStream.range(0, pids.size())
-            .mapToObj(i -> processorTime(pids.get(i)).minus(before.get(i)))
+            .mapToObj(i -> cpuTime(pids.get(i)).minus(before.get(i)))
             .map(used -> Math.max(0, Math.round(100.0 * used.toNanos() / nanos)))
             .toList();
     say("the load is measured");
@@ -148,7 +148,7 @@ final class FleetTrials implements AutoCloseable {
         100 - Math.round(100.0 * fleet.lostTime().minus(lostBefore).toNanos() / nanos));
   }
 
-  private static Duration processorTime(long pid) {
+  private static Duration cpuTime(long pid) {
     return ProcessHandle.of(pid).flatMap(p -> p.info().totalCpuDuration()).orElse(Duration.ZERO);
   }
 

@@ -2,7 +2,7 @@ package dev.primacy.chaos.bench;
 
 import dev.primacy.chaos.ChaosCluster;
 import dev.primacy.chaos.ClusterUnderTest;
-import dev.primacy.chaos.load.CostAtRest;
+import dev.primacy.chaos.load.IdleCost;
 import dev.primacy.core.id.NodeId;
 import dev.primacy.localcluster.LocalClusterLayout.PlannedNode;
 import java.io.IOException;
@@ -137,9 +137,9 @@ public final class IdleBench extends OneClusterBench {
     NodeId primary = cluster.findPrimary();
     cluster.plan().nodes().forEach(node -> cluster.server(node.id()).executeSql(SETTINGS));
     cluster.server(primary).executeSql("select pg_switch_wal()"); // so that an archive is not empty
-    CostAtRest.rest(SETTLING);
+    IdleCost.rest(SETTLING);
     List<Reading> before = readAll(cluster);
-    CostAtRest cost = CostAtRest.measureNow(Duration.ofSeconds(seconds));
+    IdleCost cost = IdleCost.measureNow(Duration.ofSeconds(seconds));
     List<Reading> after = readAll(cluster);
     out.println(cost.format("Primacy"));
     out.println(

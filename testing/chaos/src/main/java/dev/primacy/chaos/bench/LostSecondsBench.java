@@ -2,7 +2,7 @@ package dev.primacy.chaos.bench;
 
 import dev.primacy.chaos.LoopDisks;
 import dev.primacy.chaos.SetupCommand;
-import dev.primacy.chaos.load.CostAtRest;
+import dev.primacy.chaos.load.IdleCost;
 import dev.primacy.chaos.load.LoadProfile;
 import dev.primacy.chaos.load.LoadReport;
 import dev.primacy.chaos.load.LoadScenario;
@@ -104,11 +104,11 @@ final class LostSecondsBench implements Callable<Integer> {
   private boolean hasOneVolume;
 
   @Option(
-      names = "--give-up-seconds",
+      names = "--timeout-seconds",
       paramLabel = "N",
       description =
           "How long to wait for a new primary or a whole cluster. The next scenario then gets a new cluster. Default: 600.")
-  private int giveUpSeconds = 600;
+  private int timeoutSeconds = 600;
 
   @Option(
       names = "--warm-up-seconds",
@@ -119,7 +119,7 @@ final class LostSecondsBench implements Callable<Integer> {
   @Option(
       names = "--fault-seconds",
       paramLabel = "N",
-      description = "When a hung volume, a slow disk or a lossy cable is repaired. Default: 60.")
+      description = "When a hung volume, a slow disk or packet loss is repaired. Default: 60.")
   private int faultSeconds = 60;
 
   @Option(
@@ -133,7 +133,7 @@ final class LostSecondsBench implements Callable<Integer> {
       names = "--rest-seconds",
       paramLabel = "N",
       description =
-          "At the end, measure each tool's memory and processor time for so long, without clients.")
+          "At the end, measure each tool's memory and CPU time for so long, without clients.")
   private @Nullable Integer restSeconds;
 
   @Option(
@@ -175,7 +175,7 @@ final class LostSecondsBench implements Callable<Integer> {
   private void checkOptions() {
     OneClusterBench.requireAtMost("--scale", scale, 10_000);
     OneClusterBench.requireAtMost("--rate", rate, 10_000);
-    OneClusterBench.requireAtMost("--give-up-seconds", giveUpSeconds, 3600);
+    OneClusterBench.requireAtMost("--timeout-seconds", timeoutSeconds, 3600);
     OneClusterBench.requireAtMost("--warm-up-seconds", warmUpSeconds, 600);
     OneClusterBench.requireAtMost("--fault-seconds", faultSeconds, 600);
     OneClusterBench.requireAtMost("--harmless-seconds", harmlessSeconds, 600);
@@ -236,7 +236,7 @@ final class LostSecondsBench implements Callable<Integer> {
       Queue<LoadScenario> left,
       LoadReport report)
       throws IOException, SQLException {
-    Duration limit = Duration.ofSeconds(giveUpSeconds);
+    Duration limit = Duration.ofSeconds(timeoutSeconds);
     try (PooledCluster cluster = prepare(tool, spec, profile.formatBuffers())) {
       Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(cluster::close));
       out.printf("starting %s in %s%n", tool.title, spec.directory());
@@ -260,7 +260,7 @@ final class LostSecondsBench implements Callable<Integer> {
       new LoadTrials(tool.title, cluster, profile, spec.binDir(), limit).run(left, report);
       if (restSeconds != null) {
         out.println("measuring the cost at rest");
-        report.addCost(tool.title, CostAtRest.measure(Duration.ofSeconds(restSeconds)));
+        report.addCost(tool.title, IdleCost.measure(Duration.ofSeconds(restSeconds)));
       }
     }
     if (report.hasPassed()) {

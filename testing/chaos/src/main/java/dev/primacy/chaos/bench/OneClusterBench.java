@@ -79,7 +79,7 @@ public abstract class OneClusterBench implements Callable<Integer> {
     }
   }
 
-  /** Waits until all managers and nodes are well, and returns the epoch. */
+  /** Waits until all managers and nodes are healthy, and returns the epoch. */
   public static long awaitHealthy(ChaosCluster cluster) {
     cluster.awaitManagers(TIMEOUT);
     return cluster.awaitSteady(TIMEOUT, _ -> {}).getEpoch();

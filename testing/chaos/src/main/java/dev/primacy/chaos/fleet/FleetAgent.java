@@ -55,7 +55,7 @@ final class FleetAgent {
   private final List<FleetLink> links = new ArrayList<>();
   private final Set<String> probing = new HashSet<>();
   private Optional<MonoTime> wakeAt = Optional.empty();
-  private boolean isEffectGivenUp;
+  private boolean isEffectCancelled;
   private volatile long epoch;
 
   FleetAgent(Fleet fleet, FleetCluster cluster, ClusterId id, SimulatedHost host, InetAddress own)
@@ -172,10 +172,10 @@ final class FleetAgent {
       case AgentAction.Observe _ -> process.later(OBSERVATION_MICROS, this::observe);
       case AgentAction.Save _ -> later(SAVE_MICROS, new AgentEvent.MemorySaved());
       case AgentAction.Perform(var effect) -> {
-        isEffectGivenUp = false;
+        isEffectCancelled = false;
         advance(server.begin(effect));
       }
-      case AgentAction.GiveUp _ -> isEffectGivenUp = true;
+      case AgentAction.CancelEffect _ -> isEffectCancelled = true;
       case AgentAction.Publish(var report) -> publish(report);
       case AgentAction.KeepLease _, AgentAction.AskNodes _ -> {}
       case AgentAction.WakeAt(var time) -> wakeAt(time);
@@ -192,7 +192,7 @@ final class FleetAgent {
     process.later(
         FleetCluster.DURATIONS.step(),
         () -> {
-          switch (isEffectGivenUp ? attempt.giveUp() : attempt.advance()) {
+          switch (isEffectCancelled ? attempt.cancel() : attempt.advance()) {
             case GOING -> advance(attempt);
             case DONE -> take(new AgentEvent.EffectFinished(true));
             case FAILED -> take(new AgentEvent.EffectFinished(false));

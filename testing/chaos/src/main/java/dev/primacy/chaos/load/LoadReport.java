@@ -50,7 +50,7 @@ public final class LoadReport {
   }
 
   /** Adds a section on what a tool takes from a host at rest. */
-  public void addCost(String tool, CostAtRest cost) throws IOException {
+  public void addCost(String tool, IdleCost cost) throws IOException {
     costs.add(cost.format(tool));
     out.print(costs.getLast());
     writePage();

@@ -23,7 +23,7 @@ public enum LoadScenario {
   COLD_CACHE(Kind.HARMLESS, "A switchover to a rebooted host"),
   HUNG_VOLUME(Kind.FAULT, "The primary's disk hangs"),
   SLOW_DISK(Kind.FAULT, "The primary's disk becomes very slow"),
-  LOSSY_CABLE(Kind.FAULT, "The primary's link drops 20% of packets"),
+  PACKET_LOSS(Kind.FAULT, "The primary's link drops 20% of packets"),
   SWITCHOVER(Kind.MOVE, "A planned switchover"),
   /** A switchover whose target loses power as the old primary begins to stop. */
   TARGET_LOST(Kind.MOVE, "A switchover's target loses power"),
@@ -114,7 +114,7 @@ public enum LoadScenario {
       case COLD_CACHE, SWITCHOVER, BUSY_SWITCHOVER, BATCH_SWITCHOVER -> cluster.switchOver();
       case HUNG_VOLUME -> cluster.disks().hang(primary.node())::close;
       case SLOW_DISK -> primary.slowDown();
-      case LOSSY_CABLE -> cluster.networks().losePackets(primary.number(), 20)::close;
+      case PACKET_LOSS -> cluster.networks().losePackets(primary.number(), 20)::close;
       case TARGET_LOST -> {
         var _ = cluster.failoverCluster().inject(FaultScenario.SWITCHOVER); // to the first standby
         primary.awaitStop();
@@ -151,7 +151,7 @@ public enum LoadScenario {
       case COLD_CACHE -> use.data().stream().skip(1).anyMatch(volume -> volume.bytesRead() > much);
       case HUNG_VOLUME,
           SLOW_DISK,
-          LOSSY_CABLE,
+          PACKET_LOSS,
           SWITCHOVER,
           TARGET_LOST,
           POWER_LOST,

@@ -84,7 +84,7 @@ public final class LoadTrials {
   private void prepare(LoadScenario scenario) throws IOException, SQLException {
     failures.clear();
     findPrimary().execute("drop table if exists old_accounts; checkpoint");
-    awaitWhole();
+    awaitFullyRedundant();
     hosts.stream()
         .map(host ->
             CompletableFuture.runAsync(
@@ -98,7 +98,7 @@ public final class LoadTrials {
       // Both, because the tool chooses the target.
       for (BenchHost standby : listPrimaryFirst().subList(1, hosts.size())) {
         cluster.cutPower(standby.number()).apply();
-        awaitWhole();
+        awaitFullyRedundant();
       }
     }
     cluster.prepareTrial(limit);
@@ -198,7 +198,7 @@ public final class LoadTrials {
       double repaired = clients.now();
       await("a commit after the repair", () -> clients.log.hasCommitAfter(repaired));
       try {
-        awaitWhole();
+        awaitFullyRedundant();
       } catch (CommandFailure e) {
         // Clients commit again, so their losses until now are still worth a report.
         isBroken = true;
@@ -226,7 +226,7 @@ public final class LoadTrials {
   /**
    * Waits until the tool finds all well, and all standbys have replayed what the primary had then.
    */
-  private void awaitWhole() throws IOException, SQLException {
+  private void awaitFullyRedundant() throws IOException, SQLException {
     Deadline deadline = Deadline.after(limit);
     while (true) {
       nodes.awaitSteady(limit);

@@ -27,11 +27,11 @@ enum Fault {
   /** PostgreSQL's volumes do 5 operations a second. */
   SLOW_DISK,
   /** A fifth of the packets to the host is lost. */
-  LOSSY_CABLE;
+  PACKET_LOSS;
 
   /** A primary that is only slow is replaced late, so such a fault must be able to last longer. */
   int longestSeconds() {
-    return this == SLOW_DISK || this == LOSSY_CABLE ? 45 : 15;
+    return this == SLOW_DISK || this == PACKET_LOSS ? 45 : 15;
   }
 
   Repair inject(SoakCluster site, NodeId node) {
@@ -53,7 +53,7 @@ enum Fault {
       case FULL_DISK -> site.disks.fill(node);
       case HUNG_VOLUME -> site.disks.hang(node)::close;
       case SLOW_DISK -> site.disks.slowTo(node, 5);
-      case LOSSY_CABLE -> site.testbed.losePackets(node, 20);
+      case PACKET_LOSS -> site.testbed.losePackets(node, 20);
       case ARCHIVE_DOWN -> {
         site.archive.set(UnreliableArchive.Condition.DOWN);
         yield () -> site.archive.set(UnreliableArchive.Condition.WORKING);

@@ -105,7 +105,7 @@ public final class Soak {
     chart.start();
     workload.start();
     plan.defects().forEach(defect -> defect.plant(site));
-    awaitWhole();
+    awaitFullyRedundant();
     requireNoLoss();
   }
 
@@ -124,13 +124,13 @@ public final class Soak {
   private boolean runRounds() {
     Deadline end = Deadline.after(plan.length());
     Iterator<Round> rounds = plan.drawRounds().iterator();
-    boolean isWhole = true;
+    boolean isFullyRedundant = true;
     while (report.allowsMoreRounds()
         && rounds.hasNext()
         && (!end.hasPassed() || !plan.givenRounds().isEmpty())) {
-      isWhole = runRound(rounds.next());
+      isFullyRedundant = runRound(rounds.next());
     }
-    return isWhole;
+    return isFullyRedundant;
   }
 
   private boolean runRound(Round round) {
@@ -141,9 +141,9 @@ public final class Soak {
     out.printf("round %d: %s%n", number, round);
     site.operator.log("round " + number + ": " + round);
     double began = chart.now();
-    boolean isWhole =
-        check(Check.HEALS, () -> runChoreWithFault(round)) && check(Check.HEALS, this::awaitWhole);
-    if (isWhole) {
+    boolean isFullyRedundant =
+        check(Check.HEALS, () -> runChoreWithFault(round)) && check(Check.HEALS, this::awaitFullyRedundant);
+    if (isFullyRedundant) {
       checkAfterRound();
     }
     report.addRound(number, round, hit, began);
@@ -152,7 +152,7 @@ public final class Soak {
           "to repeat this round alone: "
               + plan.formatCommand(List.of(round), site.layout.binDir()));
     }
-    return isWhole;
+    return isFullyRedundant;
   }
 
   private void runChoreWithFault(Round round) throws InterruptedException {
@@ -222,7 +222,7 @@ public final class Soak {
     }
   }
 
-  private void awaitWhole() throws SQLException {
+  private void awaitFullyRedundant() throws SQLException {
     workload.awaitCommit(Check.HEALS, "writes have not resumed");
     site.awaitReplication();
     consumer.followPrimary(plan.isAsync());

@@ -10,7 +10,7 @@ import dev.primacy.core.node.AgentEvent;
 import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.core.order.EpochPromise;
 import dev.primacy.core.order.Lease;
-import dev.primacy.core.order.NodeToAsk;
+import dev.primacy.core.order.LeasePeer;
 import dev.primacy.core.order.Order;
 import dev.primacy.core.order.OrderStamp;
 import dev.primacy.core.report.AgentMemory;
@@ -45,14 +45,14 @@ public final class SimulatedAgent {
   private Optional<Lease> leaseFile = Optional.empty();
   private Optional<SimulatedAgentProcess> process = Optional.empty();
   private long incarnations;
-  private long wellSince;
+  private long healthySince;
   private long volumeHungSince = -1;
   private String hungContent = "data";
   private boolean doClientsWait;
   private boolean powered = true;
   private boolean hostFrozen;
   private long hostThawedAt;
-  private boolean slowLooks;
+  private boolean slowObservations;
   private long reportedAt;
   private long reportsSince;
   private Policy policy; // the last one received, which outlasts the process
@@ -78,7 +78,7 @@ public final class SimulatedAgent {
     if (process.isPresent() || !powered) {
       return;
     }
-    wellSince = world.clock().micros();
+    healthySince = world.clock().micros();
     SimulatedAgentProcess next = new SimulatedAgentProcess(world, this, clock, ++incarnations);
     process = Optional.of(next);
     streams.clear();
@@ -106,7 +106,7 @@ public final class SimulatedAgent {
 
   public void thaw() {
     process.ifPresent(SimulatedAgentProcess::thaw);
-    wellSince = world.clock().micros();
+    healthySince = world.clock().micros();
   }
 
   public boolean isAlive() {
@@ -123,10 +123,10 @@ public final class SimulatedAgent {
   }
 
   /** Whether the same process, with the same memory, has worked since then. */
-  public boolean isWellSince(long micros) {
+  public boolean isHealthySince(long micros) {
     return process.filter(p -> !p.isFrozen()).isPresent()
         && stateFile.enrolled()
-        && wellSince <= micros;
+        && healthySince <= micros;
   }
 
   public boolean hasOutlivedLease() {
@@ -135,11 +135,11 @@ public final class SimulatedAgent {
 
   /** The start of a process lasts until its first observation. */
   void noteStarted() {
-    wellSince = world.clock().micros();
+    healthySince = world.clock().micros();
   }
 
   /** Whether the node would now confirm that it follows this one. */
-  boolean isFollowedBy(NodeToAsk other) {
+  boolean isFollowedBy(LeasePeer other) {
     SimulatedAgent asked = world.agent(other.node());
     return SimulatedConnectionResults.of(world, asked, node.name()).isFromServer()
         && asked
@@ -150,7 +150,7 @@ public final class SimulatedAgent {
   }
 
   /** Whether the node's agent would now confirm this primary, in a session on this server. */
-  boolean isConfirmedByAgentOf(NodeToAsk other, OrderStamp accepted) {
+  boolean isConfirmedByAgentOf(LeasePeer other, OrderStamp accepted) {
     SimulatedAgent asked = world.agent(other.node());
     return world.scenario().safeguards().isOn(Safeguard.AGENT_CONFIRMS_PRIMARY)
         && asked.process.filter(p -> !p.isFrozen()).isPresent()
@@ -249,12 +249,12 @@ public final class SimulatedAgent {
     }
   }
 
-  public void slowLooks(boolean on) {
-    slowLooks = on;
+  public void slowObservations(boolean on) {
+    slowObservations = on;
   }
 
   boolean looksSlowly() {
-    return slowLooks;
+    return slowObservations;
   }
 
   // --- its files ---
@@ -283,7 +283,7 @@ public final class SimulatedAgent {
     AgentMemory before = stateFile;
     stateFile = memory;
     if (before.enrolmentIndex() != memory.enrolmentIndex()) {
-      wellSince = world.clock().micros();
+      healthySince = world.clock().micros();
     }
     world.remembered(this, before, memory);
   }

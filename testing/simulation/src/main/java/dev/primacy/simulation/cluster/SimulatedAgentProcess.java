@@ -13,7 +13,7 @@ import dev.primacy.core.node.NodeController;
 import dev.primacy.core.node.NodeControllerResult;
 import dev.primacy.core.observation.ProbeResult;
 import dev.primacy.core.order.Lease;
-import dev.primacy.core.order.NodeToAsk;
+import dev.primacy.core.order.LeasePeer;
 import dev.primacy.core.report.AgentMemory;
 import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.report.ObservedSource;
@@ -53,7 +53,7 @@ final class SimulatedAgentProcess {
   private LocalFacts seen;
   private Optional<ObservedSource> source = Optional.empty();
   private Optional<LocalEffect> effect = Optional.empty();
-  private boolean givenUp;
+  private boolean cancelled;
   private Optional<MonoTime> wakeAt = Optional.empty();
   private long wakes;
   private long nodesRevision = -1;
@@ -195,7 +195,7 @@ final class SimulatedAgentProcess {
       case AgentAction.Observe _ -> look();
       case AgentAction.Save(AgentMemory memory) -> save(memory);
       case AgentAction.Perform(LocalEffect next) -> perform(next);
-      case AgentAction.GiveUp _ -> givenUp = true;
+      case AgentAction.CancelEffect _ -> cancelled = true;
       case AgentAction.Publish(var report) -> agent.publish(report);
       case AgentAction.KeepLease(var held) -> lease.keep(held);
       case AgentAction.AskNodes round -> ask(round);
@@ -205,7 +205,7 @@ final class SimulatedAgentProcess {
 
   /** Each node answers at a moment of its own, and the answer takes time too. */
   private void ask(AgentAction.AskNodes round) {
-    List<NodeToAsk> missing = new ArrayList<>(round.nodes());
+    List<LeasePeer> missing = new ArrayList<>(round.nodes());
     Runnable endIfComplete =
         () -> {
           if (missing.isEmpty()) {
@@ -215,7 +215,7 @@ final class SimulatedAgentProcess {
           }
         };
     endIfComplete.run();
-    for (NodeToAsk node : round.nodes()) {
+    for (LeasePeer node : round.nodes()) {
       later(
           world.network().latency(),
           () -> {
@@ -285,7 +285,7 @@ final class SimulatedAgentProcess {
 
   private void perform(LocalEffect next) {
     effect = Optional.of(next);
-    givenUp = false;
+    cancelled = false;
     unanswered += LongRunningEffects.includes(next) ? 0 : 1;
     world.trace().say(() -> "%s does %s on %s".formatted(agent.node(), next, seen.server()));
     world.performs(agent, next, seen);
@@ -298,7 +298,7 @@ final class SimulatedAgentProcess {
     later(
         world.random().mostly(usual, usual * 10),
         () -> {
-          switch (givenUp ? attempt.giveUp() : attempt.advance()) {
+          switch (cancelled ? attempt.cancel() : attempt.advance()) {
             case GOING -> goOn(under, attempt);
             case DONE -> finished(under, true);
             case FAILED -> finished(under, false);

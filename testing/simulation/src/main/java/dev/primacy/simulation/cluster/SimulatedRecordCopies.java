@@ -47,7 +47,7 @@ public final class SimulatedRecordCopies {
   }
 
   /** An operator accepts that the newest record is lost. Any other will do then. */
-  public void giveUpNewest() {
+  public void discardNewest() {
     newest = 0;
   }
 }

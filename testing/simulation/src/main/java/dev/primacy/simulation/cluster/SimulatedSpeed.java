@@ -12,7 +12,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 
 /**
- * Gives an agent's real {@link SpeedMeter} the tests of a simulated disk and cable. It also gives
+ * Gives an agent's real {@link SpeedMeter} the tests of a simulated disk and network. It also gives
  * the client probe's result. Only these tests suffer: the server and its connections keep their
  * pace.
  */
@@ -20,13 +20,13 @@ public final class SimulatedSpeed {
 
   /** What a host suffers from. */
   public enum Condition {
-    WELL(1, 800),
-    SICK_DISK(900, 5),
+    HEALTHY(1, 800),
+    DEGRADED_DISK(900, 5),
     BUSY_DISK(900, 3000),
-    LOSSY_CABLE(1, 80),
+    PACKET_LOSS(1, 80),
     /** A firewall drops some new connections, and open ones lose nothing. */
     DROPS_HANDSHAKES(1, 80),
-    SICK_UNUSED_DISK(900, 5),
+    DEGRADED_UNUSED_DISK(900, 5),
     CANNOT_FORK(1, 800),
     TOO_MANY_CLIENTS(1, 800);
 
@@ -101,9 +101,9 @@ public final class SimulatedSpeed {
     Duration write = Duration.ofMillis(own.writeMillis);
     tests.addWrite("data", write, Optional.of(new Throughput(own.operations, 0)), now);
     if (report.server() instanceof ObservedServer.Primary) {
-      tests.addCommit(own == Condition.SICK_UNUSED_DISK ? Duration.ofMillis(1) : write, now);
+      tests.addCommit(own == Condition.DEGRADED_UNUSED_DISK ? Duration.ofMillis(1) : write, now);
     }
-    if (own == Condition.LOSSY_CABLE) {
+    if (own == Condition.PACKET_LOSS) {
       tests.addRetransmissions(now);
     }
     world
@@ -124,7 +124,7 @@ public final class SimulatedSpeed {
 
   private boolean losesPacket() {
     return condition
-            .filter(own -> own == Condition.LOSSY_CABLE || own == Condition.DROPS_HANDSHAKES)
+            .filter(own -> own == Condition.PACKET_LOSS || own == Condition.DROPS_HANDSHAKES)
             .isPresent()
         && world.random().chance(0.2);
   }

@@ -55,7 +55,7 @@ public final class SimulationHistory {
   // Commits that were lost with an operator's consent: in the whole run, and by the latest choice.
   private final BitSet lost = new BitSet();
   private final BitSet discarded = new BitSet();
-  private BitSet givenUp = new BitSet();
+  private BitSet lostAtChoice = new BitSet();
   private final SortedMap<Long, Position> positions = new TreeMap<>();
   private final SortedMap<Timeline, BitSet> unasked = new TreeMap<>();
   private final SortedMap<Timeline, List<Unasked>> loose = new TreeMap<>();
@@ -214,18 +214,18 @@ public final class SimulationHistory {
             world.clock().micros(),
             world.host(primaryEpoch.primary()).losses(),
             isLossAccepted(choice)));
-    giveUp(choice, held);
+    recordLoss(choice, held);
   }
 
   /** Excludes the commits whose loss an operator accepted from all later checks. */
-  private void giveUp(PrimaryChoice choice, BitSet held) {
-    givenUp = new BitSet();
+  private void recordLoss(PrimaryChoice choice, BitSet held) {
+    lostAtChoice = new BitSet();
     if (isLossAccepted(choice)) {
-      givenUp = allThatCounts();
-      givenUp.andNot(held);
-      lost.or(givenUp);
-      acknowledged.andNot(givenUp);
-      read.andNot(givenUp);
+      lostAtChoice = allThatCounts();
+      lostAtChoice.andNot(held);
+      lost.or(lostAtChoice);
+      acknowledged.andNot(lostAtChoice);
+      read.andNot(lostAtChoice);
     }
   }
 
@@ -233,8 +233,8 @@ public final class SimulationHistory {
     return choice.completeness().stream().anyMatch(c -> c instanceof Completeness.LossAccepted);
   }
 
-  public BitSet givenUp() {
-    return givenUp;
+  public BitSet lostAtChoice() {
+    return lostAtChoice;
   }
 
   public Position positionOf(int number) {
@@ -316,7 +316,7 @@ public final class SimulationHistory {
     boolean promised = asked || !mayGoUnasked(host.id(), record);
     positions.put(number, record.position());
     everAcknowledged.set(Math.toIntExact(number));
-    if (isGivenUp(host.id(), record, number)) {
+    if (isDiscarded(host.id(), record, number)) {
       lost.set(Math.toIntExact(number));
       return false;
     }
@@ -333,7 +333,7 @@ public final class SimulationHistory {
    * Whether an operator had accepted the loss of this commit before its old primary acknowledged
    * it.
    */
-  private boolean isGivenUp(NodeId node, SimulatedWalRecord record, long number) {
+  private boolean isDiscarded(NodeId node, SimulatedWalRecord record, long number) {
     Epoch own = lastPrimaryEpoch(node, record).map(Chosen::epoch).orElse(Epoch.NONE);
     return choices.stream()
         .filter(later -> later.lossAccepted() && own.isBefore(later.epoch()))

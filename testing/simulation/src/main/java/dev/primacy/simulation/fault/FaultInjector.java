@@ -109,7 +109,7 @@ public final class FaultInjector {
       }
       case CRASH_AGENT -> during(agent::crash, agent::start);
       case FREEZE_AGENT -> during(agent::freeze, agent::thaw);
-      case SLOW_LOOKS -> during(() -> agent.slowLooks(true), () -> agent.slowLooks(false));
+      case SLOW_OBSERVATIONS -> during(() -> agent.slowObservations(true), () -> agent.slowObservations(false));
       case HANG_STATE_DISK ->
           during(() -> agent.stateDisk().hang(true), () -> agent.stateDisk().hang(false));
       case BREAK_STATE_DISK ->
@@ -179,11 +179,11 @@ public final class FaultInjector {
   }
 
   private void mountLate(SimulatedAgent agent) {
-    long patience = Scenario.DATA_PATIENCE.toNanos() / 1000;
+    long dataTimeout = Scenario.DATA_PATIENCE.toNanos() / 1000;
     during(
         () -> power(agent, false),
         () -> {
-          agent.host().byHand().mountAfter(random.between(1, patience / 2));
+          agent.host().byHand().mountAfter(random.between(1, dataTimeout / 2));
           power(agent, true);
         });
   }

@@ -41,11 +41,11 @@ final class SimulatedManagerDirectoryLoss {
 
   void begin() {
     if (world.raft().state().systemId().isPresent()) {
-      startAnew();
+      startAgain();
     }
   }
 
-  private void startAnew() {
+  private void startAgain() {
     if (world.raft().isLost()) {
       return;
     }
@@ -84,7 +84,7 @@ final class SimulatedManagerDirectoryLoss {
     }
     Optional<RecoveryPlan> plan =
         RecoveryPlan.of(recoverySources().stream().filter(this::hasPromised).toList());
-    List<NodeId> gone = plan.map(this::givenUp).orElse(List.of());
+    List<NodeId> gone = plan.map(this::listDiscarded).orElse(List.of());
     // A missing node may be the primary of an epoch that no other node knows: see RecoveryPlan.
     if (plan.isPresent() && safeguards.isOff(RECOVERY_WAITS_FOR_MISSING_NODES)) {
       world.recover(new RecoverCluster(plan.get().record(), generation, List.of()));
@@ -106,8 +106,8 @@ final class SimulatedManagerDirectoryLoss {
         world.agents().values().stream()
             .filter(a -> generation.isBefore(a.stateFile().accepted().generation()))
             .toList();
-    if (lost.stream().anyMatch(a -> a.isWellSince(world.clock().micros()))) {
-      startAnew(); // also if the recovered record is from before the end of the bootstrap
+    if (lost.stream().anyMatch(a -> a.isHealthySince(world.clock().micros()))) {
+      startAgain(); // also if the recovered record is from before the end of the bootstrap
     } else if (!lost.isEmpty()) {
       later(this::lookAgain);
     }
@@ -122,7 +122,7 @@ final class SimulatedManagerDirectoryLoss {
    * Returns the missing nodes that can be given up. That is harmless if the answering agents hold
    * the newest record that any agent has stored, because no missing node can know more then.
    */
-  private List<NodeId> givenUp(RecoveryPlan plan) {
+  private List<NodeId> listDiscarded(RecoveryPlan plan) {
     boolean harmless = world.records().isNewest(plan.record()) && world.random().chance(0.3);
     return harmless ? plan.missing() : List.of();
   }
@@ -130,7 +130,7 @@ final class SimulatedManagerDirectoryLoss {
   private List<ClusterRecoverySource> recoverySources() {
     long now = world.clock().micros();
     return world.agents().values().stream()
-        .filter(agent -> agent.isWellSince(now) && agent.stateFile().record().isPresent())
+        .filter(agent -> agent.isHealthySince(now) && agent.stateFile().record().isPresent())
         .map(this::recoverySource)
         .toList();
   }

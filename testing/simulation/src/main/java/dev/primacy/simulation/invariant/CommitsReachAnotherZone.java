@@ -17,12 +17,12 @@ import dev.primacy.simulation.scenario.SimulatedFault;
  * another zone holds each synchronous commit when it is acknowledged.
  */
 final class CommitsReachAnotherZone implements Invariant {
-  private boolean wasGivenUp;
+  private boolean wasSuspended;
 
   @Override
   public void appended(
       World world, ClusterState before, ReplicatedCommand command, ClusterState after) {
-    wasGivenUp |= !isPromised(after.policy());
+    wasSuspended |= !isPromised(after.policy());
   }
 
   @Override
@@ -31,7 +31,7 @@ final class CommitsReachAnotherZone implements Invariant {
     Scenario scenario = world.scenario();
     // The copy may have been destroyed a moment ago, or a stranger may have acknowledged it.
     if (!promised
-        || wasGivenUp
+        || wasSuspended
         || world.faultScheduler().hasDestroyed()
         || scenario.faults().contains(SimulatedFault.STREAM_AS_STANDBY)) {
       return;

@@ -89,7 +89,7 @@ public final class Invariants {
         new NothingReadVanishes(),
         new TimelinesAreUnique(),
         new LateDataAreNotReplaced(),
-        new RebuildsHaveTrueGrounds(),
+        new RebuildsAreJustified(),
         new NobodyAcknowledgesWhatItLacks(),
         new CommitsReachAnotherZone());
   }
@@ -388,7 +388,7 @@ public final class Invariants {
       if (other != null) {
         throw new InvariantViolation(
             getClass(),
-            "timeline %s of %s begins anew on %s".formatted(first.timeline(), other, host));
+            "timeline %s of %s begins again on %s".formatted(first.timeline(), other, host));
       }
     }
   }
@@ -612,7 +612,7 @@ public final class Invariants {
         World world, ClusterState before, ReplicatedCommand command, ClusterState after) {
       if (command instanceof ReplicatedCommand.Choose c) {
         checkWord(before, c.choice());
-        BitSet lost = (BitSet) world.history().givenUp().clone();
+        BitSet lost = (BitSet) world.history().lostAtChoice().clone();
         for (Completeness proof : c.choice().completeness()) {
           if (proof instanceof Completeness.LossAccepted loss) {
             before.primaryEpochs().stream()
@@ -800,7 +800,7 @@ public final class Invariants {
       for (Over lease : over) {
         if (lease.primary.equals(host.id())
             && lease.timeline.equals(record.timeline())
-            && (world.agent(host.id()).isWellSince(lease.begun)
+            && (world.agent(host.id()).isHealthySince(lease.begun)
                 || world.fenceCommands().worksFor(host.id()))) {
           throw new InvariantViolation(
               getClass(),
@@ -852,11 +852,11 @@ public final class Invariants {
             world,
             world.host(before.primaryEpochs().getLast().primary()),
             leader,
-            world.clock().micros() - patience(before.policy().times()),
+            world.clock().micros() - computeTimeout(before.policy().times()),
             before.policy().times().grace().toNanos() / 1000);
       }
 
-      private static long patience(Policy.Times times) {
+      private static long computeTimeout(Policy.Times times) {
         return times.silent().plus(times.grace()).toNanos() / 1000;
       }
 

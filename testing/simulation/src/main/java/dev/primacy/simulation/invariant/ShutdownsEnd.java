@@ -1,8 +1,8 @@
 package dev.primacy.simulation.invariant;
 
 import dev.primacy.core.id.NodeId;
+import dev.primacy.core.reconciliation.AgentMode;
 import dev.primacy.core.report.AgentReport;
-import dev.primacy.core.upkeep.AgentMode;
 import dev.primacy.simulation.cluster.Invariant;
 import dev.primacy.simulation.cluster.InvariantViolation;
 import dev.primacy.simulation.cluster.SimulatedAgent;
@@ -16,7 +16,7 @@ import java.util.TreeMap;
 final class ShutdownsEnd implements Invariant {
 
   // Twice the time that the guide allows without progress, in microseconds.
-  private static final long LIMIT = 20_000_000 / SimulatedDurations.UPKEEP_SPEED;
+  private static final long LIMIT = 20_000_000 / SimulatedDurations.RECONCILIATION_SPEED;
 
   private record Watched(long start, long micros, long lastAt) {}
 
@@ -35,7 +35,7 @@ final class ShutdownsEnd implements Invariant {
     long now = world.clock().micros();
     // An agent that waits for its disk does nothing meanwhile.
     long micros =
-        before != null && before.start() == host.starts() && agent.isWellSince(before.lastAt())
+        before != null && before.start() == host.starts() && agent.isHealthySince(before.lastAt())
             ? before.micros() + Math.min(now - before.lastAt(), world.scenario().heartbeat())
             : 0;
     if (micros > LIMIT) {

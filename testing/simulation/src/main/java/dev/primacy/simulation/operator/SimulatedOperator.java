@@ -2,7 +2,7 @@ package dev.primacy.simulation.operator;
 
 import dev.primacy.core.cluster.ClusterState;
 import dev.primacy.core.cluster.Entry.Change.InCluster;
-import dev.primacy.core.cluster.RebuildGround;
+import dev.primacy.core.cluster.RebuildJustification;
 import dev.primacy.core.cluster.RebuildReason;
 import dev.primacy.core.cluster.ReplicatedCommand;
 import dev.primacy.core.config.AsyncFallbackPolicy;
@@ -81,7 +81,7 @@ public final class SimulatedOperator {
         .forEach(node ->
             inject(
                 new ReplicatedCommand.OrderRebuild(
-                    node, RebuildReason.REQUESTED, RebuildGround.REINIT)));
+                    node, RebuildReason.REQUESTED, RebuildJustification.REINIT)));
     if (state.primary().isPresent()) {
       request(view ->
           view.state().nodes().ids().stream()

@@ -277,11 +277,11 @@ public record ExcuseFinder(World world) {
 
   private List<NodeId> listNodesWithData() {
     return world.present().stream()
-        .filter(node -> world.host(node).hasDataOf(state().systemId()) && !isGivenUp(node))
+        .filter(node -> world.host(node).hasDataOf(state().systemId()) && !isDiscarded(node))
         .toList();
   }
 
-  private boolean isGivenUp(NodeId id) {
+  private boolean isDiscarded(NodeId id) {
     long rebuilt = world.agent(id).stateFile().rebuilt();
     return state()
         .nodes()

@@ -171,7 +171,7 @@ public final class OperatorOnCall {
    * created again.
    */
   private void recoverRecord() {
-    world.records().giveUpNewest();
+    world.records().discardNewest();
     if (world.present().stream()
         .noneMatch(node -> world.agent(node).stateFile().record().isPresent())) {
       long systemId = state().systemId().orElse(1);

@@ -1,9 +1,9 @@
 package dev.primacy.simulation.postgres;
 
-import dev.primacy.core.upkeep.Subject;
-import dev.primacy.core.upkeep.Turn;
-import dev.primacy.core.upkeep.slots.CloneSlotPlan;
-import dev.primacy.core.upkeep.slots.SlotNames;
+import dev.primacy.core.reconciliation.Resource;
+import dev.primacy.core.reconciliation.Turn;
+import dev.primacy.core.reconciliation.slots.CloneSlotPlan;
+import dev.primacy.core.reconciliation.slots.SlotNames;
 import dev.primacy.core.wal.Lsn;
 import java.util.List;
 import java.util.Optional;
@@ -11,7 +11,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** The slots that a simulated host's clones and rewinds have on their sources. */
-final class SimulatedCloneSlots implements Subject<CloneSlotPlan.Facts, CloneSlotPlan.Release> {
+final class SimulatedCloneSlots implements Resource<CloneSlotPlan.Facts, CloneSlotPlan.Release> {
 
   private final SimulatedHost host;
   private CloneSlotPlan.Facts last = CloneSlotPlan.Facts.NONE;

@@ -30,9 +30,9 @@ public record SimulatedDurations(
     int polls,
     long walKept) {
 
-  /** The plans have production's time limits, so the clock of the upkeep runs this much faster. */
-  public static final int UPKEEP_SPEED = 3;
+  /** The plans have production's time limits, so the clock of the reconciliation runs this much faster. */
+  public static final int RECONCILIATION_SPEED = 3;
 
   /** How long a shutdown may wait for a silent standby: the agent's 3 s, and some observations. */
-  public static final long STALLED_SHUTDOWN = 3_000_000 / UPKEEP_SPEED + 450_000;
+  public static final long STALLED_SHUTDOWN = 3_000_000 / RECONCILIATION_SPEED + 450_000;
 }

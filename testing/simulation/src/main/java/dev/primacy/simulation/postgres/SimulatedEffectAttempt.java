@@ -29,26 +29,26 @@ public final class SimulatedEffectAttempt {
     /** Not finished yet. The part is run again, until the deadline. */
     WAIT,
     /** Not finished yet. The part is run again, without a deadline. */
-    WAIT_PATIENTLY,
+    WAIT_WITHOUT_TIMEOUT,
     FAILED
   }
 
   private final String name;
   private final SimulatedServer server;
   private final Deque<Part> parts;
-  private final Runnable whenGivenUp;
+  private final Runnable onCancel;
   private int polls;
 
   /**
-   * @param whenGivenUp runs when the attempt is given up, so that no part takes effect later
+   * @param onCancel runs when the attempt is given up, so that no part takes effect later
    */
   SimulatedEffectAttempt(
-      String name, SimulatedServer server, List<Part> parts, int polls, Runnable whenGivenUp) {
+      String name, SimulatedServer server, List<Part> parts, int polls, Runnable onCancel) {
     this.name = name;
     this.server = server;
     this.parts = new ArrayDeque<>(parts);
     this.polls = polls;
-    this.whenGivenUp = whenGivenUp;
+    this.onCancel = onCancel;
   }
 
   /** Runs the next part. */
@@ -63,14 +63,14 @@ public final class SimulatedEffectAttempt {
         yield parts.isEmpty() ? ended(true) : Progress.GOING;
       }
       case WAIT -> --polls > 0 ? Progress.GOING : ended(false);
-      case WAIT_PATIENTLY -> Progress.GOING;
+      case WAIT_WITHOUT_TIMEOUT -> Progress.GOING;
       case FAILED -> ended(false);
     };
   }
 
   /** Ends the attempt early. */
-  public Progress giveUp() {
-    whenGivenUp.run();
+  public Progress cancel() {
+    onCancel.run();
     return ended(false);
   }
 

@@ -52,7 +52,7 @@ final class SimulatedEffectSteps {
           case Checkpoint(long number) -> checkpoint(number);
           case Detach _ -> detach();
           case Attach e -> attach(e);
-          case Promote e -> promote(e).stream().map(this::patiently).toList();
+          case Promote e -> promote(e).stream().map(this::withoutTimeout).toList();
           case LoadRule e -> loadRule(e.number(), SimulatedSyncStandbyNames.of(e.rule()));
           case LocalEffect.TakeOver e -> takeOver(e);
           case LocalEffect.LetGo(boolean asPrimary, _) -> letGo(asPrimary);
@@ -62,10 +62,10 @@ final class SimulatedEffectSteps {
           case Rewind e -> rewind(e);
           case Clone e -> copy(e);
         };
-    Runnable whenGivenUp = effect instanceof Promote ? host::killServer : () -> {};
+    Runnable onCancel = effect instanceof Promote ? host::killServer : () -> {};
     // A real agent, too, waits much longer for a reload during a promotion.
     int polls = host.pace().polls() * (effect instanceof Promote ? 10 : 1);
-    return new SimulatedEffectAttempt(name, server, parts, polls, whenGivenUp);
+    return new SimulatedEffectAttempt(name, server, parts, polls, onCancel);
   }
 
   private List<Part> bootstrap(long token) {
@@ -275,7 +275,7 @@ final class SimulatedEffectSteps {
             }),
         () ->
             host.running().filter(i -> i.isRecovering() && i.isPromoting()).isPresent()
-                ? Outcome.WAIT_PATIENTLY
+                ? Outcome.WAIT_WITHOUT_TIMEOUT
                 : Outcome.DONE,
         () ->
             onPrimary(primary -> {
@@ -288,8 +288,8 @@ final class SimulatedEffectSteps {
   }
 
   /** Lets a part wait for a server that lives, but does not answer. */
-  private Part patiently(Part part) {
-    return () -> host.isFrozen() ? Outcome.WAIT_PATIENTLY : part.run();
+  private Part withoutTimeout(Part part) {
+    return () -> host.isFrozen() ? Outcome.WAIT_WITHOUT_TIMEOUT : part.run();
   }
 
   private static boolean isPromoted(SimulatedInstance instance, Timeline timeline) {

@@ -1,13 +1,13 @@
 package dev.primacy.simulation.postgres;
 
-import dev.primacy.core.upkeep.ReplayPlan;
-import dev.primacy.core.upkeep.Subject;
-import dev.primacy.core.upkeep.Turn;
+import dev.primacy.core.reconciliation.ReplayPlan;
+import dev.primacy.core.reconciliation.Resource;
+import dev.primacy.core.reconciliation.Turn;
 import java.util.Objects;
 import java.util.Set;
 
 /** Reads the facts of the {@link ReplayPlan} from a simulated server, and makes its changes. */
-record SimulatedReplay(SimulatedHost host) implements Subject<ReplayPlan.Facts, ReplayPlan.Step> {
+record SimulatedReplay(SimulatedHost host) implements Resource<ReplayPlan.Facts, ReplayPlan.Step> {
   @Override
   public ReplayPlan.Facts read(Turn turn) {
     return new ReplayPlan.Facts(

@@ -8,19 +8,19 @@ import dev.primacy.core.effect.LocalEffect;
 import dev.primacy.core.effect.LocalServer;
 import dev.primacy.core.id.Epoch;
 import dev.primacy.core.order.Goal;
+import dev.primacy.core.reconciliation.AgentMode;
+import dev.primacy.core.reconciliation.ChangeKind;
+import dev.primacy.core.reconciliation.Gate;
+import dev.primacy.core.reconciliation.ReconciliationRunner;
+import dev.primacy.core.reconciliation.ReplayPlan;
+import dev.primacy.core.reconciliation.SettingsPlan;
+import dev.primacy.core.reconciliation.Turn;
+import dev.primacy.core.reconciliation.shutdown.ShutdownPlan;
 import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.report.ObservedServer;
 import dev.primacy.core.report.ObservedServer.Loaded;
 import dev.primacy.core.report.ObservedServer.Walsender;
 import dev.primacy.core.time.MonoTime;
-import dev.primacy.core.upkeep.AgentMode;
-import dev.primacy.core.upkeep.ChangeKind;
-import dev.primacy.core.upkeep.Gate;
-import dev.primacy.core.upkeep.ReplayPlan;
-import dev.primacy.core.upkeep.SettingsPlan;
-import dev.primacy.core.upkeep.Turn;
-import dev.primacy.core.upkeep.UpkeepRunner;
-import dev.primacy.core.upkeep.shutdown.ShutdownPlan;
 import dev.primacy.core.wal.Lsn;
 import java.io.IOException;
 import java.util.List;
@@ -39,7 +39,7 @@ public final class SimulatedServer implements LocalServer {
 
   private final SimulatedHost host;
   private final SimulatedEffectSteps effects;
-  private final UpkeepRunner upkeep;
+  private final ReconciliationRunner reconciliation;
   private final SimulatedSlotKeeper slots;
   private final SimulatedShutdownSupervisor shutdown;
   private Optional<String> trouble = Optional.empty();
@@ -72,13 +72,13 @@ public final class SimulatedServer implements LocalServer {
             return allowed;
           }
         };
-    upkeep = new UpkeepRunner(gate);
+    reconciliation = new ReconciliationRunner(gate);
     slots = new SimulatedSlotKeeper(host, gate);
     shutdown = new SimulatedShutdownSupervisor(host);
-    upkeep.add(new ShutdownPlan(host.safeguards()), shutdown);
-    slots.addTo(upkeep);
-    upkeep.add(new SettingsPlan(host.safeguards()), new SimulatedSettings(host, this));
-    upkeep.add(new ReplayPlan(host.safeguards()), new SimulatedReplay(host));
+    reconciliation.add(new ShutdownPlan(host.safeguards()), shutdown);
+    slots.addTo(reconciliation);
+    reconciliation.add(new SettingsPlan(host.safeguards()), new SimulatedSettings(host, this));
+    reconciliation.add(new ReplayPlan(host.safeguards()), new SimulatedReplay(host));
   }
 
   /** Takes the names of all nodes. */
@@ -116,10 +116,10 @@ public final class SimulatedServer implements LocalServer {
     if (!goal.managesServer() || acting || facts.token().isEmpty()) {
       return facts;
     }
-    MonoTime now = new MonoTime(host.clock().micros() * 1000 * SimulatedDurations.UPKEEP_SPEED);
+    MonoTime now = new MonoTime(host.clock().micros() * 1000 * SimulatedDurations.RECONCILIATION_SPEED);
     facts = goal instanceof Goal.Paused ? facts : shutdown.addShutdown(facts, now);
     Turn turn = new Turn(facts, goal, now, false);
-    return upkeep.run(turn).map(facts::withTrouble).orElse(facts);
+    return reconciliation.run(turn).map(facts::withTrouble).orElse(facts);
   }
 
   /** A simulated rewind fails only for reasons that pass. */

@@ -1,17 +1,17 @@
 package dev.primacy.simulation.postgres;
 
 import dev.primacy.core.durability.DurabilityRule;
+import dev.primacy.core.reconciliation.Resource;
+import dev.primacy.core.reconciliation.SettingsChange;
+import dev.primacy.core.reconciliation.SettingsPlan;
+import dev.primacy.core.reconciliation.Turn;
 import dev.primacy.core.safeguard.Safeguard;
-import dev.primacy.core.upkeep.SettingsChange;
-import dev.primacy.core.upkeep.SettingsPlan;
-import dev.primacy.core.upkeep.Subject;
-import dev.primacy.core.upkeep.Turn;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 
 /** Reads the facts of the {@link SettingsPlan} from a simulated server, and makes its changes. */
-final class SimulatedSettings implements Subject<SettingsPlan.Facts, SettingsChange> {
+final class SimulatedSettings implements Resource<SettingsPlan.Facts, SettingsChange> {
   private static final String COMMIT = "synchronous_commit";
   private static final String NAMES = "synchronous_standby_names";
 

@@ -1,8 +1,8 @@
 package dev.primacy.simulation.postgres;
 
-import dev.primacy.core.upkeep.shutdown.ShutdownWait;
-import dev.primacy.core.upkeep.shutdown.ShutdownWait.Child;
-import dev.primacy.core.upkeep.shutdown.ShutdownWait.Stage;
+import dev.primacy.core.reconciliation.shutdown.ShutdownWait;
+import dev.primacy.core.reconciliation.shutdown.ShutdownWait.Child;
+import dev.primacy.core.reconciliation.shutdown.ShutdownWait.Stage;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,18 +1,18 @@
 package dev.primacy.simulation.postgres;
 
+import dev.primacy.core.reconciliation.Resource;
+import dev.primacy.core.reconciliation.Turn;
+import dev.primacy.core.reconciliation.shutdown.ShutdownPlan;
+import dev.primacy.core.reconciliation.shutdown.ShutdownProgress;
 import dev.primacy.core.report.LocalFacts;
 import dev.primacy.core.time.MonoTime;
-import dev.primacy.core.upkeep.Subject;
-import dev.primacy.core.upkeep.Turn;
-import dev.primacy.core.upkeep.shutdown.ShutdownPlan;
-import dev.primacy.core.upkeep.shutdown.ShutdownProgress;
 import java.util.List;
 import java.util.Optional;
 
 /**
  * Notices a shutdown of a simulated server, and carries out the steps of the {@link ShutdownPlan}.
  */
-final class SimulatedShutdownSupervisor implements Subject<ShutdownPlan.Facts, ShutdownPlan.Step> {
+final class SimulatedShutdownSupervisor implements Resource<ShutdownPlan.Facts, ShutdownPlan.Step> {
 
   private final SimulatedHost host;
   private Optional<ShutdownProgress> progress = Optional.empty();

@@ -1,21 +1,21 @@
 package dev.primacy.simulation.postgres;
 
+import dev.primacy.core.reconciliation.Gate;
+import dev.primacy.core.reconciliation.ReconciliationRunner;
+import dev.primacy.core.reconciliation.Resource;
+import dev.primacy.core.reconciliation.Schedule;
+import dev.primacy.core.reconciliation.Turn;
+import dev.primacy.core.reconciliation.slots.CloneSlotPlan;
+import dev.primacy.core.reconciliation.slots.OriginalSlots;
+import dev.primacy.core.reconciliation.slots.SlotChange;
+import dev.primacy.core.reconciliation.slots.SlotFacts;
+import dev.primacy.core.reconciliation.slots.SlotGoal;
+import dev.primacy.core.reconciliation.slots.SlotNames;
+import dev.primacy.core.reconciliation.slots.SlotPlan;
+import dev.primacy.core.reconciliation.slots.SlotSituation;
+import dev.primacy.core.reconciliation.slots.SlotTimers;
+import dev.primacy.core.reconciliation.slots.StreamingSlotPlan;
 import dev.primacy.core.report.ObservedServer.Upstream;
-import dev.primacy.core.upkeep.Gate;
-import dev.primacy.core.upkeep.Schedule;
-import dev.primacy.core.upkeep.Subject;
-import dev.primacy.core.upkeep.Turn;
-import dev.primacy.core.upkeep.UpkeepRunner;
-import dev.primacy.core.upkeep.slots.CloneSlotPlan;
-import dev.primacy.core.upkeep.slots.OriginalSlots;
-import dev.primacy.core.upkeep.slots.SlotChange;
-import dev.primacy.core.upkeep.slots.SlotFacts;
-import dev.primacy.core.upkeep.slots.SlotGoal;
-import dev.primacy.core.upkeep.slots.SlotNames;
-import dev.primacy.core.upkeep.slots.SlotPlan;
-import dev.primacy.core.upkeep.slots.SlotSituation;
-import dev.primacy.core.upkeep.slots.SlotTimers;
-import dev.primacy.core.upkeep.slots.StreamingSlotPlan;
 import dev.primacy.core.wal.Lsn;
 import java.io.IOException;
 import java.util.Collections;
@@ -30,7 +30,7 @@ import java.util.Set;
  * late.
  */
 final class SimulatedSlotKeeper
-    implements Subject<StreamingSlotPlan.Facts, StreamingSlotPlan.UseSlot> {
+    implements Resource<StreamingSlotPlan.Facts, StreamingSlotPlan.UseSlot> {
 
   private static final int MAX_SLOTS = 32;
 
@@ -59,7 +59,7 @@ final class SimulatedSlotKeeper
     return others.map(_ -> own);
   }
 
-  void addTo(UpkeepRunner runner) {
+  void addTo(ReconciliationRunner runner) {
     runner.addCheck(_ -> Schedule.EACH_TURN, this::followSituation);
     runner.addCheck(turn -> situation.schedule(turn, waitIsKnown), this::runRound);
     // No simulated source gives a standby leader a slot.
@@ -176,7 +176,7 @@ final class SimulatedSlotKeeper
       case SlotChange.Drop(String name, _) -> slots.dropIfUnread(name);
       case SlotChange.Discard(String name) -> slots.dropIfUnread(name);
       case SlotChange.TerminateWalsender(int pid) -> server.endWalsender(pid);
-      case SlotChange.GiveUp _, SlotChange.ForgetReplaced _, SlotChange.ForgetUsed _ ->
+      case SlotChange.DropForDiskSpace _, SlotChange.ForgetReplaced _, SlotChange.ForgetUsed _ ->
           throw new IllegalStateException(
               "no simulated disk fills, and no other tool has a slot: " + change);
     }

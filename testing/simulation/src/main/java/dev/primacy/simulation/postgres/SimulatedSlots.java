@@ -1,6 +1,6 @@
 package dev.primacy.simulation.postgres;
 
-import dev.primacy.core.upkeep.slots.Slot;
+import dev.primacy.core.reconciliation.slots.Slot;
 import dev.primacy.core.wal.Lsn;
 import java.util.ArrayList;
 import java.util.List;

@@ -126,7 +126,7 @@ final class SimulatedStartupProcess {
    * the start of the segment. The first reply names the replayed position (walreceiver.c), so it
    * has no part of a record from an earlier stream.
    */
-  void attachedAnew() {
+  void attachedAgain() {
     disk.partBytes = 0;
     receivedSince = false;
     lacksWal = false;

@@ -122,7 +122,7 @@ final class SimulatedWalReceiver {
     }
     boolean hopeless = ours.number() != theirs.number() && end > reach.get();
     hear();
-    standby.recovery().attachedAnew();
+    standby.recovery().attachedAgain();
     link = new SimulatedReplicationConnection(target, this, hopeless);
     target.joined(link);
     standby

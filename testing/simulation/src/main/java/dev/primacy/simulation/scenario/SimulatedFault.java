@@ -21,7 +21,7 @@ public enum SimulatedFault {
   CRASH_AGENT,
   FREEZE_AGENT,
   /** The agent's observation of its server takes long, or times out. */
-  SLOW_LOOKS,
+  SLOW_OBSERVATIONS,
   /** Writes of the agent's state file hang until the fault ends. */
   HANG_STATE_DISK,
   /** Writes of the agent's state file fail. */

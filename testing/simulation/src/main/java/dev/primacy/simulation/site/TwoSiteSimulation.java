@@ -93,7 +93,7 @@ public final class TwoSiteSimulation implements Invariant {
     sites.forEach(site -> site.alsoCheck(this));
     configureSource(second, first);
     sites.forEach(World::start);
-    repeatUntil("SitesBegin", () -> {}, () -> isWholeWith(first));
+    repeatUntil("SitesBegin", () -> {}, () -> isFullyRedundantWith(first));
     configureSource(first, second);
     pass(scenario.heartbeat() * 5); // so that a recovered record has it
   }
@@ -152,27 +152,27 @@ public final class TwoSiteSimulation implements Invariant {
     while (!repeat(
         operator::repair,
         () ->
-            first.clock().micros() > settled && sites.stream().anyMatch(this::commitsAndIsWhole))) {
+            first.clock().micros() > settled && sites.stream().anyMatch(this::commitsAndIsFullyRedundant))) {
       World excused =
           sites.stream()
               .filter(site -> new ExcuseFinder(site).find().isPresent())
               .findFirst()
               .orElseThrow(() ->
                   new InvariantViolation(
-                      "SitesBecomeWhole", "no excuse: " + first.describe() + second.describe()));
+                      "SitesBecomeFullyRedundant", "no excuse: " + first.describe() + second.describe()));
       onCall.get(sites.indexOf(excused)).endOutage(new ExcuseFinder(excused).find().orElseThrow());
     }
   }
 
-  private boolean commitsAndIsWhole(World site) {
-    return isWholeWith(site)
+  private boolean commitsAndIsFullyRedundant(World site) {
+    return isFullyRedundantWith(site)
         && site.runUntil(STEP * 5, site.clients().nextCommit())
-        && isWholeWith(site)
+        && isFullyRedundantWith(site)
         && new ExcuseFinder(site).isPrimaryIntactOrAlone();
   }
 
   private void moveOnceMore() {
-    World from = isWholeWith(first) ? first : second;
+    World from = isFullyRedundantWith(first) ? first : second;
     World to = from.otherSite().orElseThrow();
     isLastMove = true;
     first.trace().say(() -> "the last move");
@@ -182,7 +182,7 @@ public final class TwoSiteSimulation implements Invariant {
           operator.beginMove(from, 0);
           operator.carryHandover(from);
         },
-        () -> isWholeWith(to));
+        () -> isFullyRedundantWith(to));
     repeatUntil("MovesEnd", () -> {}, to.clients().nextCommit());
   }
 
@@ -241,7 +241,7 @@ public final class TwoSiteSimulation implements Invariant {
   }
 
   /** Whether this site has the only primary, and all other nodes of both sites keep up with it. */
-  private boolean isWholeWith(World writable) {
+  private boolean isFullyRedundantWith(World writable) {
     ClusterState state = writable.raft().state();
     if (!(state.operation() instanceof Operation.Steady)
         || writable.otherSite().orElseThrow().raft().state().standbyLeader().isEmpty()) {
@@ -293,7 +293,7 @@ public final class TwoSiteSimulation implements Invariant {
 
   private void pass(long micros) {
     first.clock().runUntil(first.clock().micros() + micros);
-    if (invariants.isSplit() && sites.stream().anyMatch(this::isWholeWith)) {
+    if (invariants.isSplit() && sites.stream().anyMatch(this::isFullyRedundantWith)) {
       invariants.endSplit();
     }
   }

@@ -62,7 +62,7 @@ final class SlowClusterTest {
             ? random.between(1000, 5000)
             : random.between(800, 1000));
 
-    stage.until("seed %d settles".formatted(seed), () -> stage.isWell() || isRebuilding(stage));
+    stage.until("seed %d settles".formatted(seed), () -> stage.isHealthy() || isRebuilding(stage));
     assertThat(isRebuilding(stage)).as("a rebuild in seed %d", seed).isFalse();
     assertThat(List.of(stage.primary(), stage.state().history().getLast().id()))
         .as(() ->

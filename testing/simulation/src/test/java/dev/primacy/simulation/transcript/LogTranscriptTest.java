@@ -27,7 +27,7 @@ final class LogTranscriptTest {
 
   @BeforeEach
   void startCluster() {
-    assertThat(cluster.runUntil(_ -> cluster.isWell())).isTrue();
+    assertThat(cluster.runUntil(_ -> cluster.isHealthy())).isTrue();
     cluster.run(100);
     assertThat(cluster.journal()).isNotEmpty().noneMatch(logged -> logged.line().isWarning());
   }

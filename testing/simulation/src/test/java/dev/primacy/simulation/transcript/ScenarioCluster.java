@@ -181,7 +181,7 @@ final class ScenarioCluster implements SimulatedServerNetwork {
     }
   }
 
-  boolean isWell() {
+  boolean isHealthy() {
     boolean asksNobody = state.policy().required() == 0;
     return state.operation() instanceof Steady
         && state.primaryEpochs().getLast().rules().size() == 1

@@ -85,7 +85,7 @@ final class ScenarioTest {
       }
       case "until" ->
           must(
-              cluster.runUntil(last.equals("well") ? _ -> cluster.isWell() : reached(words)),
+              cluster.runUntil(last.equals("healthy") ? _ -> cluster.isHealthy() : reached(words)),
               words);
       case "for" -> cluster.run(Long.parseLong(last.replace("ms", "")));
       default ->
@@ -96,7 +96,7 @@ final class ScenarioTest {
 
   private static ScenarioCluster founded(Policy policy, List<String> words) {
     ScenarioCluster founded = new ScenarioCluster(words.subList(1, words.size()), policy);
-    must(founded.runUntil(_ -> founded.isWell()), words);
+    must(founded.runUntil(_ -> founded.isHealthy()), words);
     founded.run(100);
     founded.diary();
     return founded;

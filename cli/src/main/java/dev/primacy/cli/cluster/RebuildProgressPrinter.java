@@ -1,0 +1,130 @@
+package dev.primacy.cli.cluster;
+
+import static dev.primacy.api.v1.NodeState.NODE_STATE_CATCHING_UP;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_SILENT;
+import static dev.primacy.api.v1.NodeState.NODE_STATE_STREAMING;
+
+import dev.primacy.api.v1.ClusterStatus;
+import dev.primacy.api.v1.NodeStatus;
+import dev.primacy.api.v1.Phase;
+import dev.primacy.api.v1.RebuildReason;
+import dev.primacy.cli.command.CommandContext;
+import dev.primacy.cli.command.Poller;
+import dev.primacy.cli.output.StatusText;
+import dev.primacy.core.units.Amounts;
+import dev.primacy.manager.diagnostics.NodeStatuses;
+import dev.primacy.operatorclient.CommandFailure;
+import dev.primacy.operatorclient.Exit;
+import dev.primacy.operatorclient.ManagerClient;
+import dev.primacy.os.Deadline;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/** Prints the progress of a standby's rebuild, until the standby streams again. */
+final class RebuildProgressPrinter {
+
+  private static final Duration INTERVAL = Duration.ofMillis(500);
+  private static final Duration BETWEEN_LINES = Duration.ofSeconds(2);
+
+  /** A copy may take a day, but a script must not wait for ever for one that has failed. */
+  private static final Duration PATIENCE = Duration.ofMinutes(2);
+
+  private final ManagerClient managers;
+  private final String cluster;
+  private final String node;
+  private final CommandContext context;
+  private String said = "";
+  private boolean isStandbyCluster;
+  private Deadline nextLine = Deadline.after(Duration.ZERO);
+  private Deadline progressDeadline = Deadline.after(PATIENCE);
+
+  RebuildProgressPrinter(ManagerClient managers, String cluster, String node, CommandContext context) {
+    this.managers = managers;
+    this.cluster = cluster;
+    this.node = node;
+    this.context = context;
+  }
+
+  NodeStatus fetchStatus() {
+    ClusterStatus status = managers.fetchStatus(cluster).getClusters(0);
+    isStandbyCluster = status.getPhase() == Phase.PHASE_FOLLOWING;
+    List<NodeStatus> nodes = status.getNodesList();
+    return NodeStatuses.find(status, node)
+        .orElseThrow(() ->
+            new CommandFailure(
+                Exit.FAILED,
+                "no node '%s' in %s; known: %s"
+                    .formatted(node, cluster, nodes.stream().map(NodeStatus::getName).toList())));
+  }
+
+  /**
+   * @param before the node before the request. The first answers may still show that server
+   */
+  void follow(NodeStatus before, Duration limit) {
+    progressDeadline = Deadline.after(PATIENCE);
+    if (new Poller(managers.progress(), "the rebuild of " + node, limit, INTERVAL)
+        .pollUntil(() -> checkWhetherStreaming(before))
+        .isEmpty()) {
+      throw buildTimeoutFailure();
+    }
+  }
+
+  private Optional<NodeStatus> checkWhetherStreaming(NodeStatus before) {
+    try {
+      NodeStatus now = fetchStatus();
+      // A standby leader that reads only the archive never streams.
+      if (!isBeingRebuilt(now)
+          && (now.getState() == NODE_STATE_STREAMING
+              || (isStandbyCluster && now.getState() == NODE_STATE_CATCHING_UP))
+          && (isBeingRebuilt(before) || now.getIncarnation() != before.getIncarnation())) {
+        return Optional.of(now);
+      }
+      if (now.getState() != NODE_STATE_SILENT
+          && (now.getTrouble().isEmpty() || now.getDetails().hasCopying())) {
+        progressDeadline = Deadline.after(PATIENCE);
+      }
+      printProgress(describeProgress(now));
+    } catch (CommandFailure e) {
+      printProgress("the progress is unknown: " + e.getMessage());
+    }
+    if (progressDeadline.hasPassed()) {
+      throw buildTimeoutFailure();
+    }
+    return Optional.empty();
+  }
+
+  private static boolean isBeingRebuilt(NodeStatus status) {
+    return status.getRebuild() != RebuildReason.REBUILD_REASON_UNSPECIFIED;
+  }
+
+  private static String describeProgress(NodeStatus now) {
+    String state =
+        switch (now.getState()) {
+          case NODE_STATE_SILENT ->
+              "its agent is silent; on its host: systemctl status primacy-agent";
+          case NODE_STATE_CATCHING_UP ->
+              "catching up, %s behind".formatted(Amounts.formatBytes(now.getLagBytes()));
+          default ->
+              isBeingRebuilt(now)
+                  ? "being rebuilt" + StatusText.describeCopyProgress(now)
+                  : "waiting for its PostgreSQL";
+        };
+    return now.getTrouble().isEmpty() ? state : state + "; " + now.getTrouble();
+  }
+
+  private void printProgress(String sentence) {
+    if (!sentence.equals(said) && nextLine.hasPassed()) {
+      context.printMessage(node + ": " + sentence);
+      said = sentence;
+      nextLine = Deadline.after(BETWEEN_LINES);
+    }
+  }
+
+  private CommandFailure buildTimeoutFailure() {
+    return new CommandFailure(
+        Exit.STILL_RUNNING,
+        "%s does not stream yet, and the request stands; to follow it: primacy status %s --watch"
+            .formatted(node, cluster));
+  }
+}

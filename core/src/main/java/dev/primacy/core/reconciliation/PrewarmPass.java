@@ -1,0 +1,105 @@
+package dev.primacy.core.reconciliation;
+
+import dev.primacy.core.order.Goal;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * One pass in which a standby reads the pages that the primary has in its buffers, and the rules
+ * for its time and pace. A pass ends as soon as a different one is wanted.
+ *
+ * @param servers where the primary may be, as {@code host:port}
+ * @param rate the most bytes to read in a second
+ * @param request the number of the newest request for a switchover
+ */
+public record PrewarmPass(long incarnation, List<String> servers, long rate, long request) {
+
+  public static final int PAGE_BYTES = 8192;
+
+  /** A commit on the same disk waits behind at most one read of this size. */
+  public static final int LARGEST_READ_BYTES = 128 << 10;
+
+  /** Clients bring less data than this into the cache within seconds. */
+  public static final long SMALLEST_DATA_BYTES = 64L << 20;
+
+  /** Scattered pages could take hours, and a switchover waits for the pass. */
+  public static final Duration TIME_LIMIT = Duration.ofMinutes(30);
+
+  // A disk also limits the number of reads, so a small one counts as this much.
+  private static final int SMALLEST_COST_BYTES = 64 << 10;
+  // A primary that was just promoted needs its processors for the clients.
+  private static final Duration DELAY = Duration.ofSeconds(10);
+  private static final int EARLY_REPETITIONS = 6;
+
+  /** Neighbouring pages that are read at once. */
+  public record Read(int firstPage, int pages) {}
+
+  public PrewarmPass {
+    servers = List.copyOf(servers);
+  }
+
+  /** Returns the pass that this turn wants. A failover, a pause, a rebuild and a stop want none. */
+  public static Optional<PrewarmPass> find(Turn turn, long rate, long request) {
+    List<String> servers = listServers(turn.goal());
+    return servers.isEmpty()
+            || rate == 0
+            || turn.facts().incarnation() == 0
+            || turn.facts().isStopping()
+        ? Optional.empty()
+        : Optional.of(new PrewarmPass(turn.facts().incarnation(), servers, rate, request));
+  }
+
+  private static List<String> listServers(Goal goal) {
+    if (goal instanceof Goal.BeStandby standby) {
+      return List.of(standby.primary().orElse(standby.upstream()));
+    }
+    return goal instanceof Goal.FollowSource source ? source.hosts() : List.of();
+  }
+
+  /**
+   * Says when this pass is due. It is repeated, because replay reads only the pages that change.
+   *
+   * @param answered the request of the last pass that has ended
+   * @param unfinished how many passes in a row have failed or run out of time. Each doubles the
+   *     interval, because the list of pages is expensive for the primary
+   */
+  public Schedule schedule(Turn turn, long answered, int unfinished) {
+    long minutes = unfinished == 0 || unfinished > EARLY_REPETITIONS ? 60 : 1L << (unfinished - 1);
+    return Schedule.every(Duration.ofMinutes(minutes))
+        .rerunOnChange(this, request > answered ? Duration.ZERO : DELAY)
+        .onlyIf(turn.standby().isPresent());
+  }
+
+  /**
+   * Joins pages that lie close together, because one larger read costs less than two small ones.
+   */
+  public static List<Read> planReads(BitSet pages) {
+    List<Read> reads = new ArrayList<>();
+    int first = pages.nextSetBit(0);
+    while (first >= 0) {
+      int last = pages.previousSetBit(first + LARGEST_READ_BYTES / PAGE_BYTES - 1);
+      reads.add(new Read(first, last - first + 1));
+      first = pages.nextSetBit(last + 1);
+    }
+    return reads;
+  }
+
+  /**
+   * Returns how long to rest after a read. A slow or busy disk is left alone for half of the time.
+   */
+  public Duration computeRest(long bytes, Duration took) {
+    Duration rest =
+        Duration.ofSeconds(Math.max(bytes, SMALLEST_COST_BYTES)).dividedBy(rate).minus(took);
+    return rest.compareTo(took) > 0 ? rest : took;
+  }
+
+  /**
+   * Returns how much to read at most. More would push the most used pages out of the cache again.
+   */
+  public static long computeByteLimit(long availableMemory) {
+    return availableMemory / 4 * 3;
+  }
+}

@@ -1,0 +1,84 @@
+package dev.primacy.core.reconciliation;
+
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.report.ObservedServer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/** The plans that have a single change. Their only fact is whether that change is needed. */
+public final class RepairPlan implements Plan<Boolean, RepairPlan.Repair> {
+  /** Gives the standby leader the {@code restore_command} that the configuration asks for. */
+  public static final RepairPlan SOURCE_ARCHIVE =
+      new RepairPlan(
+          ChangeKind.SETTINGS,
+          turn ->
+              Schedule.EACH_TURN
+                  .onlyIf(turn.goal() instanceof Goal.FollowSource)
+                  .onlyIf(turn.standby().flatMap(ObservedServer.Standby::upstream).isPresent()));
+
+  /** Passes a new password to a standby's WAL receiver. */
+  public static final RepairPlan PASSWORD_FILE =
+      new RepairPlan(
+          ChangeKind.SETTINGS,
+          turn ->
+              Schedule.every(Duration.ofSeconds(1))
+                  .onlyIf(turn.standby().isPresent() && !turn.isPaused()));
+
+  /** Deletes the files of an abandoned clone or rewind, but only while the node streams. */
+  public static final RepairPlan CLONE_REMAINS =
+      new RepairPlan(
+          ChangeKind.ROLE,
+          turn ->
+              Schedule.every(Duration.ofMinutes(1))
+                  .onlyIf(turn.goal() instanceof Goal.BeStandby || turn.goal().followsOtherSite())
+                  .onlyIf(turn.standby().filter(ObservedServer.Standby::receiving).isPresent()));
+
+  private static final Duration HOST_SETTINGS_INTERVAL = Duration.ofSeconds(5);
+  // By then each process has loaded the changed files.
+  private static final Duration RELOAD_DELAY = Duration.ofMillis(300);
+  private static final Duration RETRY_INTERVAL = Duration.ofSeconds(30);
+
+  /** The change, with the turn in which it was decided. */
+  public record Repair(ChangeKind kind, Turn turn) implements Change {}
+
+  private final ChangeKind kind;
+  private final Function<Turn, Schedule> schedule;
+
+  private RepairPlan(ChangeKind kind, Function<Turn, Schedule> schedule) {
+    this.kind = kind;
+    this.schedule = schedule;
+  }
+
+  /**
+   * Writes this host's settings and client rules, and reloads the server if they have changed.
+   *
+   * @param isUrgent whether the server is new to the agent, or a known change waits
+   * @param reloads how often this plan has reloaded the server
+   */
+  public static RepairPlan ofHostSettings(boolean isUrgent, int reloads) {
+    Schedule schedule =
+        isUrgent
+            ? Schedule.EACH_TURN.rerunOnChange(reloads)
+            : Schedule.every(HOST_SETTINGS_INTERVAL).rerunOnChange(reloads, RELOAD_DELAY);
+    return new RepairPlan(ChangeKind.SETTINGS, turn -> schedule.onlyIf(turn.answers()));
+  }
+
+  /** Deletes the files that the {@link UnloggedFilesPlan} has released. */
+  public static RepairPlan ofUnloggedFiles(Optional<UnloggedFilesPlan.Release> released) {
+    return new RepairPlan(
+        ChangeKind.UNLOGGED_TABLES,
+        _ -> Schedule.every(RETRY_INTERVAL).rerunOnChange(released).onlyIf(released.isPresent()));
+  }
+
+  @Override
+  public Schedule schedule(Turn turn) {
+    return schedule.apply(turn);
+  }
+
+  @Override
+  public List<Repair> decide(Boolean isNeeded, Turn turn) {
+    return isNeeded ? List.of(new Repair(kind, turn)) : List.of();
+  }
+}

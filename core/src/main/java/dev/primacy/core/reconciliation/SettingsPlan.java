@@ -1,0 +1,121 @@
+package dev.primacy.core.reconciliation;
+
+import dev.primacy.core.order.Goal;
+import dev.primacy.core.report.ObservedServer;
+import dev.primacy.core.safeguard.Safeguard;
+import dev.primacy.core.safeguard.Safeguards;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** Decides when the agent resets one of its own PostgreSQL settings to fit the node's role. */
+public record SettingsPlan(Safeguards safeguards)
+    implements Plan<SettingsPlan.Facts, SettingsChange> {
+  /**
+   * @param settings empty unless the server answers; they need not be read in a pause
+   * @param signalRemoved whether this agent has removed {@code standby.signal} for a pause
+   * @param acknowledges whether the node may be a synchronous standby
+   */
+  public record Facts(
+      Optional<Settings> settings,
+      boolean signalRemoved,
+      boolean delaySuspended,
+      boolean acknowledges) {}
+
+  /**
+   * What {@code postgresql.auto.conf} says, and what it should say.
+   *
+   * @param rule a standby's sentinels, or the settings of a primary's proven durability rule
+   * @param mayBeUnloaded whether the server may run with other constants than its file has
+   */
+  public record Settings(
+      Map<String, String> file,
+      Map<String, String> constants,
+      Map<String, String> rule,
+      boolean mayBeUnloaded) {
+    boolean fileHas(Map<String, String> wanted) {
+      return file.entrySet().containsAll(wanted.entrySet());
+    }
+  }
+
+  @Override
+  public Schedule schedule(Turn turn) {
+    return Schedule.EACH_TURN;
+  }
+
+  @Override
+  public List<SettingsChange> decide(Facts facts, Turn turn) {
+    List<SettingsChange> changes = new ArrayList<>();
+    decideStandbySignal(facts, turn).ifPresent(changes::add);
+    // Even a start by hand must be one as a standby. After an interrupted promotion, the signal
+    // file is gone, and the server would continue on the old timeline.
+    if (turn.server() instanceof ObservedServer.Down) {
+      changes.add(new SettingsChange.PrepareStandbyStart());
+    }
+    facts.settings().ifPresent(settings -> changes.addAll(listReverts(settings, turn)));
+    decideApplyDelay(facts, turn).ifPresent(changes::add);
+    return changes;
+  }
+
+  /**
+   * In a pause, {@code pg_ctl restart} leaves the primary a primary. That is safe because no other
+   * node is promoted meanwhile. The file is removed only once: an operator may create it again.
+   * After a restart of the agent, the next durability rule or stop restores it.
+   */
+  private static Optional<SettingsChange> decideStandbySignal(Facts facts, Turn turn) {
+    if (facts.signalRemoved()) {
+      return turn.isPaused()
+          ? Optional.empty()
+          : Optional.of(new SettingsChange.RestoreStandbySignal());
+    }
+    return turn.primary()
+        .filter(_ -> turn.goal().equals(new Goal.Paused(Goal.Paused.Serving.WRITES)))
+        .map(_ -> new SettingsChange.RemoveStandbySignal());
+  }
+
+  /** The changes that can fail come last. */
+  private List<SettingsChange> listReverts(Settings settings, Turn turn) {
+    List<SettingsChange> changes = new ArrayList<>();
+    Map<String, String> wanted = new TreeMap<>(settings.constants());
+    wanted.forEach((name, value) -> {
+      String found = settings.file().getOrDefault(name, value);
+      if (!found.equals(value)) {
+        changes.add(new SettingsChange.Report(name, value, found));
+      }
+    });
+    if (turn.standby().isPresent()) {
+      wanted.putAll(settings.rule());
+    } else if (!settings.fileHas(settings.rule())) {
+      // Writing the rule back is not enough: some processes may have used the changed one.
+      changes.add(new SettingsChange.DropProof());
+    }
+    // Without its sentinel, for example, a standby that is promoted by hand acknowledges commits.
+    if (!settings.fileHas(wanted) && safeguards.isOn(Safeguard.OWNED_SETTINGS_ARE_REVERTED)) {
+      changes.add(new SettingsChange.Write(wanted));
+    } else if (settings.mayBeUnloaded()) {
+      changes.add(new SettingsChange.Reload());
+    }
+    return changes;
+  }
+
+  /**
+   * A delayed standby catches up while writes may need it. A rewind brings its data up to date
+   * anyway.
+   */
+  private static Optional<SettingsChange> decideApplyDelay(Facts facts, Turn turn) {
+    boolean isNeeded =
+        turn.goal().suspendsApplyDelay()
+            || (turn.goal() instanceof Goal.Rebuild && facts.acknowledges());
+    boolean suspends =
+        isNeeded && turn.standby().filter(ObservedServer.Standby::delayed).isPresent();
+    if (suspends == facts.delaySuspended() || !(turn.answers() || turn.isPaused())) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        suspends
+            ? new SettingsChange.SuspendApplyDelay()
+            : new SettingsChange.RestoreApplyDelay(turn.isPaused()));
+  }
+}

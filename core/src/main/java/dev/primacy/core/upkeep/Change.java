@@ -1,7 +1,0 @@
-package dev.primacy.core.upkeep;
-
-/** One change of the server or its files that a {@link Plan} asks for. */
-public interface Change {
-  /** Returns the kind by which the {@link Gate} allows or refuses it. */
-  ChangeKind kind();
-}

@@ -1,5 +1,0 @@
-/** Decides which physical replication slots a node keeps, and through which one it streams. */
-@NullMarked
-package dev.primacy.core.upkeep.slots;
-
-import org.jspecify.annotations.NullMarked;
